@@ -37,15 +37,16 @@ const keepRecord = 1 << 20
 // Deviation: tables of keyspaces with durable_writes = false are logged too.
 func (e *Engine) Apply(ms []request.Mutation) (Commit, error) { return e.write(ms, newWrite) }
 
-// ApplyDecided is Apply for a write that can no longer be taken back, such as the commit of a transaction or a hint. Refusing it
-// would block whatever waits for it, so it is spared the limits of Check, and it may use the reserve of change data capture.
-// A row whose key would be too long in a view is left out of that view. It still fails while the node can write nothing.
+// ApplyDecided applies a write that can no longer be taken back, such as the commit of a transaction or a hint. Refusing such a write
+// would block whatever waits for it. So, unlike Apply, it skips the limits of Check, and it may use the space that change data capture
+// keeps in reserve. A row whose key would be too long in a view is left out of that view. The call still fails while the node can write
+// nothing.
 func (e *Engine) ApplyDecided(ms []request.Mutation) (Commit, error) {
 	return e.write(ms, decidedWrite)
 }
 
-// Check returns the error that Apply would return for mutations whatever the node holds: they are too large, or a value is
-// too long for the key of a view. It reads no rows.
+// Check returns the errors of Apply that do not depend on the stored data: the mutations are too large, or a value is too long for the key
+// of a view. It reads no rows.
 func (e *Engine) Check(ms []request.Mutation) error {
 	if err := e.checkSizes(ms); err != nil {
 		return err
@@ -57,8 +58,10 @@ func (e *Engine) Check(ms []request.Mutation) error {
 type writeKind uint8
 
 const (
-	newWrite     writeKind = iota // of Apply
-	decidedWrite                  // of ApplyDecided, or derived from a write that has passed Check
+	// newWrite comes from Apply, and must pass the limits of Check.
+	newWrite writeKind = iota
+	// decidedWrite is not checked. It comes from ApplyDecided, or is derived from a write that has passed Check.
+	decidedWrite
 )
 
 func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
@@ -136,7 +139,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
-		seq, err = e.log.LastSequence()+1, nil // it keeps no earlier record in the log
+		// The write has no log record. With the next sequence number, its memtable keeps no earlier record from being released.
+		seq, err = e.log.LastSequence()+1, nil
 		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
 	}
 	if err == nil {
@@ -227,7 +231,7 @@ func (o *Options) tooLarge(ms []request.Mutation, size int) error {
 		ms[0].Table.Keyspace, keys)
 }
 
-// applyMakingRoom is ApplyDecided, but flushes instead of being refused for lack of memory.
+// applyMakingRoom calls ApplyDecided. If the write is refused as overloaded, it flushes all tables and tries once more.
 func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) error {
 	_, err := e.ApplyDecided(ms)
 	if full, ok := errors.AsType[*cql.Error](err); ok && full.Code == cql.CodeOverloaded {

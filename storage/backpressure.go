@@ -32,8 +32,8 @@ type brake struct {
 const (
 	// defaultBacklogLimit is the default of compaction_backlog_limit. It lies above the 32 SSTables that one task merges.
 	defaultBacklogLimit = 40
-	// At the limit a table takes firstShare times compaction_throughput in writes. The rate halves with each halvingPart-th
-	// of the limit that the backlog grows, down to leastShare times. Somewhere in between, compaction keeps up.
+	// When its backlog reaches the limit, a table accepts writes at firstShare times compaction_throughput. The rate halves each time the
+	// backlog grows by limit/halvingPart, down to leastShare times compaction_throughput. At some rate in between, compaction keeps up.
 	firstShare, leastShare, halvingPart = 4.0, 1.0 / 32, 5
 	// maxBrake is the longest delay of one write. It is well below write_request_timeout.
 	maxBrake = 500 * time.Millisecond

@@ -27,7 +27,8 @@ func (e *Engine) openChanges() (err error) {
 	o := *e.opts.CDC
 	o.Dir = cmp.Or(o.Dir, path.Join(e.dir, "cdc_raw"))
 	e.changes, err = cdc.Open(e.opts.FS, o, func() error {
-		if err := e.log.Sync(); !errors.Is(err, commitlog.ErrNotStarted) { // until then recapture syncs
+		// Until the commit log has started, replay.recapture syncs the segments itself.
+		if err := e.log.Sync(); !errors.Is(err, commitlog.ErrNotStarted) {
 			return err
 		}
 		return nil
@@ -35,7 +36,8 @@ func (e *Engine) openChanges() (err error) {
 	return err
 }
 
-// capture returns what the log of changes needs of some mutations, or the reason to refuse them.
+// capture encodes the mutations for the log of change data capture. It returns nil if none of them is captured, and an error if the write
+// must be refused.
 func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) {
 	body, err := cdc.Encode(ms)
 	if body == nil {
@@ -47,7 +49,7 @@ func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) 
 	return body, e.changes.Admit()
 }
 
-// appendCaptured is append for mutations with captured changes.
+// appendCaptured appends mutations to the commit log, and adds their encoded changes, body, to the log of change data capture.
 func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
 	err = e.changes.Add(body, func() (uint64, error) {
 		seq, commit, err = e.append(ms, kind, sc)
@@ -56,7 +58,8 @@ func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scrat
 	return seq, commit, err
 }
 
-// checkpointChanges keeps a replay from judging earlier records by a schema that is about to change.
+// checkpointChanges checkpoints the log of change data capture if the next schema changes a captured table. Otherwise a replay would use
+// the new schema to decide which of the earlier records to capture.
 func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 	if e.changes == nil || !e.ready.Load() {
 		return

@@ -128,7 +128,7 @@ func (l *leader) lead(m *request.Mutation) (request.Mutation, error) {
 	return b.Mutation(), c.Err()
 }
 
-// read loads the shards of one row, or of the static row, into there. It ignores deletions.
+// read loads the stored shards of one row, or of the static row, into l.there. It ignores deletions.
 func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) error {
 	clear(l.there)
 	for _, mem := range append(slices.Clip(l.state.Frozen), l.state.Mem) {
@@ -174,7 +174,7 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 	return nil
 }
 
-// note keeps the host's newest shards in r, which may be nil.
+// note records in l.there the local host's shards in r, where they are newer than the recorded ones. r may be nil.
 func (l *leader) note(r *row.Row) {
 	if r == nil {
 		return

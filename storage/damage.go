@@ -18,7 +18,7 @@ import (
 // Loss describes the rows that a table loses with an SSTable.
 type Loss struct {
 	Ranges []token.Range
-	// Since is the time of the oldest deletion that may be among them, in Unix seconds.
+	// Since is the time of the oldest deletion that may be among the lost rows, in Unix seconds.
 	Since int64
 	// DiskLost says that the file has gone with a data directory that was given up.
 	DiskLost bool
@@ -52,8 +52,8 @@ func hasTable(list []*schema.Table, id schema.UUID) bool {
 	return slices.ContainsFunc(list, func(t *schema.Table) bool { return t.ID == id })
 }
 
-// Salvage replaces the damaged SSTables of a table by what can be read of them, and sets the files aside. Hooks.Losing is
-// told what is left out. A damaged index is built again.
+// Salvage replaces the damaged SSTables of a table by their readable partitions, and sets the damaged files aside. It reports the lost
+// token ranges to Hooks.Losing. A damaged index is built again.
 func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 	st := e.tables.Get(id)
 	if st == nil {
@@ -89,8 +89,8 @@ func (e *Engine) salvaging(s compaction.Store, l compaction.Live, lost []token.R
 	return e.losing(st, Loss{Ranges: lost, Since: l.MinLocal})
 }
 
-// unopenable handles a live SSTable that a start cannot open. If its rows can be had again, it sets the SSTable aside and
-// returns nil.
+// unopenable handles a live SSTable that cannot be opened at startup. If the SSTable is corrupt and its rows can be recovered from other
+// replicas, or rebuilt as an index, unopenable sets it aside and returns nil.
 func (e *Engine) unopenable(st *table.Store, d sstable.Descriptor, why error) error {
 	if !errors.Is(why, sstable.ErrCorrupt) && !errors.Is(why, ErrCorrupt) {
 		return why
@@ -114,7 +114,8 @@ func (e *Engine) unopenable(st *table.Store, d sstable.Descriptor, why error) er
 func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 	drop := func(st *table.Store, names []string) {
 		for _, name := range names {
-			if e.tables.Exchange(st, []string{name}, nil, nil) == nil { // else it is no longer live
+			// An error means that the SSTable is no longer live.
+			if e.tables.Exchange(st, []string{name}, nil, nil) == nil {
 				dropped++
 			}
 		}
@@ -134,7 +135,7 @@ func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 		indexes := st.Current().Indexes
 		for i, x := range indexes {
 			if names := table.StoreOf(x).Missing(); len(names) > 0 {
-				// The lost SSTables stay until then, so that a read fails rather than misses rows.
+				// The lost SSTables stay live until the index is rebuilt, so that a read fails rather than misses rows.
 				err = errors.Join(err, e.tables.NoteBuilt(indexes[i:i+1], false), e.fillIndex(ctx, id, x.Definition.Name, true))
 				if err == nil {
 					drop(table.StoreOf(x), names)

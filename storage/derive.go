@@ -23,7 +23,7 @@ type viewHost struct {
 	reader *reading.Reader
 	token  func([]byte) token.Token
 	route  ViewRouter
-	// apply writes view updates in a record of their own, and then calls the functions of their routers.
+	// apply writes view updates in a commit log record of their own. It then calls the functions that the ViewRouter returned for them.
 	apply func(updates []request.Mutation, then []func()) error
 }
 
@@ -155,8 +155,8 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 }
 
-// applyPending routes the collected updates of a base partition if they exceed above bytes, and writes them if they are too
-// large for one record.
+// applyPending passes the collected view updates of a base partition to the router, if they take more than the given number of bytes. If
+// they are too large to share a record with the base change, it also writes them at once.
 func (d *deriver) applyPending(base token.Token, above int) error {
 	if d.bytes <= above || len(d.changes) == 0 {
 		return nil

@@ -83,7 +83,7 @@ type Engine struct {
 	budget  *sstable.Budget    // nil in memory
 	rows    *table.RowCache    // nil for none
 	changes *cdc.Log           // nil without change data capture
-	// compactions is nil in memory. The only engine lock that may be held while calling it is change.
+	// compactions is nil for an engine in memory. Of the engine's locks, only Engine.change may be held during a call to it.
 	compactions *compaction.Manager
 	arrivals    *arrivals.Tracker
 
@@ -99,18 +99,19 @@ type Engine struct {
 	idle        idle          // belongs to the maintenance loop
 
 	locks [1024]sync.Mutex // partition locks, by hash (LockPartition)
-	// bases are the partition locks of writes to tables with materialized views. They are separate from locks, which
-	// the caller may already hold.
+	// bases are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
+	// of such a write may already hold one of those locks.
 	bases [256]sync.Mutex
-	// change serialises SetSchema and Truncate, and guards the rest. It comes before the locks of table.Set.
+	// change serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
 	change sync.Mutex
-	// before records the latest schema. During Replay it is the schema of the previous run, or nil if that schema is not known. generation
-	// is the generation of the metadata log from which the next schema comes. waiting holds the tables that have data on this node but no
-	// store yet.
-	before     *manifest.Run
+	// before has the latest schema, which during Replay is that of the previous run; nil if that is not known.
+	// generation is that of the next one. waiting holds the tables that have data here and no store.
+	before *manifest.Run
+	// generation is the generation of the metadata log to which the next schema belongs.
 	generation uint64
-	waiting    map[schema.UUID]bool
-	listed     table.Definitions // the tables of the last SetSchema
+	// waiting holds the ids of the tables that have data on this node but no store, because the schema lacks them.
+	waiting map[schema.UUID]bool
+	listed  table.Definitions // the tables of the last SetSchema
 }
 
 // Open opens an engine's folder and creates what is missing. With dir "" everything stays in memory. The caller must
@@ -144,7 +145,7 @@ func Open(dir string, opts Options) (*Engine, error) {
 	return e, nil
 }
 
-// assemble builds the parts of the engine, each on those before it.
+// assemble builds the parts of the engine, in the order in which they depend on each other.
 func (e *Engine) assemble() {
 	o := &e.opts
 	e.tables = table.NewSet(table.Options{
@@ -180,7 +181,7 @@ func (e *Engine) assemble() {
 	e.saver = &savedcache.Saver{Options: o.SavedCaches, Root: e.root, Tables: e.tables, Reader: e.reader, Tuning: o.Tuning, Keys: e.cache, Rows: e.rows}
 }
 
-// The maintenance loop checks after each notifyPart-th of the memtable space was written, and at least every maxNotify bytes.
+// The maintenance loop runs a check each time 1/notifyPart of the memtable space has been written, and at least every maxNotify bytes.
 const (
 	notifyPart = 64
 	maxNotify  = 1 << 20

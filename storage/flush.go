@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// sequence returns the last sequence number; all records up to it are in memtables. The caller holds the gate
-// exclusively, or nobody writes.
+// sequence returns the sequence number of the last commit log record. All records up to it are in memtables. The caller must hold the
+// write gate of table.Set exclusively, unless nobody writes.
 func (e *Engine) sequence() uint64 {
 	if seq := e.replayed.Load(); seq != 0 {
 		return seq
@@ -49,7 +49,7 @@ func (e *Engine) Flush(ctx context.Context, tables ...schema.UUID) error {
 	return ErrUnknownTable // the others are flushed
 }
 
-// flushUnlogged flushes the essential table if it has writes for which the log had no room.
+// flushUnlogged flushes the table Options.Essential if it has writes for which the commit log had no room.
 func (e *Engine) flushUnlogged() error {
 	st := e.tables.Get(e.opts.Essential)
 	if st == nil {

@@ -25,10 +25,11 @@ type Hooks struct {
 	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
 	// durable first.
 	Bringing func(table *schema.Table)
-	// Admit returns an error if a table must not take the rows that an operator has left for a start: SSTables in its
-	// folder, and archived segments.
+	// Admit returns an error if a table must not import the data that an operator has put in place before a start. Such data is SSTables
+	// in the table's folder, or archived commit log segments.
 	Admit func(table *schema.Table) error
-	// Losing is called before an SSTable of a table goes with rows that no other one has. After an error it stays.
+	// Losing is called before the engine gives up an SSTable whose rows no other SSTable has. If Losing returns an error, the SSTable
+	// stays.
 	Losing func(table *schema.Table, l Loss) error
 	// Replicated reports whether other nodes have all rows of a table, so that a start can do without a damaged SSTable.
 	Replicated func(table *schema.Table) bool
@@ -72,7 +73,8 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 	for _, st := range flushed {
 		ctx, cancel := context.WithTimeout(context.Background(), discardTimeout)
 		err := e.tables.Flush(ctx, []*table.Store{st})
-		if vfs.IsFull(err) { // that attempt may have begun before the caller lent the table its reserve
+		// The failed flush may have begun before the caller released reserved disk space for it, so try once more.
+		if vfs.IsFull(err) {
 			err = e.tables.Flush(ctx, []*table.Store{st})
 		}
 		if report(err, "flush for the snapshot", st.Schema()); !vfs.IsFull(err) {

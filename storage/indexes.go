@@ -44,7 +44,7 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	if x.Built() && !again {
 		return nil
 	}
-	// Writes that began before the index existed are in the read state, because SetSchema waited for them at the gate.
+	// The walk sees the writes that began before the index existed, because SetSchema waited for them to finish.
 	t := st.Schema()
 	it := e.reader.Walk(ctx, st, 0)
 	defer it.Close()
@@ -101,7 +101,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, id schema.UUID, name string) 
 		return err
 	}
 	for _, f := range old {
-		// A compaction may have replaced it, which shows that it was intact.
+		// ErrNotLive is fine: a compaction has replaced the SSTable, which shows that it was intact.
 		if err := e.tables.Exchange(entries, []string{f.Descriptor().String()}, nil, nil); err != nil && !errors.Is(err, table.ErrNotLive) {
 			return err
 		}
@@ -140,8 +140,8 @@ func (e *Engine) rebuildIndexes(st *table.Store) {
 	e.buildIndexes()
 }
 
-// changeIndexes completes a change of a store's indexes from old: it frees dropped ones, marks new ones on an empty
-// table as built, and registers new ones with compaction.
+// changeIndexes finishes a change of a store's classic indexes. old lists the indexes before the change. It frees the dropped indexes and
+// registers the new ones with compaction. If the table is empty, it also marks the new ones as built.
 func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {
 	v := st.Current()
 	empty := v.Empty()

@@ -34,7 +34,8 @@ func (e *Engine) Live(table schema.UUID) (*Live, error) {
 // Release releases the SSTables. Call it once.
 func (l *Live) Release() { l.held.Release() }
 
-// Tables returns the tables of the schema, in no order. It leaves out those whose files only wait for their table.
+// Tables returns the tables of the schema, in no order. It leaves out tables that the schema lacks, whose data is kept only because no
+// DROP is known.
 func (e *Engine) Tables() []*schema.Table {
 	stores := *e.tables.All()
 	out := make([]*schema.Table, 0, stores.Len())
@@ -84,9 +85,9 @@ func (e *Engine) Relabel(table schema.UUID, tables ...manifest.Written) error {
 	return e.tables.Relabel(st, tables)
 }
 
-// MarkRepaired records that all replicas have the data in the ranges of the SSTables that were live at a time, which
-// comes from time.Now. An SSTable with other ranges too is split. SSTables that compaction has written since stay unrepaired, because they may
-// have newer data.
+// MarkRepaired marks data as repaired, which means that all replicas have it. It covers the given ranges of the SSTables that were live at
+// the time at, which must come from time.Now. An SSTable that also has other ranges is split. SSTables that compaction has written since
+// then stay unrepaired, because they may have newer data.
 func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.Ranges, at time.Time) error {
 	live, err := e.Live(id)
 	if err != nil {

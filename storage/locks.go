@@ -25,7 +25,8 @@ func (e *Engine) LockPartition(t *schema.Table, key []byte) (unlock func()) {
 	return mu.Unlock
 }
 
-// lockInOrder takes each lock once, in ascending order, to avoid deadlock. It keeps stripes.
+// lockInOrder takes the locks at the positions in stripes, each once and in ascending order, to avoid deadlock. It sorts and retains the
+// slice stripes.
 func lockInOrder(locks []sync.Mutex, stripes []int) (unlock func()) {
 	slices.Sort(stripes)
 	stripes = slices.Compact(stripes)

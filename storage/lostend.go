@@ -15,7 +15,8 @@ import (
 // The manifest notes the end of the commit log once in a sync period, but at most every minNotePeriod.
 const minNotePeriod, defaultNotePeriod = time.Second, 10 * time.Second
 
-// noteLogEnd keeps telling the manifest up to where the commit log is synced. A start refuses a log that ends earlier.
+// noteLogEnd periodically syncs the commit log and records its last sequence number in the manifest. A start refuses a commit log that
+// ends before that number.
 func noteLogEnd(e *Engine) {
 	tick := time.NewTicker(max(cmp.Or(e.opts.SyncPeriod, defaultNotePeriod), minNotePeriod))
 	defer tick.Stop()
@@ -26,7 +27,8 @@ func noteLogEnd(e *Engine) {
 			return
 		}
 		noted, _ := e.manifest.Log()
-		if last := e.log.LastSequence(); last > noted && e.log.Sync() == nil { // a failed log tells its writers
+		// A failed sync needs no report here, because the log returns the error to its writers.
+		if last := e.log.LastSequence(); last > noted && e.log.Sync() == nil {
 			e.bg.Report(e.manifest.Commit(manifest.Edit(nil).Reached(last)), "note of the commit log's end")
 		}
 	}
@@ -39,8 +41,8 @@ func manifestAdvice(e *Engine) string {
 		"were not flushed", path.Join(e.dir, manifest.Name), e.logDir)
 }
 
-// checkManifestEnd refuses a manifest that lacks edits, before the start removes any file by it: the SSTables that it
-// lists as unfinished may have become the only copies of their rows.
+// checkManifestEnd returns an error if the manifest has lost its last edits. It must run before the start deletes any file: an SSTable
+// that such a manifest lists as unfinished may have become the only copy of its rows.
 func checkManifestEnd(e *Engine, emptied bool) error {
 	if err := e.log.CheckBeginning(); err != nil {
 		return fmt.Errorf("%w. %s", err, manifestAdvice(e))

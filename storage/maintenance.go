@@ -30,7 +30,8 @@ func (e *Engine) kick() {
 	wake.Up(e.wakeCleaner)
 }
 
-// relieved is kick for a memtable that has gone. That is news for the maintenance loop only if it holds writes back.
+// relieved is called when a memtable has been freed. It wakes the cleaner, and wakes the maintenance loop only if writes are being
+// throttled.
 func (e *Engine) relieved() {
 	if wake.Up(e.wakeCleaner); e.throttle.pressure.Load() != nil {
 		wake.Up(e.throttle.wake)
@@ -146,7 +147,8 @@ func (e *Engine) checkMemory() int64 {
 func (e *Engine) freezeAll() {
 	var stores []*table.Store
 	for _, st := range e.tables.Busy() {
-		if _, dirty := st.Current().Active(); dirty && st.FlushError() == nil { // more memtables would only wait
+		// While the table's flushes fail, another frozen memtable would only wait behind them.
+		if _, dirty := st.Current().Active(); dirty && st.FlushError() == nil {
 			stores = append(stores, st)
 		}
 	}
@@ -223,8 +225,8 @@ func (e *Engine) computePressure(used int64) *pressure {
 	return nil
 }
 
-// The disk counts as full when less than a twentieth of it, and less than minFree bytes, is free besides the space that
-// flushing the memtables needs. It stops counting as full when a quarter more than that is free.
+// The disk counts as full when its free space, after subtracting what a flush of the memtables needs, is below a threshold. The threshold
+// is 1/minFreePart of the disk or minFree bytes, whichever is less. The disk stops counting as full at 1.25 times the threshold.
 const (
 	minFreePart = 20
 	minFree     = 1 << 30
@@ -285,8 +287,8 @@ func (e *Engine) releaseLog() error {
 	return e.log.Release(seq)
 }
 
-// stuck returns the error for writes while tables with failing flushes use so much memory that flushing others cannot
-// free enough; else nil.
+// stuck returns an error for writes if tables whose flushes fail hold so much memory that flushing the other tables cannot free enough.
+// Otherwise it returns nil.
 func (e *Engine) stuck() error {
 	held := int64(0)
 	var worst error

@@ -88,7 +88,7 @@ func HeldBy(e *Engine, table schema.UUID) request.Held {
 	return v.Estimate()
 }
 
-// Samplers returns the set that is told of all reads and writes.
+// Samplers returns the samplers to which the engine reports all reads and writes.
 func (e *Engine) Samplers() *sampler.Set { return &e.samplers }
 
 // Cache returns the cache of pages and key positions; nil in memory.

@@ -70,8 +70,8 @@ type Options struct {
 	// CacheSize limits the bytes of cached SSTable pages and key positions: file_cache_size plus key_cache_size. 0
 	// means a default, a negative value no cache.
 	CacheSize int64
-	// SSTableMemory limits the bytes that open SSTables keep: filters, summaries, offsets and statistics. As far as the cache
-	// can spare them, they are taken from CacheSize. 0 means a default.
+	// SSTableMemory limits the bytes that open SSTables keep in memory: filters, summaries, offsets and statistics. This memory is taken
+	// out of CacheSize, as far as the cache can spare it. 0 means a default.
 	SSTableMemory int64
 	// Handles bounds the open files of SSTables; nil means vfs.ProcessHandles.
 	Handles *vfs.Handles
@@ -80,7 +80,7 @@ type Options struct {
 	SavedCaches  savedcache.Options
 	// Tombstones limits how many tombstones a read may scan.
 	Tombstones reading.TombstoneLimits
-	// Memory is what the reads of other nodes are charged to; nil has no limit.
+	// Memory is the pool that accounts for the reads which this node serves for other nodes. Nil means no limit.
 	Memory *ram.Pool
 	// Guardrails checks the partitions of new SSTables; nil checks nothing.
 	Guardrails *guardrail.Rails
@@ -89,20 +89,20 @@ type Options struct {
 	Archive func(ctx context.Context, path, name string) error
 	// CDC configures change data capture; nil turns it off. Its folder "" means cdc_raw within the engine's folder.
 	CDC *cdc.Options
-	// Essential is a small table that takes writes on a full disk too, because making room needs them. If the log has no
-	// room, they are durable only after Sync or a flush.
+	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. If the
+	// commit log has no room, these writes are durable only after Sync or a flush.
 	Essential schema.UUID
 	// DiskLost makes the start give up the SSTables whose files are missing.
 	DiskLost bool
 	// Restored says that an operator has put a snapshot of the whole node in place. It implies DiskLost.
 	Restored bool
-	// Generation is that of the metadata log which gives the schema to Replay.
+	// Generation is the generation of the metadata log from which the schema for Replay comes.
 	Generation uint64
-	// LogLost, unless nil, is called by Replay when the commit log was emptied although it may have held writes. The
-	// next start no longer knows, so it has to make that fact durable. An error ends the replay.
+	// LogLost, unless nil, is called by Replay when the commit log was emptied although it may have held writes. The next start cannot
+	// detect the loss any more, so LogLost must record it durably. An error ends the replay.
 	LogLost func() error
-	// Damaged is told when a read first finds a live SSTable damaged, and LogFailed when the commit log fails for good.
-	// They may be nil, and must not block.
+	// Damaged is called when a read first finds a live SSTable damaged. LogFailed is called when the commit log fails for good. Both may
+	// be nil, and must not block.
 	Damaged, LogFailed func(error)
 	// Folder is the format version of the engine's folder; if nil, the engine opens it itself.
 	Folder *format.Folder
@@ -213,13 +213,15 @@ type CompactionOptions struct {
 	Bootstrapping func() bool
 	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.
 	PurgeLimit compaction.PurgeLimit
-	// Obsolete, unless nil, returns what tells the rows of a table that compactions drop, or nil for none.
+	// Obsolete, unless nil, returns a predicate for the rows of a table that compactions should drop. It returns nil if the table has no
+	// such rows.
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
 	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
 	Now func() time.Time
 	// Latest is the time for new tombstones and for numbers that must not repeat. Nil means Now.
 	Latest func() time.Time
-	// Horizon, unless nil, is the latest time by which an answer to another node may purge, whatever time its read has.
+	// Horizon, unless nil, caps the time that decides which tombstones are purged from an answer to another node, even if the read carries
+	// a later time.
 	Horizon func() time.Time
 }
 

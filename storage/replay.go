@@ -33,7 +33,8 @@ type replay struct {
 	fs      vfs.FS
 	logDir  string
 	changes *cdc.Log // nil without change data capture
-	// makeRoom is called between batches, when all mutations up to seq were given to the workers. It may wait for idle.
+	// makeRoom is called between batches, when all mutations up to seq have been given to the workers. It may call idle.Wait to wait until
+	// they are applied.
 	makeRoom func(seq uint64, idle *sync.WaitGroup) error
 
 	tables  map[schema.UUID]*replayTable
@@ -306,7 +307,7 @@ func (r *replay) apply(it *replayItem, segment []byte, sc *scratch) error {
 	return t.store.Apply(&sc.mutation, it.seq, &sc.buffers)
 }
 
-// recapture adds a replayed record that the log of changes has lost.
+// recapture adds a replayed record to the log of change data capture, which lost it in the crash.
 func (r *replay) recapture(rec commitlog.Record) error {
 	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
 		if t := r.table(id); t != nil && cdc.Captured(t.table) {

@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// SetSchema sets the tables and indexes. New tables start empty; dropped ones are freed and their files deleted. A new
-// index on a table with data receives all later writes, and BuildIndex adds the existing rows. A schema that is not a
-// later one drops no table.
+// SetSchema sets the tables and indexes. New tables start empty. Dropped tables are freed and their files deleted. A new index on a table
+// with data receives all later writes, and BuildIndex adds the existing rows. A table that s lacks counts as dropped only if s is known to
+// succeed a schema that had the table.
 func (e *Engine) SetSchema(s *schema.Snapshot) {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -111,7 +111,9 @@ func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	for _, st := range dropped {
 		run.Tables = run.Tables.With(st.ID, st.ID)
 	}
-	if e.log != nil && e.log.Failed() { // nothing is written with s, and the next start must still carry out its drops
+	// After the commit log has failed, nothing is written with s. Keep the old record, so that the next start still carries out the drops
+	// in s.
+	if e.log != nil && e.log.Failed() {
 		return
 	}
 	e.bg.Report(e.runs.Begin(run), "record of the schema's epoch")

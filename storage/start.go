@@ -16,7 +16,8 @@ import (
 // Stats reports the results of a replay.
 type Stats struct {
 	Segments, Records, Mutations int
-	// Unknown counts mutations of tables that are not in the schema; Truncated those from before a truncation or flush.
+	// Unknown counts the mutations of tables that are not in the schema. Truncated counts the mutations that were skipped because they
+	// precede a truncation or a flush.
 	Unknown, Truncated int
 	// TornBytes is the length of the incomplete record cut off from the last segment.
 	TornBytes int
@@ -147,8 +148,8 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 	return e.manifest.Commit(nil) // from now on, files with the names of removed SSTables belong to the operator
 }
 
-// voidReplacedIndexes records that the classic indexes of tables with replaced SSTables are not built. It comes before
-// other edits of the manifest, because a later start sees only the files that are newer than the last edit.
+// voidReplacedIndexes marks the classic indexes of a table as not built if an operator has replaced some of its SSTables. It must precede
+// other edits of the manifest, because a later start recognises a replaced file by its being newer than the last edit.
 func (e *Engine) voidReplacedIndexes() error {
 	var void []*index.Index
 	for st := range e.tables.All().Values() {
@@ -179,8 +180,8 @@ func (e *Engine) recallIndexes(st *table.Store, list []*table.Store) error {
 	return folder.RemoveIndexes(e.opts.FS, st.Dir, dirs)
 }
 
-// noteCleared reports whether the operator has emptied a store's folder together with the commit log, as ccm's clear does.
-// It then tells Hooks.Losing, because the other replicas may not have been cleared.
+// noteCleared reports whether the operator has emptied a store's folder together with the commit log, as ccm's clear does. If so, it calls
+// Hooks.Losing, because the other replicas may not have been cleared.
 func (e *Engine) noteCleared(st *table.Store, emptied bool) (bool, error) {
 	if !emptied || len(e.manifest.Entry(st.ID).Live) == 0 || e.opts.Restored {
 		return false, nil
@@ -219,7 +220,8 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 		if e.before != nil { // the manifest may have been deleted too
 			gone = max(gone, e.before.Truncation.Seq)
 		}
-		if e.changes != nil { // its positions are sequence numbers, and must not go back
+		// The positions of change data capture are sequence numbers of the commit log, and must not go back.
+		if e.changes != nil {
 			gone = max(gone, e.changes.Covered())
 		}
 		if emptied || e.opts.Restored || e.opts.Archive != nil { // an archive may hold segments of the former log

@@ -18,7 +18,8 @@ type writeThrottle struct {
 	space    int64         // Options.MemtableSpace
 	wake     chan struct{} // capacity 1; wakes the maintenance loop
 	pressure atomic.Pointer[pressure]
-	turn     atomic.Int64 // earliest time of the next write while writes are throttled, in Unix nanoseconds
+	// turn is the earliest time of the next write while writes are throttled, in nanoseconds since paceBase.
+	turn     atomic.Int64
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
 	backlogs backPressure
@@ -48,7 +49,7 @@ const (
 	maxSleep = 100 * time.Millisecond
 )
 
-// paceBase is the zero of writeThrottle.turn, which so follows the monotonic clock.
+// paceBase is the time from which writeThrottle.turn is measured. Measuring from it makes turn follow the monotonic clock.
 var paceBase = time.Now()
 
 // pace delays a write of the given size so that all writes together stay below rate.
@@ -108,9 +109,9 @@ func overloaded(format string, args ...any) error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf(format, args...)}
 }
 
-// maxUnseen is the fraction of the memtable space that may be written before the maintenance loop has checked again; then writers
-// wait for it. They also wait when they may have used half of the free disk space, because the log and the flush both
-// need room for each byte.
+// maxUnseen limits how far writes run ahead of the maintenance loop: when 1/maxUnseen of the memtable space has been written since the
+// last check, writers wait for the next check. They also wait when they may have used half of the free disk space, because the commit log
+// and the flush both need room for each byte.
 const maxUnseen = 8
 
 // wrote is called by the log after it has written some bytes.
@@ -132,7 +133,7 @@ func (t *writeThrottle) logRefusal(old, next *pressure) {
 	}
 }
 
-// set replaces the pressure, and lets the writers go on that the old one held.
+// set replaces the pressure, and wakes the writers that the old pressure has blocked.
 func (t *writeThrottle) set(p *pressure) {
 	old := t.pressure.Swap(p)
 	t.logRefusal(old, p)

@@ -17,9 +17,11 @@ var ErrNotDurable = errors.New("the rows are gone, but may return after a crash"
 
 // Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data back.
 //
-// With a nil ready, an error leaves the data gone from memory, but they may return at the next start. A caller who can be
-// refused gives ready. That is called when the Discard hook has succeeded and the disk has taken a write, and what it
-// writes is durable before the truncation is. After an error the data are then still there, unless it wraps ErrNotDurable.
+// If ready is nil, the data is gone from memory even after an error, but it may return at the next start.
+//
+// A caller that can accept a refusal passes ready. Truncate calls ready after the Discard hook has succeeded and a test write to the disk
+// has worked. Whatever ready writes becomes durable before the truncation does. With ready, an error means that the data is still there,
+// unless the error wraps ErrNotDurable.
 func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -55,7 +57,7 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	return err
 }
 
-// SyncManifest writes the edits of the manifest again that the disk has refused.
+// SyncManifest retries the edits of the manifest that could not be written to the disk.
 func (e *Engine) SyncManifest() error {
 	if e.manifest == nil {
 		return nil
@@ -89,8 +91,8 @@ func (e *Engine) discard(list []*table.Store) {
 	}
 }
 
-// unlessTruncated runs f while no truncation can begin. It returns ErrTruncated instead if the store has had more than
-// the given truncations.
+// unlessTruncated runs f while no truncation can begin. truncations is an earlier result of st.Truncations. If the store was truncated
+// since then, unlessTruncated returns ErrTruncated and does not run f.
 func (e *Engine) unlessTruncated(st *table.Store, truncations int64, f func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()

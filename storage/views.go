@@ -33,7 +33,7 @@ func (e *Engine) route(base token.Token, changes []request.Mutation) ([]request.
 // no other such write intervenes between reading the old rows and writing. Source:
 // org.apache.cassandra.db.Keyspace.applyInternal, db.view.TableViews.
 func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, error) {
-	// View updates may be written ahead of the base rows, so the write is judged before any is derived.
+	// View updates may be written ahead of the base rows, so check the write before deriving any update.
 	if kind == newWrite {
 		if err := e.Check(ms); err != nil {
 			return Commit{}, err
@@ -48,7 +48,8 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 	)
 	func() {
 		defer e.lockBases(ms)()
-		// It goes again if the table was truncated, or a view created or dropped. It may also have been a flush, which is harmless.
+		// Derive the updates again if the table's state changed meanwhile: it was truncated, or a view was created or dropped. A flush
+		// also causes a retry, which is harmless.
 		for again := true; again; {
 			stores := e.tables.All()
 			d = deriver{viewHost: e.views, now: e.opts.now().Unix(), local: e.opts.latest().Unix(), seen: make([]*table.State, len(ms))}
@@ -59,7 +60,8 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 			commit, again, err = e.apply(append(slices.Clip(ms), d.out...), decidedWrite, viewCheck{seen: d.seen})
 		}
 	}()
-	// A power cut may take the write back until its sync, and a view on another node would keep its part.
+	// Wait for the commit before sending updates to other nodes. Otherwise a power cut could undo the base write while a remote view keeps
+	// its update.
 	if err == nil && len(d.then) > 0 && commit.Wait() == nil {
 		for _, f := range d.then {
 			f()
@@ -74,7 +76,8 @@ const leftOutOfView = "A row is left out of a materialized view, because a value
 func (e *Engine) checkViewKeys(ms []request.Mutation) error {
 	for i := range ms {
 		m := &ms[i]
-		if len(m.Key)+len(m.Data) < materialized.MaxKey/2 { // the key is made of these bytes, and of a few for each column
+		// A view's key consists of bytes of the mutation plus a few for each column, so a mutation this small cannot exceed the limit.
+		if len(m.Key)+len(m.Data) < materialized.MaxKey/2 {
 			continue
 		}
 		st := e.tables.Get(m.Table.ID)

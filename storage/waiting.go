@@ -29,10 +29,11 @@ import (
 // journal's records have the same format as the records of the commit log.
 const waitingName = "waiting-%x.journal"
 
-// sizeSuffix ends the name of a file that says how long such a journal is, because a cut one would pass for a shorter one.
+// sizeSuffix ends the name of the file that records the length of a waiting table's journal. Without that file, a journal that damage has
+// cut short would look complete.
 const sizeSuffix = ".size"
 
-// waitingBatch is the size in bytes from which mutations are appended to such a journal.
+// waitingBatch is how many bytes of mutations a replay collects before it appends them to a waiting table's journal.
 const waitingBatch = 4 << 20
 
 func waitingPath(dir string, table schema.UUID) string {
@@ -46,7 +47,7 @@ type strays struct {
 	tables    map[schema.UUID]*stray
 }
 
-// stray is such a table.
+// stray collects the replayed mutations of one table that the schema lacks.
 type stray struct {
 	dropped bool
 	// done is the sequence number up to which the table's mutations were already flushed or truncated before the replay. last is the
@@ -93,7 +94,8 @@ func (s *strays) save(id schema.UUID, t *stray) (err error) {
 	return err
 }
 
-// finish saves the rest, and records that no later replay needs these mutations: a new table may get the same id.
+// finish saves the remaining batches. It then records in the manifest that no later replay needs these mutations, because a new table may
+// get the same id.
 func (s *strays) finish() error {
 	var ed manifest.Edit
 	for id, t := range s.tables {
@@ -150,7 +152,8 @@ func (e *Engine) openWaiting(st *table.Store) error {
 	return errors.Join(e.tables.NoteBuilt(st.Current().Indexes, false), opening.Add(st, true, &folder.Findings{}), opening.Finish(e.unopenable))
 }
 
-// admit completes the tables that openWaiting has opened, once their stores take writes. The caller holds change.
+// admit finishes the arrival of tables that the schema lacked until now: it replays their journals and builds their indexes. Call it after
+// openWaiting, once their stores accept writes. The caller holds e.change.
 func (e *Engine) admit(arrived []*table.Store) {
 	for _, st := range arrived {
 		delete(e.waiting, st.ID)
@@ -192,7 +195,8 @@ func (e *Engine) applyWaiting(st *table.Store) error {
 	return errors.Join(e.opts.FS.Remove(name), e.opts.FS.SyncDir(e.dir))
 }
 
-// forgetSize removes the note of a journal's size. If the journal is shorter, it first says that writes are lost.
+// forgetSize removes the file that records a journal's length. If the journal is shorter than recorded, it first reports that writes are
+// lost.
 func forgetSize(o *Options, journal string) error {
 	text, err := vfs.ReadSealed(o.FS, journal+sizeSuffix, 1<<10)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -41,8 +41,8 @@ func KeepSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
 // Saver makes the automatic snapshot of the SSTables in the folder of a table whose definition is gone.
 type Saver func(table, dir string, sstables []sstable.Descriptor) error
 
-// saveDropped makes up for the automatic snapshot of a table that was dropped while the node was down, or just before a
-// crash. t is the manifest's entry for that table.
+// saveDropped takes the automatic snapshot that was missed because a table was dropped while the node was down, or just before a crash. t
+// is the manifest's entry for that table.
 func (r *Root) saveDropped(table, dir string, t manifest.Entry, save Saver) error {
 	names, err := r.FS.List(dir)
 	if err != nil {
@@ -62,7 +62,8 @@ func (r *Root) saveDropped(table, dir string, t manifest.Entry, save Saver) erro
 			return err
 		}
 		for d := range t.Dead {
-			if slices.Contains(names, d.File(sstable.CompTOC)) { // which a removal deletes first
+			// A removal deletes TOC.txt first, so an SSTable that still has it is complete.
+			if slices.Contains(names, d.File(sstable.CompTOC)) {
 				tables = append(tables, d)
 			}
 		}

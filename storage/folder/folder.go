@@ -63,7 +63,8 @@ func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
 	return f.Reserve(sstable.Descriptor{Version: f.root.VersionFor(needs), Format: "big"}), nil
 }
 
-// Reserve returns like with an unused generation number. It skips numbers whose files a user has put into the folder.
+// Reserve returns a copy of the descriptor like with an unused generation number, and records it in the manifest as being written. It
+// skips numbers whose files a user has put into the folder.
 func (f *Folder) Reserve(like sstable.Descriptor) sstable.Descriptor {
 	for {
 		like.ID = strconv.FormatUint(f.nextGeneration(), 10)
@@ -71,7 +72,8 @@ func (f *Folder) Reserve(like sstable.Descriptor) sstable.Descriptor {
 			break
 		}
 	}
-	f.root.Background.Report(f.root.Manifest.Commit(manifest.Edit(nil).Begun(f.ID, like)), "manifest") // otherwise a start would take its files for a user's
+	// Without this record, a start after a crash would mistake the unfinished files for an SSTable that an operator has put there.
+	f.root.Background.Report(f.root.Manifest.Commit(manifest.Edit(nil).Begun(f.ID, like)), "manifest")
 	return like
 }
 
@@ -144,7 +146,8 @@ func (f *Folder) RemoveUnused(list []manifest.Written) (err error) {
 // damagedDir, in the folder of a table, has the SSTables that were set aside. The engine never reads or removes them.
 const damagedDir = "damaged"
 
-// SetAside links the files of an SSTable into damagedDir. That takes no room until the SSTable goes.
+// SetAside keeps a damaged SSTable for the operator by hard-linking its files into damagedDir. The links take no room until the SSTable is
+// deleted. follows is added to the log message. The SSTable of an index is only logged, because it is built again.
 func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 	if f.OfIndex {
 		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))

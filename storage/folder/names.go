@@ -22,8 +22,8 @@ const (
 	BackupsDir   = "backups"
 )
 
-// FirstParcel is the least generation number of a parcel, which carries other bytes through backups. No other SSTable
-// gets that far.
+// FirstParcel is the lowest generation number of a parcel. A parcel is a file set that is named like an SSTable, so that backups carry it,
+// but that holds other data. No real SSTable reaches this number.
 const FirstParcel = 1 << 30
 
 // lostDir is the file system's own folder if the volume is mounted at the engine's folder. The first release also moved

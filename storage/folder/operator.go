@@ -29,7 +29,8 @@ const RestoredMark = "restored"
 
 // UnknownSSTables returns the SSTables in the folder that do not belong to the engine.
 func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
-	found, err := FindSSTables(f.root.FS, f.Dir) // list the files before reading the manifest: it names every SSTable that the engine began before
+	// List the files before reading the manifest, so that the manifest names every listed SSTable that the engine is writing.
+	found, err := FindSSTables(f.root.FS, f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -39,7 +40,8 @@ func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
 		_, dead := t.Dead[d]
 		return live || dead || t.Begun[d]
 	})
-	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool { // removed since then
+	// Leave out the SSTables that the engine has deleted since the listing.
+	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool {
 		_, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 		return errors.Is(err, fs.ErrNotExist)
 	}), err
@@ -53,7 +55,8 @@ func (f *Folder) CheckNames() error {
 	return nil
 }
 
-// HasReplacedFiles returns what Recover will set Touched to, and changes nothing.
+// HasReplacedFiles reports whether an operator has replaced the files of live SSTables, as Recover will record in Touched. It changes
+// nothing.
 func (f *Folder) HasReplacedFiles() bool { return f.isTouched(f.root.Manifest.Entry(f.ID).Live) }
 
 // isTouched reports whether an operator has replaced live SSTables with others of the same names. Then indexes and caches
@@ -62,8 +65,8 @@ func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
 	return f.hasNewer(live) || len(f.overwritten(live)) > 0
 }
 
-// overwritten returns the live SSTables that no longer have their digest, each with its new one. Times cannot show a copy that
-// has kept them.
+// overwritten returns the live SSTables whose digest differs from the one in the manifest, each with its new digest. File times alone
+// would miss a replacement that was copied with its old times.
 func (f *Folder) overwritten(live map[sstable.Descriptor]manifest.Written) []manifest.Written {
 	all := slices.Collect(maps.Values(live))
 	vfs.Each(f.root.FS, len(all), func(i int) {
@@ -89,7 +92,8 @@ func (f *Folder) Enlist(ed manifest.Edit, w manifest.Written) manifest.Edit {
 	return ed.Add(f.ID, w)
 }
 
-// hasNewer reports whether files of live SSTables changed after the node stopped. Earlier versions have noted no digests.
+// hasNewer reports whether files of live SSTables changed after the node stopped. This check is needed besides the digests, because older
+// versions recorded none.
 func (f *Folder) hasNewer(live map[sstable.Descriptor]manifest.Written) bool {
 	all := slices.Collect(maps.Keys(live))
 	var newer atomic.Bool
@@ -111,7 +115,7 @@ func (f *Folder) Retire(ed manifest.Edit, d sstable.Descriptor) manifest.Edit {
 	return ed.Retire(f.ID, d, info.ModTime.UnixNano())
 }
 
-// RetireAll is Retire for all live SSTables.
+// RetireAll extends an edit by the removal of all live SSTables, whose files are deleted later.
 func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 	for d := range f.root.Manifest.Entry(f.ID).Live {
 		ed = f.Retire(ed, d)
@@ -119,9 +123,9 @@ func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 	return ed
 }
 
-// isBroughtBack reports whether an operator has put an SSTable there under the name of a dead one. It is then newer than
-// the last write of the manifest. After a step of the clock the dead one may be newer too, but it still has the time
-// at which it was retired.
+// isBroughtBack reports whether an operator has put an SSTable into the folder under the name of one that the manifest lists as removed.
+// Such a file is newer than the last write of the manifest. After a step of the clock the removed file may look newer too. It is
+// recognised by retired, the modification time that it had when it was removed.
 func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
@@ -141,10 +145,11 @@ func (f *Folder) isForeign(d sstable.Descriptor) bool {
 	return host == nil || *host != *f.root.HostID
 }
 
-// dropReplaced drops the live SSTables whose files are missing because the operator put others in their
-// place. It also deletes them from live. here lists the SSTables in the folder. Without a sign that this was intended
-// it returns an error, because rows would be lost. The dead SSTables that sweep has spared are no such sign, since a crash
-// leaves them too. After success they belong to the operator.
+// dropReplaced handles live SSTables whose files are missing because the operator put others in their place. It removes them from the
+// manifest and from live. Without a sign that this was intended it returns an error, because rows would be lost.
+//
+// here lists the SSTables in the folder. spared lists the removed SSTables whose files sweep has kept. They are no sign of intent, since a
+// crash leaves them too. After success they count as the operator's files.
 func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, spared []sstable.Descriptor,
 	meant bool, stats *Findings) error {
 	var gone []sstable.Descriptor

@@ -23,11 +23,13 @@ type Findings struct {
 	Replaced []string
 	// Overwritten names the live SSTables whose files have another content now.
 	Overwritten []string
-	// Doubtful names the removed SSTables that were complete. Nothing tells such a leftover from a copy with its old times.
+	// Doubtful names the deleted SSTables that were complete. Each was either left over by a crash or copied there by an operator with its
+	// old file times, and a start cannot distinguish the two.
 	Doubtful []string
 }
 
-// Recover cleans the folder of t at a start, and returns its live SSTables. With meant it gives up those that are missing.
+// Recover cleans the folder of t at a start, and returns its live SSTables. If meant is set, missing SSTables are expected, and are
+// dropped from the manifest instead of causing an error.
 func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[sstable.Descriptor]manifest.Written, error) {
 	live := f.root.Manifest.Entry(f.ID).Live
 	here, spared, err := f.sweep(!meant, stats)
@@ -66,9 +68,11 @@ func (f *Folder) CheckEdits(advice string) error {
 	return nil
 }
 
-// sweep deletes the dead and half-written SSTables in the folder. It returns the remaining ones, which are live
-// or belong to the operator. With spare it keeps the complete dead ones if live ones are missing, and returns them too: an
-// operator may have put a snapshot with its old file times in their place.
+// sweep deletes the files of removed and half-written SSTables in the folder. It returns the remaining SSTables in here. These are live or
+// belong to the operator.
+//
+// If spare is set and live SSTables are missing, sweep keeps the removed SSTables that are complete, and returns them in spared. An
+// operator may have restored them from a snapshot with their old file times.
 func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor]bool, spared []sstable.Descriptor, err error) {
 	names, err := f.root.FS.List(f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,7 +82,8 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		return nil, nil, err
 	}
 	here, tidy := map[sstable.Descriptor]bool{}, true
-	prefix := "" // of the names of the last SSTable's files, which are adjacent
+	// prefix is the common start of the file names of the last SSTable seen. The files of an SSTable are adjacent in names.
+	prefix := ""
 	for _, n := range names {
 		if prefix != "" && len(n) > len(prefix) && strings.HasPrefix(n, prefix) {
 			continue
@@ -94,7 +99,7 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 	}
 	f.Tidy = tidy
 	void := map[sstable.Descriptor]bool{} // value: true if the SSTable was only begun
-	// A restore has replaced the folder unless it has live SSTables, and all of them. Its files may have their old times.
+	// If the folder has no live SSTable, or lacks one, a restore may have replaced its content. Restored files may have their old times.
 	t := f.root.Manifest.Entry(f.ID)
 	replaced := len(t.Live) == 0
 	for d := range t.Live {

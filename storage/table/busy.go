@@ -30,7 +30,9 @@ func (ts *Set) Busy() []*Store {
 		if st.needsWatching() {
 			return false
 		}
-		st.busy.Store(false) // before the second look: a write that it misses finds the flag cleared
+		// Clear the flag before checking again. A write that the second check misses then finds the flag cleared, and lists the store
+		// itself.
+		st.busy.Store(false)
 		if st.needsWatching() {
 			st.busy.Store(true)
 			return false
@@ -40,7 +42,7 @@ func (ts *Set) Busy() []*Store {
 	return slices.Clone(b.list)
 }
 
-// NoteBusy makes Set.Busy return the store for as long as it needs watching.
+// NoteBusy makes Set.Busy return the store for as long as it has data in memtables or is flushed by time.
 func (st *Store) NoteBusy() {
 	if !st.busy.Load() {
 		st.set.busy.add(st)

@@ -111,8 +111,8 @@ type compactionMoment struct {
 // Tables implements compaction.Moment.
 func (m *compactionMoment) Tables() []compaction.Live { return m.live }
 
-// MemtableMin implements compaction.Moment. Log records that are not in SSTables yet are in the memtables, so these
-// cover them.
+// MemtableMin implements compaction.Moment. It need not look at the commit log, because every record that is not in an SSTable yet is in a
+// memtable.
 func (m *compactionMoment) MemtableMin() int64 {
 	least := m.v.Mem.MinTimestamp()
 	for _, f := range m.v.Frozen {

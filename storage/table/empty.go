@@ -2,8 +2,8 @@ package table
 
 import "github.com/helenusdb/helenus/storage/manifest"
 
-// Empty voids the data of some stores and their indexes in one step. With gone set, they accept no more writes.
-// After an error the data are gone from memory, but may return at the next start.
+// Empty discards the data of some stores and their indexes in one step. If gone is set, the tables are being dropped and accept no more
+// writes. After an error the data is gone from memory, but may return at the next start.
 func (ts *Set) Empty(list []*Store, gone bool) error {
 	var all []*Store
 	for _, st := range list {

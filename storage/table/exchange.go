@@ -11,11 +11,15 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Exchange removes some live SSTables, named as by Descriptor.String, and adds others, in one durable edit. If one to
-// remove is not live (ErrNotLive), or after any other error, nothing has changed and the files to add still belong to
-// the caller. Removed files are deleted when their last reader has finished. void lists SSTables in the folder that are
-// not live: the same edit marks their files for deletion. SSTables that replace none come from elsewhere, so the edit
-// also marks the classic indexes as not built: call it within Adopt.
+// Exchange removes some live SSTables and adds others, in one durable edit of the manifest. removed holds names as Descriptor.String gives
+// them. Removed files are deleted when their last reader has finished. void lists SSTables in the folder that are not live, and the same
+// edit marks their files for deletion.
+//
+// It returns ErrNotLive if an SSTable to remove is not live. After any error nothing has changed, and the files to add still belong to the
+// caller.
+//
+// If removed is empty, the added SSTables come from elsewhere, such as an import or a stream. The edit then also marks the classic indexes
+// as not built, and the call must be made within Store.Adopt.
 func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, void []sstable.Descriptor) error {
 	files := make([]*File, 0, len(added))
 	defer func() {
@@ -141,7 +145,7 @@ func (ts *Set) checkLive(st *Store) {
 // ExpiryCapped is the warning when an SSTable that expires late is rewritten.
 const ExpiryCapped = "An SSTable is written again in the format nb. Its data that were to expire after 2038-01-19 now expire on that day"
 
-// tellLateExpiry warns when SSTables come or go whose expiry times the engine cannot write.
+// tellLateExpiry logs a warning for each added or removed SSTable that has expiry times after 2038, if the engine cannot write such times.
 func (ts *Set) tellLateExpiry(added, removed []*File) {
 	tell := func(text string, files []*File) {
 		for _, f := range files {
@@ -154,7 +158,8 @@ func (ts *Set) tellLateExpiry(added, removed []*File) {
 	tell(ExpiryCapped, removed)
 }
 
-// Prepare tells Events.Opened of an SSTable ahead of its Exchange, which then has less to do and reports any error.
+// Prepare calls Events.Opened for an SSTable before it is passed to Exchange, so that Exchange has less to do. Prepare ignores errors,
+// because Exchange reports them.
 func (ts *Set) Prepare(st *Store, w manifest.Written) {
 	if f, err := ts.openTable(st, manifest.Written{Descriptor: w.Descriptor}); err == nil {
 		ts.opts.Opened(f, false)

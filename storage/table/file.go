@@ -28,7 +28,7 @@ type File struct {
 	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
-	// refs counts the sets of live SSTables that have the file, and the callers of Hold.
+	// refs counts the sets of live SSTables that contain the file, plus the callers of Hold that have not released it.
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.
 	drop atomic.Pointer[func(*File)]
@@ -150,7 +150,7 @@ func (f *File) CountHit() { f.filterTrue.Add(1) }
 // CountFalsePositive counts a lookup that the Bloom filter has let pass in vain.
 func (f *File) CountFalsePositive() { f.filterFalse.Add(1) }
 
-// Outdated reports whether a rewrite would give the SSTable another version.
+// Outdated reports whether the SSTable would be written in another format version if it were rewritten now.
 func (f *File) Outdated() bool {
 	return f.Descriptor().Version != f.store.set.root.VersionFor(f.reader.Needs())
 }

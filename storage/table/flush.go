@@ -257,7 +257,7 @@ func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
 	return f, err
 }
 
-// EncodingOf returns the minimums that the file stores times relative to.
+// EncodingOf returns the minimum timestamp, deletion time and TTL of s. An SSTable stores its times as differences from these.
 func EncodingOf(s row.Stats) sstable.EncodingStats {
 	out := sstable.DefaultEncodingStats
 	if s.MinTimestamp != row.NoStats.MinTimestamp {
@@ -291,8 +291,8 @@ func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	}
 }
 
-// FlushedUpTo returns the sequence number up to which the log is no longer needed by the stores that list returns
-// while nobody writes.
+// FlushedUpTo returns the sequence number up to which some stores no longer need the commit log. list returns these stores, and is called
+// while writes are blocked.
 func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()

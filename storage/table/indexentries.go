@@ -150,7 +150,8 @@ func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Bui
 	m := b.Mutation()
 	mem := x.store.Current().Mem
 	first := mem.Clean()
-	if mem.wrote(1); first { // a build or a read writes entries, although the table has no write
+	// An index build or a read can write entries without any write to the base table, so list the base table as busy here.
+	if mem.wrote(1); first {
 		if base := x.set.Get(x.base.ID); base != nil {
 			base.NoteBusy()
 		}

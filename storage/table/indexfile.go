@@ -26,7 +26,8 @@ type fileIndexes struct {
 // set replaces the open file, which is closed as soon as no search holds it. x may be nil.
 func (i *fileIndexes) set(x *attached.File) {
 	old := i.file.Swap(x)
-	if old.Shared() { // a search does not hold the SSTable, whose files may be deleted next
+	// A search still uses the old file. It does not hold the SSTable, whose files may be deleted next, so keep the descriptor open.
+	if old.Shared() {
 		old.Pin()
 	}
 	old.Release()
@@ -44,16 +45,17 @@ func (f *File) Indexes() *attached.File {
 	return f.indexes.file.Load()
 }
 
-// HoldIndexes returns the index file for a search, which releases it; nil if there is none.
+// HoldIndexes returns the index file for a search, or nil if there is none. The caller must release the file.
 func (f *File) HoldIndexes() *attached.File {
 	for {
-		if x := f.Indexes(); x == nil || x.Hold() { // else it was just replaced
+		// Hold fails if the file was just replaced. The loop then takes the new one.
+		if x := f.Indexes(); x == nil || x.Hold() {
 			return x
 		}
 	}
 }
 
-// forsakeIndexes closes the index file if there is an error, so that it is built again.
+// forsakeIndexes closes the index file if err is not nil, so that the file is built again.
 func (f *File) forsakeIndexes(err error) {
 	if err != nil {
 		f.indexes.set(nil)
@@ -85,7 +87,7 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	// A start does not read the whole file, so without a sync only a search would find what a power cut has torn.
+	// Sync the file, because a start does not read all of it. If a power cut tore it, only a later search would notice.
 	if err = write(io.NewOffsetWriter(out, 0)); err == nil {
 		err = out.Sync()
 	}
@@ -94,7 +96,8 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 		err = f.fs.Rename(name, f.indexName())
 	}
 	if err != nil {
-		_ = f.fs.Remove(name) // else it goes with the SSTable
+		// If the removal fails, the file is deleted together with the SSTable.
+		_ = f.fs.Remove(name)
 		return err
 	}
 	return f.openIndexes()
@@ -114,7 +117,7 @@ func (f *File) RemoveIndexes() error {
 	return nil
 }
 
-// hasGraphs reports whether one of some live SSTables has a graph.
+// hasGraphs reports whether any of the named live SSTables has a graph for vector search.
 func hasGraphs(st *Store, names []string) bool {
 	return slices.ContainsFunc(st.Current().SSTables, func(t SSTable) bool {
 		linked, _ := t.indexes.file.Load().Graphs()

@@ -17,8 +17,8 @@ type liveSet struct {
 	held  request.Held
 	// depth is the number of SSTables that cover a token, averaged over the ring.
 	depth float64
-	// refs counts the users of the states, and the store while one of them is current. While it is positive, the set has
-	// a reference to each SSTable.
+	// refs counts the users of all states that share this set, plus one while such a state is the store's current state. While refs is
+	// positive, the set holds a reference to each SSTable.
 	refs atomic.Int64
 }
 
@@ -93,10 +93,12 @@ func (v *State) Depth() float64 {
 	return v.live.depth
 }
 
-// FewSSTables are checked one by one as fast as a search finds them, so an Excerpt of them has them all.
+// FewSSTables is the number of SSTables up to which checking each one is as fast as searching the interval tree. An Excerpt of such a
+// state keeps all its SSTables.
 const FewSSTables = 8
 
-// Excerpt is the memory of a state that has only some SSTables of another. The zero value is ready. It must not be copied.
+// Excerpt is reusable memory for a copy of a State that has only some of its SSTables. The zero value is ready to use. It must not be
+// copied.
 type Excerpt struct {
 	state     State
 	positions []int32
@@ -105,8 +107,8 @@ type Excerpt struct {
 	positionsRoom [2 * FewSSTables]int32
 }
 
-// At returns a state that reads like v for the partitions of a token, but lacks most SSTables that cannot have them. It is
-// valid as long as v and until the next call, and must not be released.
+// At returns a copy of v without most of the SSTables that cannot contain the token. Reads of that token's partitions give the same
+// results as in v. The copy is valid until v is released or At is called again, and must not be released itself.
 func (x *Excerpt) At(v *State, tok token.Token) *State {
 	if len(v.SSTables) <= FewSSTables || v.live == nil {
 		return v
@@ -133,7 +135,8 @@ func (x *Excerpt) of(v *State) *State {
 	return &x.state
 }
 
-// Within is Excerpt.At for a span of tokens.
+// Within returns a copy of v without most of the SSTables that lie outside a span of tokens. The copy is valid until v is released, and
+// must not be released itself.
 func (v *State) Within(s interval.Span) *State {
 	if len(v.SSTables) <= FewSSTables || v.live == nil || s == (interval.Span{Last: math.MaxUint64}) {
 		return v

@@ -109,7 +109,8 @@ func (o *obsoleteFiles) deleteIn(dir string, files []*File) error {
 			o.root.RemoveEmpty(dir)
 			dir = path.Dir(dir)
 		}
-		o.root.RemoveDropped(dir) // a table that lives on still uses its folder
+		// This does nothing if only an index was dropped, because its table still uses the folder.
+		o.root.RemoveDropped(dir)
 	}
 	return nil
 }

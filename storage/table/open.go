@@ -36,7 +36,8 @@ type pendingFile struct {
 // NewOpening returns an Opening without stores.
 func (ts *Set) NewOpening() *Opening { return &Opening{set: ts} }
 
-// Add cleans the folder of a store and notes its live SSTables. With meant it gives up those that are missing.
+// Add cleans the folder of a store and notes its live SSTables. If meant is set, missing SSTables are expected, and are dropped from the
+// manifest instead of causing an error.
 func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	live, err := st.Recover(st.Schema(), meant, found)
 	if err != nil {
@@ -51,8 +52,8 @@ func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	return nil
 }
 
-// Finish opens the SSTables side by side, and gives them to their stores. unopenable is told of an SSTable that cannot be
-// opened, and returns nil to go on without it.
+// Finish opens the SSTables in parallel, and gives them to their stores. It calls unopenable for each SSTable that cannot be opened, and
+// goes on without that SSTable if the result is nil.
 func (o *Opening) Finish(unopenable func(*Store, sstable.Descriptor, error) error) error {
 	ts := o.set
 	vfs.Each(ts.root.FS, len(o.pending), func(i int) {

@@ -8,8 +8,8 @@ import (
 // recentWindow is the period that recent covers.
 const recentWindow = 5 * time.Minute
 
-// recent keeps the mean and maximum of values from the last recentWindow, and from up to the same time before. The zero
-// value is empty. It is safe for concurrent use.
+// recent keeps the mean and maximum of the values in the current and the previous window, which each last recentWindow. The zero value is
+// empty. It is safe for concurrent use.
 type recent struct {
 	mu          sync.Mutex // guards the rest
 	began       time.Time  // start of the current window

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Replace changes the schema from before to after, between two writes. next has the stores of the new schema, and
-// changed the new definitions of altered tables. It returns the classic indexes that the altered tables had.
+// Replace changes the schema from before to after, while no write is in progress. next holds the stores of the new schema. changed holds
+// the new definitions of the altered tables. It returns the classic indexes that the altered tables had before.
 func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Store]*schema.Table) map[*Store][]*index.Index {
 	ts.indexed.Store(indexedAfter(*ts.indexed.Load(), before, after, next))
 	changes := make(map[*Store]func(*State), len(changed))
@@ -44,8 +44,8 @@ func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Sto
 	return &next
 }
 
-// redefined returns the function that changes state v to a new definition of its table. Until it is applied, only
-// memtables may change.
+// redefined returns a function that changes the state v to a new definition of its table. Until that function is applied, the SSTables and
+// indexes of the store must not change, but its memtables may.
 func redefined(v *State, t *schema.Table, indexes []*index.Index) func(*State) {
 	tables := make([]SSTable, len(v.SSTables))
 	for i := range v.SSTables {

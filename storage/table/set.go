@@ -34,14 +34,15 @@ var (
 
 // Options configure a Set. In memory only Root, TTLs, Partitioner and Events are needed.
 type Options struct {
-	Root            *folder.Root
-	TTLs            *manifest.TTLs
-	Partitioner     token.Partitioner
-	Cache           *cache.Cache
-	Waits           *sstable.DiskWaits
-	Budget          *sstable.Budget // bounds the memory of SSTables; nil has no limit
-	Handles         *vfs.Handles    // bounds their descriptors; nil has no limit
-	Rows            *RowCache       // nil for none
+	Root        *folder.Root
+	TTLs        *manifest.TTLs
+	Partitioner token.Partitioner
+	Cache       *cache.Cache
+	Waits       *sstable.DiskWaits
+	Budget      *sstable.Budget // bounds the memory of SSTables; nil has no limit
+	// Handles bounds the open file descriptors of SSTables; nil has no limit.
+	Handles         *vfs.Handles
+	Rows            *RowCache // nil for none
 	Guardrails      *guardrail.Rails
 	FlushWriters    int
 	ColumnIndexSize func() int64
@@ -54,16 +55,17 @@ type Options struct {
 	Events
 }
 
-// Events are told what happens in a Set. Only Damaged may be nil. They must not change the Set.
+// Events holds the callbacks by which a Set reports what happens in it. Only Damaged may be nil. They must not change the Set.
 type Events struct {
-	// Opened is told of a new SSTable before it becomes live. graphs says that it replaces one with a vector graph.
+	// Opened is called for a new SSTable before it becomes live. graphs says that it replaces an SSTable that has a vector graph.
 	Opened func(f *File, graphs bool)
-	// Flushed is told of the SSTable that has replaced a memtable, and Changed of each new set of live SSTables.
+	// Flushed is called with the SSTable that has replaced a memtable.
 	Flushed func(*File)
+	// Changed is called each time a store's set of live SSTables has changed.
 	Changed func(*Store)
-	// Freed says that memtables have gone. Due says that a flush has failed, or that files wait for DeleteObsolete.
+	// Freed is called when memtables have been freed. Due is called when a flush has failed, or when files wait for DeleteObsolete.
 	Freed, Due func()
-	// Damaged is told when a read first finds an SSTable damaged.
+	// Damaged is called when a read first finds an SSTable damaged.
 	Damaged func(error)
 }
 
@@ -139,7 +141,7 @@ type Definitions = persistent.Map[schema.UUID, *schema.Table]
 // Stores holds stores by the ids of their tables.
 type Stores = persistent.Map[schema.UUID, *Store]
 
-// Stop waits for the flushes that are running. No other begins.
+// Stop waits for the running flushes to end, and prevents new ones.
 func (ts *Set) Stop() {
 	q := &ts.flushes
 	q.mu.Lock()

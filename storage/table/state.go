@@ -27,15 +27,16 @@ type State struct {
 	Layout   *row.Layout
 	// Rebuilding says that the unbuilt indexes were usable before the last start and are being rebuilt.
 	Rebuilding bool
-	// These are for the row cache, and 0 without one: RowCacheID and SetID identify the table definition and the set of
-	// SSTables; CachedRows is the number of rows cached per partition.
+	// RowCacheID identifies the table definition in the row cache, and SetID identifies the set of SSTables. CachedRows is the number of
+	// rows cached per partition. All three are 0 without a row cache.
 	RowCacheID, SetID uint64
 	CachedRows        int
 	// live is nil without SSTables, and in the results of Excerpt.At and Within.
 	live *liveSet
 }
 
-// SSTable is an SSTable, read with the columns of the table's current definition. Err says why that is impossible.
+// SSTable is a live SSTable, with a Projection that reads it by the table's current definition. Err is set if the SSTable cannot be read
+// by that definition.
 type SSTable struct {
 	*File
 	Projection *sstable.Projection
@@ -77,7 +78,7 @@ func (v *State) Files() []*File {
 	return out
 }
 
-// Held is SSTables that stay readable until Release. Unlike a State, it keeps no memtable and no other SSTable alive.
+// Held is a list of SSTables that stay readable until Release. Unlike a State, it keeps no memtable and no other SSTable alive.
 type Held []*File
 
 // Hold returns the SSTables of v. The caller holds v during the call.

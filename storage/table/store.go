@@ -183,8 +183,8 @@ func (st *Store) swap(change func(*State)) {
 	}
 }
 
-// assignCacheIDs sets the row cache numbers of a read state that is to replace old: rows identifies the table definition, set
-// the set of SSTables.
+// assignCacheIDs sets the row cache fields of the state next, which is about to replace old. It assigns a new RowCacheID if the table
+// definition has changed, and a new SetID if the SSTables have changed.
 func (st *Store) assignCacheIDs(old, next *State, sameSSTables bool) {
 	if st.rows == nil {
 		return
@@ -216,8 +216,8 @@ func cachedRows(t *schema.Table) int {
 	}
 }
 
-// EachFile calls work for each SSTable that is live now and still is at its turn. It holds one SSTable at a time, so
-// that compactions can delete the others.
+// EachFile calls work for each SSTable that is live now, and skips any that is no longer live when its turn comes. It holds one SSTable at
+// a time, so that compactions can delete the others.
 func (st *Store) EachFile(work func(*File) error) (err error) {
 	for _, f := range st.Current().Files() {
 		if !f.Obsolete() && f.Hold() {

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// ttlRecord describes the TTLs of all values that a table has had, also of overwritten ones. An expired value may be
-// purged without a repair only if nothing that it hides on another replica can live longer.
+// ttlRecord describes the TTLs of all values that a table has ever had, including overwritten ones. An expired value may hide an older
+// value on another replica. So it may be purged without a repair only when no such older value can still be alive.
 type ttlRecord struct {
 	longest  atomic.Int32 // row.Forever once a value had no TTL
 	expiring atomic.Bool  // a value had a TTL
