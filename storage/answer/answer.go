@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Answer is the first part of a replica's data for a read.
+// Answer is a replica's data for a read. It holds all of that data, or only the beginning if a limit was reached.
 type Answer struct {
 	// Partitions are in reading order.
 	Partitions []Partition
@@ -25,25 +25,25 @@ type Answer struct {
 	More bool
 	// Size is the length of the partitions' encoding, if they were decoded.
 	Size int
-	// Paid is the memory of the answer. Its reader closes it.
+	// Paid accounts for the memory of the answer. Whoever reads the answer must close it.
 	Paid ram.Tab
 }
 
-// Partition is the first part of a partition.
+// Partition is one partition of an answer. Unless Whole is set, it holds only the first of the requested rows.
 type Partition struct {
 	Key      []byte
 	Token    token.Token
 	Deletion row.Deletion
 	Static   *row.Row // nil for none
-	// Items are rows and range tombstone markers. If Whole is set, they are all that the read asks for. Otherwise they
-	// end with the last row, and a range deletion that is open there is closed after it; without any row, nothing is
-	// known about the rows.
+	// Items are rows and range tombstone markers. If Whole is set, they are all that the read asks for. Otherwise they are complete only
+	// up to their last row, and a marker after that row closes any range deletion that is open there. If such a list has no row, nothing
+	// is known about the partition's rows.
 	Items []row.Unfiltered
 	Whole bool
-	// End is the clustering at which a merged partition ends, unless it is whole. Items lack that row if another answer
-	// has deleted it. It is not encoded.
+	// End is the last clustering that a merged partition covers, if it is not whole. Items lacks that row if another replica's answer has
+	// deleted it. End is not encoded.
 	End [][]byte
-	// Doubted says that the replicas of a search have not all found these rows. It is not encoded.
+	// Doubted says that not all replicas of a search have returned these rows. It is not encoded.
 	Doubted bool
 }
 
@@ -111,7 +111,8 @@ func Decode(b []byte, t *schema.Table) (*Answer, error) { return DecodeFor(ram.A
 // The memory of a decoded partition, and of a row or marker without its cells.
 const partitionBytes, itemBytes = 128, 256
 
-// DecodeFor is Decode for a request, which pays for b and for the result. See Answer.Paid.
+// DecodeFor decodes an answer as Decode does, and charges the memory of b and of the result to account. The caller releases that memory by
+// closing Answer.Paid.
 func DecodeFor(account ram.Account, b []byte, t *schema.Table) (*Answer, error) {
 	a := &Answer{Paid: account.Tab(), Size: len(b)}
 	var r decoder
@@ -132,7 +133,7 @@ func DecodeFor(account ram.Account, b []byte, t *schema.Table) (*Answer, error) 
 	return a, nil
 }
 
-// decoder is a reader that pays for what it decodes, if the answer is large.
+// decoder is a row.Reader that charges the memory of what it decodes to tab, if the answer is large.
 type decoder struct {
 	row.Reader
 	large   bool

@@ -7,14 +7,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Chain makes the answer to a read with Within from the answers to its ranges.
+// Chain builds the answer to a read of several ranges (request.Read.Within) by joining the answers to the single ranges.
 type Chain struct {
-	rd          *request.Read
-	out         []byte
-	partitions  int
-	rows, bytes int // what may follow
-	added       int // the number of ranges
-	short       bool
+	rd         *request.Read
+	out        []byte
+	partitions int
+	// rows and bytes are how much more the joined answer may hold.
+	rows, bytes int
+	// added is the number of ranges whose answers were added.
+	added int
+	short bool
 }
 
 // NewChain returns an empty chain.
@@ -32,7 +34,7 @@ func (c *Chain) Left() int {
 	return len(c.rd.Within) - c.added
 }
 
-// Read returns the read of the i-th of those ranges.
+// Read returns the read of one range that was not added yet. i is 0 for the next range.
 func (c *Chain) Read(i int) *request.Read {
 	one := *c.rd
 	one.Range, one.Within, one.RowLimit, one.MaxBytes = c.rd.Within[c.added+i], nil, c.rows, c.bytes

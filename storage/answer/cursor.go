@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Cursor reads an encoded answer partition by partition. So a coordinator decodes only one of equal partitions, and none
-// that it does not need.
+// Cursor reads an encoded answer partition by partition. With it, a coordinator decodes a partition only once if several replicas returned
+// the same bytes, and does not decode partitions that it does not need.
 type Cursor struct {
 	in         decoder
 	clustering int
@@ -20,7 +20,7 @@ type Cursor struct {
 	Token token.Token
 }
 
-// Open begins to read b. tab pays for b and for the partitions that are taken.
+// Open begins to read b. The memory of b and of the partitions that Take decodes is charged to tab.
 func (c *Cursor) Open(b []byte, t *schema.Table, tab *ram.Tab) {
 	c.clustering = len(t.Clustering)
 	c.more, c.left = c.in.begin(b, tab)
@@ -45,7 +45,8 @@ func (c *Cursor) look() {
 // Ended reports whether no partition is left.
 func (c *Cursor) Ended() bool { return c.left == 0 || c.in.Bad }
 
-// Short reports whether the answer has ended before all that was asked. It says nothing of later partitions then.
+// Short reports whether the cursor is at the end of an answer that stopped before covering the whole read. Nothing is then known about the
+// replica's later partitions.
 func (c *Cursor) Short() bool { return c.left == 0 && c.more || c.in.Bad }
 
 // Before reports whether the next partition of c comes before the next partition of other.
@@ -56,7 +57,8 @@ func (c *Cursor) Before(other *Cursor) bool {
 // Take decodes the next partition into p, and returns its encoding.
 func (c *Cursor) Take(p *Partition) []byte {
 	before := c.in.B
-	c.in.pay(2 * partitionBytes) // its list grows
+	// Charge twice the size, because the caller appends the partition to a growing slice.
+	c.in.pay(2 * partitionBytes)
 	p.decode(&c.in, c.clustering)
 	encoded := before[:len(before)-len(c.in.B)]
 	c.left--
@@ -64,7 +66,7 @@ func (c *Cursor) Take(p *Partition) []byte {
 	return encoded
 }
 
-// Skip passes the next partition if it has this encoding, and reports whether it had.
+// Skip skips the next partition if its encoding equals encoded, and reports whether it did.
 func (c *Cursor) Skip(encoded []byte) bool {
 	if c.Ended() || !bytes.HasPrefix(c.in.B, encoded) {
 		return false
@@ -75,5 +77,5 @@ func (c *Cursor) Skip(encoded []byte) bool {
 	return true
 }
 
-// Err returns row.ErrEncoding or the refusal of memory, after which no partition is valid.
+// Err returns row.ErrEncoding for a malformed answer, or the error of a refused memory charge. After an error no partition is valid.
 func (c *Cursor) Err() error { return c.in.err() }

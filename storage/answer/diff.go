@@ -41,7 +41,8 @@ type differ struct {
 	changed  bool
 }
 
-// partition writes what t lacks of m, and reports whether there was anything.
+// partition adds to the builder the data that the merged partition m has and the replica's partition t lacks. It reports whether there was
+// any.
 func (d *differ) partition(m, t *Partition) bool {
 	d.b.Reset(d.l.Table, m.Key, m.Token)
 	d.changed = false
@@ -57,7 +58,7 @@ func (d *differ) partition(m, t *Partition) bool {
 	return d.changed
 }
 
-// rows writes what theirs lacks of merged; both lists have the same order.
+// rows adds to the builder the row data that merged has and the replica's list theirs lacks. Both lists have the same order.
 func (d *differ) rows(merged, theirs []row.Unfiltered) {
 	for i := range merged {
 		r := merged[i].Row
@@ -75,7 +76,8 @@ func (d *differ) rows(merged, theirs []row.Unfiltered) {
 	}
 }
 
-// row writes what t, which may be nil, lacks of m. open starts the row in the builder.
+// row adds to the builder the data that the merged row m has and the replica's row t lacks. t may be nil. open starts the row in the
+// builder.
 func (d *differ) row(m, t *row.Row, open func()) {
 	if t == nil {
 		t = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
@@ -131,8 +133,8 @@ func sameCell(a, b *row.Cell) bool {
 	return a.Timestamp == b.Timestamp && a.TTL == b.TTL && a.Local == b.Local && bytes.Equal(a.Value, b.Value)
 }
 
-// ranges writes the range deletions that theirs lacks. Between any two positions where a deletion begins or ends on
-// either side, it writes m's deletion if that is newer.
+// ranges adds to the builder the range deletions that the merged partition m has and the replica's partition t lacks. It walks the
+// intervals between the markers of both partitions, and adds m's deletion for an interval if it is newer than t's.
 func (d *differ) ranges(m, t *Partition) {
 	ours, theirs := markers(m.Items), markers(t.Items)
 	mine, their := row.Live, row.Live

@@ -72,7 +72,7 @@ type encoder struct {
 	out []byte
 	l   *row.Layout
 	rd  *request.Read
-	// rows is the number of live rows that may follow, inPartition the number per partition; 0 means no limit.
+	// rows is the number of live rows that the answer may still take. inPartition is the limit of live rows per partition, or 0 for none.
 	rows, inPartition int
 	maxBytes          int
 	row, static       row.Row
@@ -80,7 +80,7 @@ type encoder struct {
 	tab               ram.Tab
 }
 
-// makeRoom pays for the encoding of a row.
+// makeRoom charges the memory that the encoding of a row will need, and grows the buffer for a large row.
 func (e *encoder) makeRoom(r *row.Row) error {
 	const cellBytes = 12
 	n := len(r.Cells) * cellBytes
@@ -116,7 +116,8 @@ func (e *encoder) partition(p *row.Partition) error {
 			}
 		}
 	}
-	if live > 0 { // and the read needs no more rows
+	// A live static row is enough for a DISTINCT read, so skip the partition's rows.
+	if live > 0 {
 		e.rows--
 		e.out = append(e.out, itemEnd)
 		return nil

@@ -108,7 +108,8 @@ func MergePartition(l *row.Layout, parts []*Partition, reversed bool) (*Partitio
 	return out, m.Rows.Err()
 }
 
-// Last returns the clustering after which a partition goes on that is not whole, or nil.
+// Last returns the clustering of the last row that the partition covers, or nil. If the partition is not whole, the next read continues
+// after that row.
 func (p *Partition) Last() [][]byte {
 	if r := p.last(); r != nil {
 		return r.Clustering

@@ -52,8 +52,9 @@ func AppendRows(dst []byte, rd *request.Read, it row.Iterator) ([]byte, error) {
 	return dst, it.Err()
 }
 
-// shown returns the cells of a live row that a read asks for, in buf. What else a replica has read depends on where its data lie,
-// and would make equal rows differ. A row without such cells stays as it is, because the rest shows that it exists.
+// shown returns a live row reduced to the cells that the read asks for, built in buf. Which other cells a replica has read depends on how
+// its data is spread over SSTables, so including them would make equal rows differ. A row without any requested cell is returned
+// unchanged, because its other content shows that it exists.
 func shown(buf, r *row.Row, rd *request.Read) *row.Row {
 	*buf = row.Row{Clustering: r.Clustering, Liveness: row.NoLiveness, Deletion: row.Live, Cells: buf.Cells[:0]}
 	if rd.Table.IsStrict() {
@@ -70,7 +71,8 @@ func shown(buf, r *row.Row, rd *request.Read) *row.Row {
 	return buf
 }
 
-// Shows reports whether a replica's part of a partition, from AppendRows, has all of the merged one. part may be nil.
+// Shows reports whether a replica's version of a partition, as AppendRows encoded it, contains all rows of the merged partition. part may
+// be nil.
 func Shows(part, merged *Partition) bool {
 	if part == nil || len(part.Items) < len(merged.Items) || (part.Static == nil) != (merged.Static == nil) {
 		return false

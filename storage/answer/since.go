@@ -6,9 +6,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Since returns the part of an answer that has a timestamp of least or more. Only such data can hide such data. So replicas
-// that agree on them get the same result, whichever older data their answers have. Partitions of which nothing is left are
-// dropped. The result shares a's memory.
+// Since returns the part of an answer whose timestamps are at or above least. Older data cannot hide newer data. So replicas that agree on
+// the newer data get the same result, whatever older data their answers have. Partitions that become empty are dropped. The result shares
+// a's memory.
 func (a *Answer) Since(least int64) *Answer {
 	out := &Answer{More: a.More}
 	for i := range a.Partitions {
@@ -19,7 +19,7 @@ func (a *Answer) Since(least int64) *Answer {
 	return out
 }
 
-// Since is Answer.Since for one partition.
+// Since returns the part of a partition whose timestamps are at or above least.
 func (p *Partition) Since(least int64) Partition {
 	out := Partition{Key: p.Key, Token: p.Token, Whole: p.Whole, Deletion: deletionSince(p.Deletion, least), Static: rowSince(p.Static, least)}
 	for _, u := range p.Items {

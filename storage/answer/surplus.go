@@ -8,8 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Surplus returns the mutations that delete the data which ours has and theirs has no version of, if their timestamps are
-// below before or above after. They delete nothing that theirs has. before returns 0 for a partition to leave alone.
+// Surplus returns mutations that delete the data which ours has and theirs lacks in any version. Only data with a timestamp below
+// before(token) or above after is deleted. The mutations delete nothing that theirs has. before returns 0 for a partition that must be
+// left alone.
 func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
 	next := 0
 	for i := range ours.Partitions {
@@ -60,14 +61,14 @@ func (s *surplus) partition(p, other *Partition) bool {
 	return s.found
 }
 
-// row deletes the surplus of r over t, which may be nil.
+// row adds deletions for the data that the row r has and the other replica's row t lacks. t may be nil.
 func (s *surplus) row(r, t *row.Row, static bool) {
 	if t == nil {
 		t = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 	}
 	kept := row.NoStats
 	kept.AddRow(t)
-	// Only a deletion of the row removes its marker, and lets a counter be used again.
+	// Prefer deleting the whole row: only that removes the row marker, and lets a counter be used again.
 	whole := row.NoTimestamp
 	if at := r.Liveness.Timestamp; s.old(at) && at < kept.MinTimestamp {
 		whole = at

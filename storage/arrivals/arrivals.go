@@ -23,7 +23,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Nothing is Baseline.Oldest while no data have arrived.
+// Nothing is the value of Baseline.Oldest while no data has arrived.
 const Nothing = math.MaxInt64
 
 // Baseline is what a replica knows of a range since its last scheduled repair.
@@ -33,7 +33,7 @@ type Baseline struct {
 	Round schema.UUID `json:"round"`
 	// Oldest is the lowest timestamp of the data that have arrived since the round began, in any range of the table.
 	Oldest int64 `json:"oldest"`
-	// Full is when the last round began that compared all data of the range.
+	// Full is the start time of the last repair round that compared all data of the range.
 	Full time.Time `json:"full"`
 }
 
@@ -48,7 +48,7 @@ type Tracker struct {
 
 // record is the state of a table that has had a scheduled repair.
 type record struct {
-	// The record is valid for this store, while that has had so many truncations.
+	// The record is valid only for this store, and only while store.Truncations still returns truncations.
 	store       *table.Store
 	truncations int64
 	// known has the ids of the SSTables whose data the baselines account for. The value is true if the SSTable must be
@@ -89,11 +89,12 @@ func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, roun
 	return Baseline{}, false
 }
 
-// worthFlushing is the bytes of SSTables that a memtable must make each round read again before it is flushed for that.
+// worthFlushing is a threshold in bytes. A stale memtable is flushed if its old timestamps make each repair round read more than this much
+// of the SSTables again.
 const worthFlushing = 1 << 20
 
-// holdsBack reports whether a store's memtable is older than stale and makes each round read SSTables again. All that is
-// in a memtable counts as just arrived, so the memtable of an idle table would do that for ever.
+// holdsBack reports whether a store's memtable is older than stale and makes each repair round read SSTables again. Everything in a
+// memtable counts as newly arrived. Without a flush, the memtable of an idle table would cause these reads for ever.
 func holdsBack(st *table.Store, stale time.Duration) bool {
 	v := st.Acquire()
 	defer v.Release()

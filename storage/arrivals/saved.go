@@ -18,8 +18,8 @@ const fileName = "arrivals.json"
 
 // saved is the entry of a table in the file.
 type saved struct {
-	// SSTables is a checksum of the list of SSTables. The baselines hold only for exactly these. So they lapse after a
-	// restore, and after a run that has ended in a crash or was made by an earlier version, unless that changed no SSTable.
+	// SSTables is a checksum of the list of SSTables. The baselines are valid only for exactly that list. So they become invalid when
+	// SSTables change without the file being saved again: in a restore, in a run that crashes, or in a run of an older version.
 	SSTables  uint64     `json:"sstables"`
 	Baselines []Baseline `json:"baselines"`
 }
@@ -75,7 +75,8 @@ func (t *Tracker) Load(fsys vfs.FS, dir string) {
 		if st == nil {
 			continue
 		}
-		// The checksum comes second: if a flush comes between the two, the checksums differ.
+		// Compute the checksum after observing the store. If a flush happens in between, the checksums differ and the baselines are
+		// dropped.
 		if rec := t.observeLocked(st); checksumOf(st) == s.SSTables {
 			rec.settled = s.Baselines
 		}

@@ -22,8 +22,8 @@ const (
 	BackupsDir   = "backups"
 )
 
-// FirstParcel is the lowest generation number of a parcel. A parcel is a file set that is named like an SSTable, so that backups carry it,
-// but that holds other data. No real SSTable reaches this number.
+// FirstParcel is the lowest generation number of a parcel. A parcel is an SSTable that wraps other bytes, such as the schema, so that
+// backup tools save them. No other SSTable reaches this number.
 const FirstParcel = 1 << 30
 
 // lostDir is the file system's own folder if the volume is mounted at the engine's folder. The first release also moved

@@ -43,7 +43,8 @@ func RemoveSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error
 	return errors.Join(errs...)
 }
 
-// removeAllSSTables deletes all SSTables in a folder, and the folder if it is then empty. It is for a start, when no folder has users.
+// removeAllSSTables deletes all SSTables in a folder, and the folder if it is then empty. Call it only at startup, because it does not
+// check whether the folder is in use.
 func removeAllSSTables(fsys vfs.FS, dir string) error {
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -66,7 +67,8 @@ func removeAllSSTables(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// RemoveIndexes deletes the index files in a table's folder, except those in the folders keep, however they are spelled.
+// RemoveIndexes deletes the SSTables of classic indexes below a table's folder. It spares the index folders in keep, whose names are
+// compared without regard to case.
 func RemoveIndexes(fsys vfs.FS, dir string, keep []string) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {

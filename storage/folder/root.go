@@ -22,10 +22,11 @@ var ErrNoFiles = errors.New("this node keeps everything in memory and has no fil
 
 // Root is the folder of an engine. It holds the manifest, and a folder for each keyspace.
 type Root struct {
-	FS         vfs.FS
-	Dir        string       // "" in memory
-	HostID     *schema.UUID // in the SSTables that this node has written; may be nil
-	Restored   bool         // an operator has put a snapshot of the whole node in place
+	FS  vfs.FS
+	Dir string // "" in memory
+	// HostID is the host id in the SSTables that this node has written. It may be nil.
+	HostID     *schema.UUID
+	Restored   bool // an operator has put a snapshot of the whole node in place
 	Mode       format.Mode
 	Background *background.Group
 	Manifest   *manifest.Manifest // set by Open
@@ -40,7 +41,7 @@ type Root struct {
 	}
 }
 
-// Open opens the manifest, or creates it. It steps the folder up if the mode needs that.
+// Open opens the manifest, or creates it. It first raises the folder's format version if the compatibility mode needs a newer one.
 func (r *Root) Open(version *format.Folder) (err error) {
 	name := path.Join(r.Dir, manifest.Name)
 	if info, err := r.FS.Stat(name); err == nil {
@@ -71,8 +72,8 @@ func (r *Root) VersionFor(needs sstable.Needs) sstable.Version {
 	return needs.Version(sstable.NB)
 }
 
-// Commit edits the manifest. It returns when the edit is durable, or when the engine closes: the edit is in effect in
-// memory at once. The next start may find it made or not, and has the files for both.
+// Commit edits the manifest, and retries until the edit is durable or the engine closes. The edit takes effect in memory at once. If the
+// engine closes first, the next start may or may not find the edit, and the files for both outcomes are still there.
 func (r *Root) Commit(ed manifest.Edit) {
 	for pauses, err := background.Pauses(), r.Manifest.Commit(ed); err != nil && !r.Background.Stopped(); err = r.Manifest.Sync() {
 		r.Background.Report(err, "manifest")
@@ -80,8 +81,8 @@ func (r *Root) Commit(ed manifest.Edit) {
 	}
 }
 
-// Conclusions returns what a start would conclude from the files that are newer than the manifest. A tool records that
-// with its first edit, because the edit makes the manifest the newer file.
+// Conclusions returns the edit that a start would make because of files that are newer than the manifest. An offline tool must include it
+// in its own first edit. That edit makes the manifest newer than the files, so the next start could no longer notice them.
 func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	touched := false
 	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
@@ -151,9 +152,9 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 	return r.Manifest.Commit(ed)
 }
 
-// SkipGenerations gives the next SSTables of a restored node numbers that it has never used: the seconds since 2020.
-// Backups that were made after the restored one hold other files under the next numbers, and a differential backup
-// would take those for the new ones.
+// SkipGenerations makes a restored node number its next SSTables from the seconds since 2020, so that they get numbers that the node has
+// never used. Backups made after the restored one hold other files under the numbers that would come next. A differential backup would
+// mistake those files for the new SSTables.
 func (r *Root) SkipGenerations(tables map[schema.UUID]bool, now time.Time) error {
 	if !r.Restored {
 		return nil

@@ -62,7 +62,7 @@ func (r *Root) RemoveEmpty(dirs ...string) {
 	}
 }
 
-// keptFolders are the node's own, which a keyspace of that name shares.
+// keptFolders are folders of the node itself. A keyspace with such a name shares the folder, so dropping the keyspace must not remove it.
 var keptFolders = []string{"cdc_raw", "commitlog", "hints", "saved_caches"}
 
 // RemoveDropped removes the folders of dropped tables if they are empty and not in use. It then removes the folders of their keyspaces

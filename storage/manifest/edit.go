@@ -12,7 +12,8 @@ type Written struct {
 	Descriptor sstable.Descriptor
 	Level      int
 	RepairedAt int64 // Unix milliseconds; 0 if not repaired
-	// Digest stands for the content of its data file. With 0 a live SSTable keeps the one that it has, which may be none.
+	// Digest identifies the content of the SSTable's data file. If it is 0, an SSTable that is already live keeps its recorded digest, if
+	// it has one.
 	Digest int64
 }
 
@@ -45,8 +46,8 @@ func (e Edit) Flushed(table schema.UUID, seq uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opFlushed), table[:]...), seq)
 }
 
-// An opAdd with one of these levels only carries a number to the operation after it, in place of the repair time. Earlier versions
-// know no other way to say that.
+// These pseudo-levels let an opAdd pass a number to the operation that follows it. The number is in the field of the repair time. A new
+// kind of operation would be cleaner, but older versions could not read it.
 const (
 	retiring  = -1 // the time of the data file, for an opRemove
 	digesting = -2 // the digest, for an opAdd
@@ -66,7 +67,8 @@ func (e Edit) Remove(table schema.UUID, d sstable.Descriptor) Edit {
 	return AppendText(append(append(e, opRemove), table[:]...), d.String())
 }
 
-// Retire is Remove, and remembers when the SSTable's data were last written, in Unix nanoseconds.
+// Retire says that an SSTable is no longer live, as Remove does. It also records the modification time of the data file, in Unix
+// nanoseconds.
 func (e Edit) Retire(table schema.UUID, d sstable.Descriptor, modified int64) Edit {
 	return e.Add(table, Written{Descriptor: d, Level: retiring, RepairedAt: modified}).Remove(table, d)
 }

@@ -35,7 +35,7 @@ type History struct {
 	records int                // number of records in the journal
 }
 
-// NewHistory returns the history in an engine's folder. report is told of the errors of its file.
+// NewHistory returns the history in an engine's folder. It passes errors in reading or writing its file to report.
 func NewHistory(fsys vfs.FS, dir string, now func() time.Time, report func(err error, doing string)) *History {
 	return &History{fs: fsys, name: path.Join(dir, "compactions.journal"), now: now, report: report}
 }

@@ -49,7 +49,8 @@ func Open(fs vfs.FS, name string, folder *format.Folder) (*Manifest, error) {
 			return nil, errors.Join(fmt.Errorf("manifest %s, edit %d: %w", name, i, err), j.Close())
 		}
 	}
-	// An operator may have deleted the folder's mark. From V7 on the version decides what a compaction keeps.
+	// Restore the folder's format version from the journal, because an operator may have deleted the file that names it. From V7 on, the
+	// version decides whether a compaction keeps expiry times after 2038.
 	if v := j.Version(); v >= format.V7 {
 		if err := folder.StepUp(v); err != nil {
 			return nil, errors.Join(err, j.Close())
@@ -61,8 +62,8 @@ func Open(fs vfs.FS, name string, folder *format.Folder) (*Manifest, error) {
 	return m, nil
 }
 
-// A file below rewriteSize bytes is not rewritten; a larger one is when it exceeds rewriteFactor times the size that
-// its content had at the start or at the last rewrite.
+// The manifest's file is rewritten when it exceeds both rewriteSize bytes and rewriteFactor times the size of its content. The content is
+// measured once after the start and at each rewrite.
 const (
 	rewriteSize   = 64 << 10
 	rewriteFactor = 4
@@ -120,7 +121,8 @@ func (m *Manifest) replace() error {
 	full := m.encode()
 	if m.journal != nil {
 		m.folder.Leave(m.journal)
-		_ = m.journal.Close() // full has its content
+		// An error does not matter, because full replaces the journal's content.
+		_ = m.journal.Close()
 		m.journal = nil
 	}
 	j, err := commitlog.ReplaceJournal(m.fs, m.name, m.folder.Version(), [][]byte{full})
@@ -187,7 +189,8 @@ func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	return m.state.truncation, m.journal != nil
 }
 
-// Lacks reports whether a truncation is missing. A dropped table's entry goes when its log records are released.
+// Lacks reports whether the manifest has lost the record of a truncation. A truncation whose commit log records are all released never
+// counts as lost, because the entry of a dropped table is removed at that point.
 func (m *Manifest) Lacks(t Truncation) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -218,12 +221,13 @@ func (m *Manifest) Log() (reached, released uint64) {
 	return m.state.reached, m.state.released
 }
 
-// Forgotten extends an edit by the end of a table or index that has no files any more.
+// Forgotten extends an edit so that the manifest forgets a table or index that has no files any more.
 func (m *Manifest) Forgotten(ed Edit, id schema.UUID) Edit {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	t := m.state.table(id)
-	// Keep the marks as long as the log has records of the table: a new table with the same id must not replay them.
+	// Keep the flushed and truncated sequence numbers while the commit log has records of the table. A new table with the same id must not
+	// replay those records.
 	if max(t.Flushed, t.Truncated) <= m.state.released {
 		return ed.dropped(id)
 	}

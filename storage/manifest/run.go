@@ -17,23 +17,26 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// RunName is a journal in the engine's folder. Each record is a Run, or says how one differs from the one before. It is
-// not part of the manifest, because the first release must be able to open that. It ignores this file.
+// RunName is the name of the run journal in the engine's folder. Each record is a Run, or the difference between a Run and the previous
+// one. The journal is separate from the manifest, because the first release must be able to open the manifest. That release ignores the
+// run journal.
 const RunName = "run.journal"
 
 // A record has the generation, the epoch, one of these kinds, and ids of tables.
 const (
-	runWhole   = iota // all tables
-	runFlushed        // the same, at the end of a run with all its writes in SSTables
-	// runChanged has the tables that have come or gone since the previous record. Earlier releases read only the last
-	// record, and take this for a runWhole: they learn the epoch, and keep the data of the tables that it does not name.
+	// runWhole lists all tables.
+	runWhole = iota
+	// runFlushed also lists all tables. It is written at the end of a run whose writes are all in SSTables.
+	runFlushed
+	// runChanged lists the tables that were added or removed since the previous record. Older releases read only the last record, and
+	// treat this kind as runWhole. They learn the epoch from it, and keep the data of the tables that it does not name.
 	runChanged
-	// runTruncation has a table and the sequence number of a truncation. It is the first record and never the last, and
-	// its length makes earlier releases pass over it. Later truncations are in records of Run.encodeTruncation.
+	// runTruncation holds a table and the sequence number of a truncation. It appears only as the first record, and is never the last.
+	// Older releases skip it because of its length. Later truncations are written by Run.encodeTruncation.
 	runTruncation
 )
 
-// shortRun is the number of tables up to which each record names them all. They fit into a page of the disk.
+// shortRun is the largest number of tables for which every record lists all tables. That many ids fit into one disk page.
 const shortRun = 250
 
 // Run is what a start has to know of the previous run.
@@ -55,7 +58,8 @@ type idSet = persistent.Map[schema.UUID, schema.UUID]
 // LastRun returns the previous run in an engine's folder, or nil if none is recorded. It changes nothing.
 func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	records, err := commitlog.ReadJournal(fsys, path.Join(dir, RunName))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, commitlog.ErrCorrupt) { // without it a start only knows less
+	// A start can do without the journal. It then only knows less about the previous run.
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, commitlog.ErrCorrupt) {
 		return nil, nil
 	}
 	var run *Run
@@ -69,7 +73,7 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	return run, err
 }
 
-// encode returns the record that follows the one of before, which may be nil.
+// encode returns the journal record for r. before is the run in the previous record, or nil.
 func (r *Run) encode(before *Run) []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, r.Generation), r.Epoch)
 	var since idSet
@@ -77,7 +81,8 @@ func (r *Run) encode(before *Run) []byte {
 	case r.Flushed:
 		b = append(b, runFlushed)
 	case before == nil || r.Tables.Len() <= shortRun,
-		r.Generation != before.Generation || r.Epoch < before.Epoch: // earlier releases would take the tables that have gone for dropped
+		// A runChanged would make older releases conclude that the removed tables were dropped.
+		r.Generation != before.Generation || r.Epoch < before.Epoch:
 		b = append(b, runWhole)
 	default:
 		b, since = append(b, runChanged), before.Tables
@@ -89,7 +94,8 @@ func (r *Run) encode(before *Run) []byte {
 	return b
 }
 
-// decodeRun returns nil if b is not a record that can follow the one of before, which may be nil.
+// decodeRun decodes a journal record. before is the run in the previous record, or nil. It returns nil if b is not a valid record at this
+// position.
 func decodeRun(b []byte, before *Run) *Run {
 	in := row.Reader{B: b}
 	r := &Run{Generation: in.Uvarint(), Epoch: in.Uvarint()}
@@ -115,15 +121,16 @@ func (t Truncation) encode() []byte {
 	return binary.LittleEndian.AppendUint64(append([]byte{0, 0, runTruncation}, t.Table[:]...), t.Seq)
 }
 
-// encodeTruncation returns a runChanged that has the table twice, and then the sequence number twice in the form of an id.
-// To earlier releases that is no change, and a record of another kind would make them forget the tables.
+// encodeTruncation encodes a truncation as a record of the kind runChanged. The record has the table's id twice, and then twice the
+// sequence number padded to an id. Each repetition cancels out, so older releases see no change. A record of a new kind would make them
+// forget the tables.
 func (r *Run) encodeTruncation(t Truncation) []byte {
 	var seq schema.UUID
 	binary.LittleEndian.PutUint64(seq[:], t.Seq)
 	return slices.Concat(r.encode(r), t.Table[:], t.Table[:], seq[:], seq[:])
 }
 
-// decodeTruncation returns the zero value for a record that has none.
+// decodeTruncation returns the truncation in a journal record, or the zero value if the record has none.
 func decodeTruncation(b []byte) Truncation {
 	const size = len(schema.UUID{})
 	in := row.Reader{B: b}
@@ -164,7 +171,7 @@ type RunJournal struct {
 	mu      sync.Mutex         // guards the rest
 	run     *Run               // nil before the first record
 	journal *commitlog.Journal // nil before the first record, and after a failure
-	// truncation is written whenever the journal begins anew.
+	// truncation is the last truncation. It is written first whenever the journal is rewritten.
 	truncation Truncation
 }
 
@@ -197,7 +204,8 @@ func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	if !durable || t == j.truncation && j.journal != nil {
 		return nil
 	}
-	if j.truncation = t; j.run == nil { // begin writes it
+	// Begin will write the truncation with its first record.
+	if j.truncation = t; j.run == nil {
 		return nil
 	}
 	if j.run.Tables.Len() > shortRun && !j.run.Flushed && j.append(j.run.encodeTruncation(t)) {
@@ -206,7 +214,8 @@ func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	return j.rewrite()
 }
 
-// write appends the record that follows the one of before, or begins the journal anew.
+// write appends a record for the current run, or rewrites the journal if it cannot append. before is the run in the previous record, or
+// nil.
 func (j *RunJournal) write(before *Run) error {
 	if j.append(j.run.encode(before)) {
 		return nil
@@ -214,7 +223,7 @@ func (j *RunJournal) write(before *Run) error {
 	return j.rewrite()
 }
 
-// append reports whether the journal has taken a record. One that has grown long takes none.
+// append appends a record and reports whether it did. It refuses when the journal has grown long enough to be rewritten.
 func (j *RunJournal) append(record []byte) bool {
 	whole := int64(j.run.Tables.Len() * len(schema.UUID{}))
 	return j.journal != nil && j.journal.Size() <= max(rewriteSize, 4*whole) && j.journal.Append(record) == nil

@@ -19,7 +19,7 @@ type state struct {
 	// reached is a sequence number that the log is known to have reached. Records up to released may already be
 	// deleted.
 	reached, released uint64
-	// truncation is the one with the highest sequence number.
+	// truncation is the truncation with the highest sequence number, among all tables.
 	truncation Truncation
 }
 
@@ -34,7 +34,7 @@ type Entry struct {
 	Live map[sstable.Descriptor]Written
 	// Dead lists SSTables that are no longer live but may still have files, with the time that Edit.Retire gave, or 0.
 	Dead map[sstable.Descriptor]int64
-	// Begun lists those that never became live.
+	// Begun lists the SSTables whose writing has begun, but that have not become live.
 	Begun map[sstable.Descriptor]bool
 	// Flushed and Truncated are sequence numbers: replay skips records up to the greater one.
 	Flushed, Truncated uint64

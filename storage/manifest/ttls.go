@@ -51,7 +51,8 @@ func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
 	return f.damaged && hasSSTables || f.missing && expiring
 }
 
-// Recover gives the worst record to the tables whose records are lost. names lists the ones that have expiring values.
+// Recover records an unlimited TTL for the tables in lost, whose records are gone. names lists the ones among them that have expiring
+// values, for the warning.
 func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -61,7 +62,8 @@ func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	if f.damaged || len(names) > 0 {
 		log.Warn("The record of the longest TTLs is missing or damaged. Until a table is truncated, its expired values wait for a repair as tombstones do",
 			slog.String("file", f.name), slog.Any("tables", names))
-		if err := f.write(f.saved); err != nil { // the next start finds the file as it is now
+		// A failure is only logged, because the next start finds the same file and recovers again.
+		if err := f.write(f.saved); err != nil {
 			log.Warn("The record of the longest TTLs is not written", slog.Any("reason", err))
 		}
 	}

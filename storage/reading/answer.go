@@ -14,12 +14,11 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Answer appends the stored data that r asks for to dst, encoded as package answer does. The coordinator merges it with
-// the answers of other replicas. r has one key or a range, and neither a filter nor an index: whether a row matches is
-// known only after merging.
+// Answer appends the stored data that r asks for to dst, encoded as package answer does. The coordinator merges it with the answers of
+// other replicas. r has one key or a range, and neither a filter nor an index: whether a row matches is known only after merging.
 //
-// A read without an account gets one and waits for its memory. It is not refused for its size, because repairs and moves
-// need every row: it runs alone instead.
+// If r has no memory account, Answer opens one and waits until memory is free. Such a read is never refused for its size, because repairs
+// and range movements need every row. A read that is too large runs alone instead.
 func (rd *Reader) Answer(ctx context.Context, dst []byte, r *request.Read, st *table.Store) ([]byte, error) {
 	a := answerings.Get().(*answering)
 	defer a.release()
@@ -53,7 +52,7 @@ type errNoMemory struct{}
 
 func (errNoMemory) Error() string { return "the replica has no memory free for the read" }
 
-// Reason is what other nodes are told.
+// Reason returns the failure reason that is sent to the coordinator.
 func (errNoMemory) Reason() cql.FailureReason { return cql.ReasonTimeout }
 
 func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []byte) ([]byte, error) {
@@ -82,12 +81,14 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 		m.Source, src = src, m
 	}
 	now := r.Now
-	if horizon := rd.opts.Horizon; horizon != nil { // a read repair would store what a fast clock has turned into tombstones
+	// Cap the time. A coordinator with a fast clock would see values as expired too early, and read repair would store them as tombstones.
+	if horizon := rd.opts.Horizon; horizon != nil {
 		now = min(now, horizon().Unix())
 	}
 	purger := rd.opts.PurgeLimit.Purger(r.Table, now)
 	if r.ForRepair && st.Dir == "" {
-		purger.GCBefore = 0 // other nodes in memory cannot clean up, so they need every tombstone when they regain a range
+		// Nodes that run in memory cannot clean up the ranges that they lose, so they need every tombstone when they regain a range.
+		purger.GCBefore = 0
 	}
 	a.source = asked{src, ctx}
 	b, err := answer.Append(a.short[:0], v.Layout, r, rd.boundedSource(&a.source, r), purger, st.LongestTTL())

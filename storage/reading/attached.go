@@ -29,7 +29,8 @@ type attachedRead struct {
 
 // readAttached returns the live rows that match. It tests all rows where no index is ready or worth its cost.
 func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
-	if r.Index != nil { // as earlier versions ask
+	// A coordinator that runs an older version names the index instead of sending a filter.
+	if r.Index != nil {
 		term, ok := request.IndexFilter(r.Index, r.Term)
 		r = new(*r)
 		if r.Filter, r.Index = append(slices.Clip(r.Filter), term), nil; !ok {
@@ -47,7 +48,8 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 	case it != nil:
 	case r.Keys != nil:
 		it = rd.bounded(rd.ReadStore(ctx, r, st), r)
-	default: // the limits on tombstones must not depend on the choice
+	// Apply no tombstone limits here, as in a read by index. A query must not fail depending on whether an index was chosen.
+	default:
 		it = rd.ReadStore(ctx, r, st)
 	}
 	return request.Matching(row.LiveFilter(it, r.Table, r.Now), r, r.Filter), nil
@@ -106,7 +108,7 @@ func (a *attachedRead) noteDamage(s attached.Sources) {
 // tooManyIndexes fails a read by the guardrail sai_sstable_indexes_per_query.
 type tooManyIndexes struct{ error }
 
-// Reason is what clients and other nodes are told.
+// Reason returns the failure reason that is sent to clients and other nodes.
 func (tooManyIndexes) Reason() cql.FailureReason { return cql.ReasonTooManyIndexes }
 
 // guard checks the number of SSTables that a search of a range asks. Source: org.apache.cassandra.index.sai.plan.QueryController.
@@ -153,7 +155,7 @@ func (a *attachedRead) closeNear() {
 	}
 }
 
-// end tells what the search has done.
+// end notes the indexes that the search has used in the read's Notes, and closes the search.
 func (a *attachedRead) end() {
 	for _, x := range a.search.Used() {
 		a.read.Notes.Used(x.Def.Name)
@@ -161,7 +163,7 @@ func (a *attachedRead) end() {
 	a.search.Close()
 }
 
-// searched is the candidates of a search.
+// searched implements candidates for a search of attached indexes.
 type searched struct {
 	*attachedRead
 	sources attached.Sources
@@ -172,7 +174,7 @@ type searched struct {
 	last index.Entry
 	// rest is nil until the search meets a damaged index file. It then finds the other candidates by testing all rows.
 	rest row.Iterator
-	// inPartition says that rest may have more rows of its current partition, and ended that it has no more partitions.
+	// inPartition says that the iterator rest may have more rows in its current partition. ended says that rest has no more partitions.
 	inPartition, ended bool
 }
 
@@ -227,7 +229,7 @@ func (s *searched) close() {
 	s.end()
 }
 
-// nearest is the rows with the best vectors.
+// nearest implements candidates for a vector search. It holds the rows with the most similar vectors.
 type nearest struct {
 	*attachedRead
 	left []index.Entry

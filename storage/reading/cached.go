@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// maxCachedPartition limits the bytes that the row cache keeps of one partition. Of a larger one it keeps the first
-// rows.
+// maxCachedPartition limits the bytes that the row cache keeps of one partition. The cache keeps only the first rows of a larger
+// partition.
 const maxCachedPartition = 128 << 10
 
 // cached returns a partition's content in SSTables from the row cache, or nil if they do not have it. If it is not

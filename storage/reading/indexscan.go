@@ -14,7 +14,8 @@ import (
 
 // candidates are the rows or partitions that an index of any kind finds for a read, in order.
 type candidates interface {
-	// page appends the next ones to an empty dst, and none at the end. Their bytes stay valid.
+	// page appends the next candidates to dst, which must be empty. It appends nothing when all were returned. The bytes of the entries
+	// stay valid.
 	page(dst []index.Entry) ([]index.Entry, error)
 	ofPartition() bool
 	close()
@@ -27,7 +28,8 @@ type indexScan struct {
 	read   *request.Read
 	store  *table.Store
 	from   candidates
-	// classic is from, if that wants to know what was found for each entry.
+	// classic is set if the candidates come from a classic index and the read is not reversed. The scan reports to it which row each entry
+	// led to, so that it can remove stale entries.
 	classic *classicRead
 	span    request.KeyRange
 
@@ -60,7 +62,8 @@ func spanOf(r *request.Read, p token.Partitioner) request.KeyRange {
 
 func (rd *Reader) newIndexScan(ctx context.Context, r *request.Read, st *table.Store, from candidates) *indexScan {
 	s := &indexScan{ctx: ctx, reader: rd, read: r, store: st, from: from, span: spanOf(r, rd.opts.Partitioner)}
-	if !r.Reversed { // else rows and entries do not come in the same order
+	// A reversed read cannot match rows to entries, because they come in opposite orders.
+	if !r.Reversed {
 		s.classic, _ = from.(*classicRead)
 	}
 	if a := r.After; a != nil && a.Clustering == nil {
@@ -117,7 +120,8 @@ func (s *indexScan) openNext() bool {
 	return false
 }
 
-// open opens what the page has left of the current partition, and reports whether there is any data.
+// open starts reading the rows that the current page of entries still lists for the current partition. It reports whether there is any
+// data.
 func (s *indexScan) open() bool {
 	r := s.read
 	s.closePart()
@@ -172,7 +176,8 @@ func (s *indexScan) NextRow() *row.Row {
 	return nil
 }
 
-// check tells classic of the group's entries up to row r, or of all if r is nil. An entry before r has no row.
+// check reports the entries of s.group up to the row r to s.classic, or all of them if r is nil. An entry that sorts before r is reported
+// as having no row.
 func (s *indexScan) check(r *row.Row) {
 	for s.classic != nil && len(s.group) > 0 {
 		e := s.group[0]

@@ -19,7 +19,7 @@ type lookups struct {
 	reader *Reader
 	read   *request.Read
 	store  *table.Store
-	// all is the state of the read, and state the part of it whose SSTables may have the current key.
+	// all is the table state that the read uses. state is the same state reduced to the SSTables that may have the current key.
 	all, state *table.State
 	next       int
 	passed     bool
@@ -129,7 +129,7 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	} else if s.err != nil {
 		return nil
 	}
-	// Names copies all rows but the last, which only pays if it can spare a source.
+	// merge.Names copies all rows but the last, so use it only where it may save reading an SSTable.
 	if !s.whole && len(v.SSTables) > 0 && (len(slices) < 2 || len(v.SSTables) > 1) && (len(slices) > 0 || slices == nil && len(v.Layout.Table.Clustering) == 0) {
 		if s.names.Reset(v.Layout, slices, s.read.Columns, s.read.Now) {
 			return s.lookupNames(&s.names, tok, key)
@@ -144,8 +144,8 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	}
 	for i := range v.SSTables {
 		t := &v.SSTables[i]
-		// All further SSTables are older still, so the deletion covers all their data. But a scan adds the shards of a deleted counter to a
-		// later increment, and a read by key must give the same total.
+		// All further SSTables are older still, so the partition deletion covers all their data. Counter tables are read on anyway: a scan
+		// adds the shards of a deleted counter to a later increment, and a read by key must give the same total.
 		if t.MaxTimestamp() < deleted && !s.read.Table.Counter {
 			break
 		}

@@ -20,11 +20,11 @@ type measurement struct {
 	times  *latency.Histogram // nil if the read is only measured for the samplers
 	begun  time.Time
 	key    []byte // of the current partition, for the samplers
-	// live and tombstones count in the current partition, the others in those before it.
+	// live and tombstones are the counts for the current partition. allLive and allTombstones are the sums over the earlier partitions.
 	live, tombstones, allLive, allTombstones int64
 }
 
-// measures counts a read, and reports whether and where its time is to be recorded.
+// measures counts a read, and reports whether to measure it. It also returns the histogram for the read's duration, or nil.
 func (rd *Reader) measures(st *table.Store, r *request.Read) (*latency.Histogram, bool) {
 	if r.Tally != nil { // one piece of a split scan, which Split counts once
 		return nil, r.Tally.Measured

@@ -114,7 +114,7 @@ func (rd *Reader) ranges(r *request.Read, v *table.State) row.Source {
 	return metered{merge.Joining(v.Layout, list, scans), meter}
 }
 
-// usualScans is the number of SSTables that most scans merge at most.
+// usualScans is the number of SSTables for which a scan allocates room in advance. Few scans merge more.
 const usualScans = 8
 
 // sstableScans opens the scans of a read's SSTables when the merge reaches them. It implements merge.Waiting.

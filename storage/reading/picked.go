@@ -19,8 +19,8 @@ type pickedRow struct {
 	row   *row.Row
 }
 
-// readPicked reads the spans of one row. A client sees the row if any of its cells is live, also one outside of the
-// spans. If the spans do not settle that, a second try adds a few cells, and a third reads all.
+// readPicked reads only the cells of one row that r.Spans selects. A client sees the row if any of its cells is live, even a cell outside
+// the spans. If the selected cells do not show whether the row exists, a second attempt adds a few cells, and a third reads the whole row.
 func readPicked(ctx context.Context, rd *Reader, r *request.Read, st *table.Store) row.Iterator {
 	p := row.New[pickedRow](r.Scratch)
 	p.read = *r

@@ -26,8 +26,8 @@ type Options struct {
 	Tombstones  TombstoneLimits
 	Guardrails  *guardrail.Rails // nil checks nothing
 	Log         *slog.Logger
-	// The rest is for Answer. Memory is charged for its reads; nil has no limit. It purges tombstones as PurgeLimit
-	// allows, and by no later time than Horizon, unless that is nil.
+	// Memory, PurgeLimit and Horizon are used only by Answer. Memory accounts for its reads; nil has no limit. PurgeLimit restricts which
+	// tombstones it purges. Horizon, unless nil, caps the time that decides what is purged.
 	Memory     *ram.Pool
 	PurgeLimit compaction.PurgeLimit
 	Horizon    func() time.Time
@@ -42,7 +42,7 @@ type Reader struct {
 	finders  sync.Pool // *finders
 }
 
-// New returns a reader that tells samplers of its reads.
+// New returns a reader that reports its reads to samplers.
 func New(tables *table.Set, indexer *indexing.Indexer, samplers *sampler.Set, o Options) *Reader {
 	return &Reader{opts: o, tables: tables, indexer: indexer, samplers: samplers, finders: sync.Pool{New: func() any { return new(finders) }}}
 }

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// A piece of a scan seeks in each SSTable that covers its start, so it should read at least leastPiece bytes for each. With fewer than
-	// piecePartitions partitions, pieces would be too uneven.
+	// A piece of a scan seeks in each SSTable that covers its start, so it should read at least leastPiece bytes per SSTable. It should
+	// also have at least piecePartitions partitions, or the pieces would be too uneven.
 	leastPiece      = 32 << 10
 	piecePartitions = 2
-	// mostPiece bytes take a core a few milliseconds.
+	// mostPiece is the largest size of a piece, in bytes. A core reads that much in a few milliseconds.
 	mostPiece = 1 << 20
-	// fewPieces are not worth other cores.
+	// fewPieces is the smallest number of pieces for which a scan is split. A shorter scan gains nothing from more cores.
 	fewPieces = 16
 )
 

@@ -43,7 +43,7 @@ func (rd *Reader) scans(r *request.Read) bool {
 	return rd.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()
 }
 
-// row counts a live row, and returns the number of the row's tombstones, to be passed to dead.
+// row counts x if it is live, and returns the number of its tombstones. The caller passes that number to scanned.dead.
 func (s *scanned) row(x *row.Row) int64 {
 	live, dead := lifeOf(x, s.r.Now, s.r.Now-int64(s.r.Table.Options.GCGraceSeconds))
 	if live {

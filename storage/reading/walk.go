@@ -32,7 +32,8 @@ type walk struct {
 func (w *walk) open() {
 	v := w.store.Acquire()
 	r := &request.Read{Table: v.Layout.Table, Range: w.rest, Now: w.now, BypassCache: true}
-	w.rest.Start.Key = nil // the read keeps that memory
+	// The read keeps the old key's buffer, so NextPartition must not reuse it.
+	w.rest.Start.Key = nil
 	w.holding = holding{w.reader.ReadState(w.ctx, r, w.store, v), v}
 }
 

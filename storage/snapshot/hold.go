@@ -13,8 +13,8 @@ type holds struct {
 	until map[string]time.Time
 }
 
-// Hold keeps the snapshots with a tag from being cleared for a while, also those that are taken later. It replaces an
-// earlier hold of the tag, so 0 ends that. A restart ends it too.
+// Hold keeps the snapshots with a tag from being cleared for the duration d, including snapshots that are taken later. It replaces an
+// earlier hold of the tag, so a duration of 0 ends the hold. A restart ends it too.
 func (sn *Keeper) Hold(tag string, d time.Duration) {
 	h, now := &sn.holds, time.Now()
 	h.mu.Lock()

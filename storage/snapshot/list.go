@@ -43,7 +43,7 @@ func (sn *Keeper) List() ([]Snapshot, error) {
 	return sn.Tagged("")
 }
 
-// Tagged is List for one tag.
+// Tagged returns the complete snapshots with one tag, or with any tag if tag is "", in the order of List.
 func (sn *Keeper) Tagged(tag string) ([]Snapshot, error) {
 	all, err := sn.findSnapshots(tag)
 	return slices.DeleteFunc(all, func(s Snapshot) bool { return s.Created.IsZero() }), err
@@ -69,7 +69,8 @@ func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	return err
 }
 
-// clearTag removes the snapshots with one tag that pick wants. found are those that Clear has seen after taken snapshots.
+// clearTag removes the snapshots with one tag for which pick returns true. found lists the snapshots with that tag that Clear has seen.
+// taken is the value of sn.taken at that time: if it has changed, clearTag lists them again.
 func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) bool) error {
 	tag := found[0].Tag
 	end, err := sn.tags.Take(sn.Root.Background.Context(), strings.ToLower(tag))
@@ -103,7 +104,8 @@ func (sn *Keeper) removeSnapshot(dir string) error {
 		return err
 	}
 	sn.Root.RemoveEmpty(path.Dir(dir))
-	sn.Root.RemoveDropped(path.Dir(path.Dir(dir))) // a table that lives on still uses its folder
+	// This removes the table's folder only if the table was dropped.
+	sn.Root.RemoveDropped(path.Dir(path.Dir(dir)))
 	return nil
 }
 
@@ -146,8 +148,8 @@ func (sn *Keeper) findSnapshots(only string) ([]Snapshot, error) {
 // createdIn finds the keyspace in a snapshot's schema file.
 var createdIn = regexp.MustCompile(`(?m)^CREATE (?:TABLE|MATERIALIZED VIEW) (?:IF NOT EXISTS )?"?(\w+)"?\.`)
 
-// respell takes the keyspace of a snapshot from the schema. On a disk that ignores case, a keyspace's folder keeps the spelling
-// of an earlier keyspace. live is the table's folder.
+// respell corrects the case of a snapshot's keyspace name, from the schema or from the snapshot's schema file. On a file system that
+// ignores case, a keyspace's folder may keep the spelling of an earlier keyspace. live is the table's folder.
 func (sn *Keeper) respell(s *Snapshot, live string) {
 	if st := sn.Tables.Get(s.ID); st != nil && strings.EqualFold(st.Dir, live) {
 		s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name
@@ -236,7 +238,8 @@ func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
 			return nil, err
 		}
 		for _, c := range components {
-			if c == sstable.CompAttached || c == sstable.CompChecksums { // they may change while the fingerprint stays, and a restore makes them
+			// Skip these components: they may change while the fingerprint stays the same, and a restore rebuilds them.
+			if c == sstable.CompAttached || c == sstable.CompChecksums {
 				continue
 			}
 			info, err := sn.Root.FS.Stat(path.Join(s.dir, d.File(c)))
@@ -254,7 +257,8 @@ func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
 			out[i].Fingerprint = hex.EncodeToString(sum[:12])
 		}
 	}
-	_, err := sn.Root.FS.Stat(manifest) // it goes before any other file
+	// A removal deletes the manifest first. If the manifest is still there, the listing above was complete.
+	_, err := sn.Root.FS.Stat(manifest)
 	return out, err
 }
 

@@ -26,8 +26,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Backup tools save the SSTables of a snapshot and nothing else. A parcel is an SSTable that carries other bytes through
-// them. Its one partition has their SHA-256 as its key, and a row for each piece.
+// Backup tools save the SSTables of a snapshot and nothing else. A parcel is an SSTable that wraps other bytes, so that these tools save
+// them too. It has one partition, whose key is the SHA-256 of the bytes, with one row for each piece of them.
 
 const (
 	parcelColumn = "helenus_parcel"
@@ -48,8 +48,8 @@ func parcelTable(t *schema.Table) *schema.Table {
 	return out
 }
 
-// writeParcel writes content into a folder of t. The name follows from the content, because differential backups take
-// files of the same name and size for equal.
+// writeParcel writes content as a parcel into a folder of t. The file name is derived from the content, because differential backups treat
+// files of the same name and size as equal.
 func (sn *Keeper) writeParcel(dir string, t *schema.Table, content []byte) (sstable.Descriptor, error) {
 	t = parcelTable(t)
 	sum := sha256.Sum256(content)
@@ -135,7 +135,7 @@ func readParcel(fsys vfs.FS, dir string, d sstable.Descriptor, t *schema.Table) 
 	return content, nil
 }
 
-// RemoveParcels deletes the parcels in the folder of t. After a crash each is whole or not found.
+// RemoveParcels deletes the parcels in the folder of t. After a crash, each parcel is either complete or no longer listed.
 func RemoveParcels(fsys vfs.FS, root string, t *schema.Table) error {
 	dir := folder.Dir(root, t)
 	found, err := parcels(fsys, dir)

@@ -74,7 +74,7 @@ type Manifest struct {
 // ErrExists is wrapped by the error for a tag that is already used.
 var ErrExists = errors.New("the snapshot exists")
 
-// snapshotExists is that error, with Cassandra's text.
+// snapshotExists is the error for a tag that is already used. It has Cassandra's text, and wraps ErrExists.
 type snapshotExists struct{ tag string }
 
 func (e *snapshotExists) Error() string { return "Snapshot " + e.tag + " already exists." }
@@ -121,13 +121,17 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 		}
 		v := st.Acquire()
 		def, files := v.Layout.Table, v.Hold()
-		if v.Release(); sn.Tables.GetOrIndex(id) == st { // else v may be what the drop has left, and the table would pass for empty
+		// Skip a table that was dropped meanwhile. v may be the empty state that the drop has left, and the snapshot would show an empty
+		// table.
+		if v.Release(); sn.Tables.GetOrIndex(id) == st {
 			made = append(made, path.Join(folder.Dir(sn.Root.Dir, def), folder.SnapshotsDir, tag))
 			err = sn.takeFiles(ctx, tag, o, def, files)
 		}
 		if files.Release(); err != nil {
-			for _, dir := range made { // a part must neither pass for the whole nor keep the tag from being used again
-				_ = sn.removeSnapshot(dir) // the first error is the one to tell
+			// Remove the partial snapshot, so that it neither looks complete nor blocks the tag.
+			for _, dir := range made {
+				// Only the first error is returned.
+				_ = sn.removeSnapshot(dir)
 			}
 			return err
 		}
@@ -223,7 +227,8 @@ func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *sc
 	return m.Write(fsys, dir, writeSchema)
 }
 
-// Write completes the snapshot in a folder, which the caller syncs. others write further files.
+// Write writes the manifest into a folder, which completes the snapshot. The caller syncs the folder. The functions in others write
+// further files of the snapshot, and finish before the manifest appears.
 func (m *Manifest) Write(fsys vfs.FS, dir string, others ...func() error) error {
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {

@@ -32,7 +32,7 @@ type ImportOptions struct {
 	Foreign token.Ranges
 	// Copy leaves the original files in place; otherwise they are moved.
 	Copy bool
-	// Again skips tables that are already live, so that an interrupted import can be repeated.
+	// Again skips SSTables that are already live, so that an interrupted import can be repeated.
 	Again bool
 }
 
@@ -56,7 +56,7 @@ func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string,
 	return tr.importFolder(ctx, st, dir, o)
 }
 
-// importFolder is ImportFolder for a caller that has begun.
+// importFolder implements ImportFolder. The caller has exclusive use of the table for imports, as Service.begin grants it.
 func (tr *Service) importFolder(ctx context.Context, st *table.Store, dir string, o ImportOptions) (int, error) {
 	fsys := tr.root.FS
 	if info, err := fsys.Stat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.Dir {
@@ -96,7 +96,7 @@ func (tr *Service) ownerOf(dir string) *schema.Table {
 	return nil
 }
 
-// withoutLive drops those tables of a folder whose content is already live.
+// withoutLive removes from found the SSTables whose content is already live in the store.
 func (tr *Service) withoutLive(st *table.Store, dir string, found []sstable.Descriptor) ([]sstable.Descriptor, error) {
 	v := st.Acquire()
 	defer v.Release()
@@ -121,7 +121,7 @@ func (tr *Service) withoutLive(st *table.Store, dir string, found []sstable.Desc
 	return fresh, nil
 }
 
-// take checks tables and makes them live.
+// take checks the SSTables that were found in a folder, and makes them live.
 func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found []sstable.Descriptor, o ImportOptions) (int, error) {
 	list := make([]manifest.Written, 0, len(found))
 	for _, d := range found {
@@ -134,7 +134,8 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 		}
 		list = append(list, w)
 	}
-	// A view may be created, or the first row written, until the SSTables are live. The rows then go through the write path after all.
+	// Until the SSTables are live, the table may get a view or its first row. In that case the loop repeats, and sends the imported rows
+	// through the write path to update the views.
 	for {
 		truncations, rewritten := st.Truncations(), tr.needsRewrite(st.Schema())
 		if rewritten {
@@ -152,9 +153,9 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 // errViewsBehind says that a table has rows in its views that the imported ones may replace.
 var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 
-// takeExamined makes checked tables live and, unless stay is set, removes the originals. If these are in the table's
-// own folder, the same manifest edit marks them as void, so that a crash cannot make them live twice. viewsReady is
-// asked at the last moment; if it says no, nothing is imported and the error wraps errViewsBehind.
+// takeExamined makes checked SSTables live and, unless stay is set, removes the originals. If the originals are in the table's own folder,
+// the same manifest edit marks them as void, so that a crash cannot make them live twice. viewsReady is called just before the SSTables
+// become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
@@ -174,7 +175,8 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 			return tr.tables.Exchange(st, nil, added, void)
 		})
 	}
-	defer tr.root.RemoveDropped(st.Dir) // only if the table is dropped meanwhile
+	// This removes the folder only if the table was dropped meanwhile.
+	defer tr.root.RemoveDropped(st.Dir)
 	defer tr.root.Use(st.Dir)()
 	err := tr.importTables(ctx, st, dir, list, publish)
 	if link := new(os.LinkError); errors.As(err, &link) && !errors.Is(err, fs.ErrNotExist) {
@@ -234,7 +236,7 @@ func (tr *Service) examine(t *schema.Table, dir string, d sstable.Descriptor, o 
 	return w, nil
 }
 
-// importCopies copies tables into a subfolder of the live ones and imports the copies.
+// importCopies copies SSTables into a subfolder of the table's folder, and imports the copies.
 func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string, list []manifest.Written, publish func([]manifest.Written) error) error {
 	fsys, to := tr.root.FS, path.Join(st.Dir, importDir)
 	if err := vfs.RemoveAll(fsys, to); err != nil {
@@ -311,7 +313,8 @@ func (tr *Service) importTables(ctx context.Context, st *table.Store, from strin
 		if err := st.Link(from, w.Descriptor, to.Descriptor); err != nil {
 			return errors.Join(err, st.RemoveUnused(added))
 		}
-		if len(st.Current().Attached) > 0 { // here, because publish holds up changes of the schema
+		// Build the index files now, because publish blocks schema changes while it runs.
+		if len(st.Current().Attached) > 0 {
 			tr.tables.Prepare(st, to)
 		}
 	}

@@ -18,9 +18,10 @@ import (
 // Incoming collects SSTables from another node. The manifest lists them as unfinished, so the next start removes them
 // unless Commit has made them live.
 type Incoming struct {
-	service     *Service
-	store       *table.Store
-	truncations int64 // of the store, when this began
+	service *Service
+	store   *table.Store
+	// truncations is the store's count of truncations when the Incoming was created.
+	truncations int64
 
 	mu       sync.Mutex // guards received
 	received []manifest.Written
@@ -41,8 +42,8 @@ func (in *Incoming) Room() (int64, error) {
 	return free - in.service.host.MemoryBytes(), err
 }
 
-// Receive writes the SSTable whose pieces fill gives. Unless that fails, the caller must call keep, which syncs and indexes
-// the SSTable and may take long. After an error the files are gone. Several SSTables can be received at once.
+// Receive writes the files of one SSTable, whose pieces fill passes to its sink. If Receive succeeds, the caller must call keep, which
+// syncs and indexes the SSTable and may take long. After an error the files are gone. Several SSTables can be received at once.
 func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(context.Context) error, err error) {
 	tr, st, w := in.service, in.store, p.Written
 	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {
@@ -87,7 +88,8 @@ func (in *Incoming) finish(w manifest.Written, names []string, files []vfs.File,
 	if err != nil || len(names) == 0 { // a part is empty if all its cells belong to dropped columns
 		return errors.Join(err, st.RemoveUnused([]manifest.Written{w}))
 	}
-	if len(st.Current().Attached) > 0 { // here, because Commit holds up changes of the schema
+	// Build the index file now, because Commit blocks schema changes while it runs.
+	if len(st.Current().Attached) > 0 {
 		tr.tables.Prepare(st, w)
 	}
 	in.mu.Lock()

@@ -26,8 +26,9 @@ type Outgoing struct {
 	Parts []Part
 
 	service *Service
-	tables  []table.SSTable // of Parts; each is held
-	ranges  token.Ranges
+	// tables[i] is the SSTable of Parts[i]. Each is held until Release.
+	tables []table.SSTable
+	ranges token.Ranges
 }
 
 // Outgoing flushes a table and returns its SSTables with data in the ranges. With whole set, an SSTable that lies

@@ -51,7 +51,8 @@ func (s *Staging) has(name string) bool {
 // Begun reports whether any attempt of the job has begun.
 func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
 
-// Begin begins or continues the attempt. It returns the files received so far, or that they were imported.
+// Begin begins or continues the attempt. It returns the names of the files received so far. imported is true if the attempt has already
+// imported its files.
 func (s *Staging) Begin(ctx context.Context) (files []string, imported bool, err error) {
 	err = s.inTurn(ctx, func() (err error) {
 		files, imported, err = s.begin()
@@ -97,7 +98,8 @@ func (s *Staging) unlessDropped(err error) error {
 	if tr.tables.Get(s.store.ID) == s.store {
 		return err
 	}
-	if tr.tables.Get(s.store.ID) == nil { // else a table with the same id may have the folder
+	// Remove nothing if a new table has the same id, because that table may be using the folder.
+	if tr.tables.Get(s.store.ID) == nil {
 		tr.Abandon(s.store)
 		tr.root.RemoveDropped(s.store.Dir)
 	}
@@ -134,7 +136,7 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 	return errors.Join(fsys.Rename(partial, path.Join(s.dir, name)), fsys.SyncDir(s.dir))
 }
 
-// Import verifies the SSTables, makes them live, and calls then. It can be repeated after an error or a crash. If an
+// Import verifies the SSTables, makes them live, and finally calls the function then. It can be repeated after an error or a crash. If an
 // SSTable is damaged, all files are dropped, so that the next attempt receives them again.
 func (s *Staging) Import(ctx context.Context, then func() error) error {
 	return s.inTurn(ctx, func() error { return s.importAll(ctx, then) })

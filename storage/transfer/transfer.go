@@ -27,13 +27,13 @@ type Host struct {
 	Flush   func(ctx context.Context, tables ...schema.UUID) error
 	// Bringing is called within Steady, before a table takes in SSTables from a folder. After an error it takes none.
 	Bringing func(*schema.Table) error
-	// UnlessTruncated runs f while no truncation can begin, unless the store has had more than the given truncations.
+	// UnlessTruncated runs f while no truncation can begin. It returns an error instead if st.Truncations no longer equals truncations.
 	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
 	// Steady runs f while the schema cannot change, no truncation can begin, and no write derives view rows from the store.
 	Steady func(st *table.Store, f func() error) error
 	// RebuildIndexes stops the use of a store's classic indexes until they are built again.
 	RebuildIndexes func(*table.Store)
-	// MemoryBytes returns how much the memtables will need of the disk.
+	// MemoryBytes returns the size of the memtables, which is the disk space that flushing them may need.
 	MemoryBytes func() int64
 
 	Partitioner     token.Partitioner
@@ -45,7 +45,8 @@ type Service struct {
 	host   Host
 	root   *folder.Root
 	tables *table.Set
-	// imports lets one import or step of a restore at a time work on a table. They share folders, and could take the same files twice.
+	// imports allows one import or restore step at a time for each table. They share folders, so concurrent ones could import the same
+	// files twice.
 	imports background.Turns[schema.UUID]
 }
 
@@ -78,7 +79,8 @@ func (tr *Service) begin(ctx context.Context, id schema.UUID) (st *table.Store, 
 
 // Abandon removes what restores have collected for a table that is dropped.
 func (tr *Service) Abandon(st *table.Store) {
-	_ = vfs.RemoveAll(tr.root.FS, path.Join(st.Dir, stagingDir)) // it fails if a restore is writing there, which then calls it again
+	// The removal fails if a restore is writing there. That restore then calls Abandon again.
+	_ = vfs.RemoveAll(tr.root.FS, path.Join(st.Dir, stagingDir))
 }
 
 // holds reports whether a table has any data.
@@ -106,8 +108,8 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 	})
 }
 
-// indexTables adds the rows of the live SSTables to the indexes, except for the older ones. If a compaction has replaced a new
-// SSTable already, its output has the rows.
+// indexTables adds the rows of all live SSTables that are not in older to the classic indexes. If a compaction has already replaced a new
+// SSTable, its output is not in older either, so the rows are still indexed.
 func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()
 	indexes, def := v.Indexes, v.Layout.Table

@@ -18,7 +18,8 @@ type rewriter struct {
 	service *Service
 	table   *schema.Table
 	builder request.Builder
-	size    int // roughly, of what the builder holds
+	// size is roughly the number of bytes in builder.
+	size int
 }
 
 // needsRewrite reports whether imported rows could change rows that are in a view already.
@@ -57,7 +58,7 @@ func (w *rewriter) sstable(ctx context.Context, r *sstable.Reader) error {
 	return src.Err()
 }
 
-// partition leaves out the static row, which no view has.
+// partition writes one partition through the write path. It leaves out the static row, because views have no static columns.
 func (w *rewriter) partition(p *row.Partition) error {
 	w.builder.Reset(w.table, p.Key, p.Token)
 	if !p.Deletion.IsLive() {
