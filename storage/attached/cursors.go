@@ -23,7 +23,7 @@ type head struct {
 	at position
 }
 
-// add needs a call of heap.Init after it.
+// add adds a cursor, unless it has no candidates. Call heap.Init after the last add.
 func (c *cursors) add(x cursor) {
 	if p, ok := x.next(); ok {
 		c.list = append(c.list, head{x, p})

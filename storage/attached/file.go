@@ -17,7 +17,7 @@ var ErrUnusable = errors.New("the index file is unusable")
 type directory struct {
 	// Of identifies the SSTable.
 	Of string
-	// Rows maps row ids to positions. Sum is the checksum of their prints.
+	// Rows maps row ids to positions. Sum is the checksum of the rows' prints, the 32-bit hashes of their primary keys.
 	Rows []part
 	Sum  uint32
 	// Indexes has the parts of each index, by its signature.
@@ -31,10 +31,10 @@ type part struct {
 	First, End uint32
 	Count      int // of entries
 	Blobs      []blob
-	// Guide belongs to terms, and Tokens to the row map. The parts that earlier versions wrote have neither.
+	// Guide is set in a part of terms, and Tokens in a part of the row map. Parts that older versions wrote have neither.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`
-	// The rest belongs to vectors. Flat says that a graph was tried and would not help.
+	// The remaining fields are set only in a part of vectors. Flat says that a graph was tried and would not help.
 	Vectors *shape      `json:",omitempty"`
 	Graph   *graphBlobs `json:",omitempty"`
 	Flat    bool        `json:",omitempty"`
@@ -43,8 +43,8 @@ type part struct {
 // blob is an offset and a length.
 type blob [2]int64
 
-// File holds the indexes of one SSTable. It is safe for concurrent use. It is open until the last of its holders
-// calls Release; its description stays valid after that.
+// File holds the indexes of one SSTable. It is safe for concurrent use. It is open until the last of its holders calls Release. The
+// methods that only describe it still work after that.
 type File struct {
 	directory
 	pages
@@ -66,8 +66,8 @@ func (f *File) Hold() bool {
 	return false
 }
 
-// Pin keeps the file readable for its holders when its name goes. If that fails, their searches go on without it. f may be
-// nil.
+// Pin keeps the file's descriptor open, so that its holders can read it after it is removed or replaced. If that fails, their searches go
+// on without the file. f may be nil.
 func (f *File) Pin() {
 	if f != nil {
 		_ = f.in.Pin()
@@ -89,8 +89,8 @@ func (f *File) Release() {
 // window returns a window on the file.
 func (f *File) window(u use) window { return window{pages: &f.pages, use: u} }
 
-// guard runs work, which reads the file. A checksum that does not match, a disk that fails and a file that was cut all
-// panic. That must fail the work and not the process.
+// guard runs work, which reads the file, and turns a panic into an error. Reads panic on a checksum mismatch, a disk error or a truncated
+// file. That must fail the work and not the process.
 func (f *File) guard(work func()) (err error) {
 	if f.holders.Load() <= 0 {
 		return ErrDropped
@@ -117,11 +117,11 @@ func (f *File) Damage() error {
 // Size returns the bytes of the file.
 func (f *File) Size() int64 { return f.size }
 
-// outdatedBytes is the size from which it pays to write the file of an earlier version again.
+// outdatedBytes is the size above which an index file of an older version is written again in the current format.
 const outdatedBytes = 1 << 20
 
-// Outdated reports whether an earlier version wrote the file, and it is so large that a start should not read it whole. f
-// may be nil.
+// Outdated reports whether the file should be written again: an older version wrote it, so every start must read all of it, and it is
+// larger than outdatedBytes. f may be nil.
 func (f *File) Outdated() bool { return f != nil && f.taken != nil && f.size > outdatedBytes }
 
 // Has reports whether searches can use an index. f may be nil.
@@ -199,7 +199,7 @@ type number interface {
 	int8 | uint32 | uint64 | float32
 }
 
-// numbers returns the whole numbers that some bytes of a blob hold.
+// numbers reinterprets bytes of a blob as a slice of numbers, without copying. It ignores an incomplete number at the end.
 func numbers[T number](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))/unsafe.Sizeof(T(0)))
 }

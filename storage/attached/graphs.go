@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vector"
 )
 
-// WriteGraphs writes a copy of Old that has all graphs.
+// WriteGraphs writes a copy of the file b.Old, and adds the graphs that its vector indexes still lack.
 func (b *Build) WriteGraphs(to io.Writer) (err error) {
 	w := b.newWriter(to)
 	d := &directory{Of: b.Old.Of, Sum: b.Old.Sum, Indexes: map[string][]part{}}
@@ -51,8 +51,8 @@ func (w *writer) link(p part, old *part) (parts []part, err error) {
 	return parts, cmp.Or(fault, err)
 }
 
-// linkInMemory builds the graphs of vectors that have no codes. Such a build compares the vectors themselves, so the part is
-// split into pieces of whole chunks that fit into GraphMemory.
+// linkInMemory builds graphs for vectors that have no quantized codes. Such a build needs the full vectors in memory, so it splits the
+// part into pieces of whole chunks that fit into GraphMemory.
 func (w *writer) linkInMemory(p part, r *vectorReader) (parts []part, err error) {
 	perChunk := r.set.PerChunk()
 	most := max(w.GraphMemory/(perChunk*(r.set.GraphBytes()+4*r.set.Dim)), 1)

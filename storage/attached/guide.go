@@ -7,11 +7,12 @@ import (
 	"sort"
 )
 
-// guide leads to a term of a part in one read for each level. A binary search in the blocks would read twenty pages.
+// guide is a static search tree over the terms of one part. It finds a term with one read per level, where a binary search in the blocks
+// would read twenty pages.
 //
-// An entry has Width bytes: the length of a term, the term with padding, its offset in the blob of terms, and the number of
-// entries of the index before it. The first level samples the terms. Each further level has the first entry of every node
-// of the level before it, where a node is the entries that fit into a page. The last level is one node.
+// An entry has Width bytes: the length of a term, the term with padding, its offset in the blob of terms, and the number of entries of the
+// index before it. The first level samples the terms. A node is the entries that fit into a page. Each further level has the first entry
+// of every node of the level before it. The last level is one node.
 type guide struct {
 	// Low and High are the first and the last term. A search for other terms reads nothing of the part.
 	Low, High []byte
@@ -22,7 +23,7 @@ type guide struct {
 const (
 	// entryNumbers is the size of the two numbers that end an entry.
 	entryNumbers = 8
-	// guideShare is how many bytes of terms there are at least for each byte of the first level.
+	// guideShare limits the size of a guide: its first level has at most one byte for every guideShare bytes of terms.
 	guideShare = 40
 )
 

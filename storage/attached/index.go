@@ -1,6 +1,6 @@
-// Package attached implements the indexes that live and die with the data: storage-attached indexes and SASI. Each
-// memtable has a Memtable of this package, and each SSTable a File. Neither ever loses an entry, so they only tell where
-// to look: a Search yields candidates, and the engine reads each from all sources and tests it again.
+// Package attached implements the indexes that are created and deleted together with a memtable or an SSTable: storage-attached indexes
+// and SASI. Each memtable has a Memtable of this package, and each SSTable has a File. Entries are never removed from either, so they may
+// be stale. A Search therefore yields only candidates, and the engine reads each candidate from all sources and tests it again.
 //
 // Source of the design: org.apache.cassandra.index.sai. The format is our own, and a File can always be built again.
 package attached
@@ -25,7 +25,7 @@ type Index struct {
 	kind      kind
 }
 
-// kind is a kind of structure. request.Filter.IndexOf tells which operators it serves.
+// kind is the data structure of an index: terms or vectors. request.Filter.IndexOf decides which operators an index serves.
 type kind interface {
 	// newMemory returns the structure for a memtable.
 	newMemory() memory
@@ -33,7 +33,7 @@ type kind interface {
 	newWriter(w *writer) partWriter
 }
 
-// memory is safe for concurrent use.
+// memory is the data structure of one index in a memtable. It is safe for concurrent use.
 type memory interface {
 	add(r *written)
 	// size returns the number of entries, and their bytes.
@@ -70,7 +70,7 @@ func signatureOf(def *schema.Index) string {
 	return fmt.Sprintf("%q %s %d %d %s %v %v %v", c.Name, c.Type, partsOf(c.Type), c.DroppedAt, def.Target, def.Analysis, def.Attached, request.HasGrams(def))
 }
 
-// partsOf counts the types within a type, which grow in number when a user type gets a field.
+// partsOf counts the types nested in a type. The count grows when a user-defined type gets a new field.
 func partsOf(t *types.Type) int {
 	return len(t.Elems) + lists.Sum(t.Elems, partsOf)
 }
@@ -96,11 +96,11 @@ func (x *Index) ofPartition() bool {
 	return x.Def.Column.Kind == schema.PartitionKey || x.Def.Column.Kind == schema.Static
 }
 
-// written is a row on its way into the indexes. It stands for its partition if row is nil or the static row.
+// written is a row that is being added to the indexes. If the field row is nil or the static row, it represents the partition as a whole.
 type written struct {
 	position
 	row *row.Row
-	// terms is memory for the index that has the row at the moment.
+	// terms is a scratch buffer for the index that is processing the row.
 	terms []byte
 }
 

@@ -15,8 +15,8 @@ import (
 
 // Memtable holds the indexes of one memtable. The zero value has none. It is safe for concurrent use.
 //
-// A write goes to the memtable first and here second. Fill lets its new indexes take writes first and reads the memtable
-// second. So no row is missed.
+// No row is missed while an index is filled. A write goes to the memtable first and to the indexes second. Fill works in the opposite
+// order: it lets the new index take writes first, and reads the memtable second.
 type Memtable struct {
 	fills sync.Mutex // held by Fill
 	mu    sync.Mutex // orders the changes of list
@@ -27,7 +27,7 @@ type Memtable struct {
 type filling struct {
 	*Index
 	memory
-	// whole is set once it has all rows. It had filled entries then.
+	// whole is set once the index covers all rows of the memtable. filled is the number of entries that it had at that moment.
 	whole  atomic.Bool
 	filled int
 }
@@ -84,7 +84,7 @@ func (m *Memtable) of(x *Index) *filling {
 // Has reports whether searches can use an index.
 func (m *Memtable) Has(x *Index) bool { return m.of(x) != nil }
 
-// Bloated reports whether an index may have more entries of overwritten values than others.
+// Bloated reports whether an index has grown so much since it was filled that most of its entries may be for overwritten values.
 func (m *Memtable) Bloated(x *Index) bool {
 	f := m.of(x)
 	if f == nil {

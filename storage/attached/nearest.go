@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// maxHits is the most hits of one source. If those are not enough, nearly all are dead and a scan is better.
+	// maxHits is the most hits that a search takes from one source. If it needs more, nearly all hits are stale, and a scan is cheaper.
 	maxHits = 1 << 15
-	// tieRows is how many more rows are read while their scores equal the last one, and tieMargin what counts as equal.
-	// The statement orders them by Cassandra's own arithmetic.
+	// tieRows is how many extra rows are read while their scores tie with the last wanted row. Scores within the relative distance
+	// tieMargin count as tied. The statement then orders these rows by Cassandra's own arithmetic.
 	tieRows, tieMargin = 32, 2e-6
-	// siftShare is the share of the rows, as 1 in so many, below which a restriction comes before the vectors.
+	// A restriction that matches less than 1/siftShare of the rows is applied before the vectors are compared.
 	siftShare = 12
 )
 
@@ -53,9 +53,9 @@ func (s *Search) vectorIndex() *Index {
 	return x
 }
 
-// Nearest returns the rows with the best vectors, in the order of the ring. read returns the live data of a row if that
-// matches the read, else nil. A vector stays in its source when it is overwritten, so each row is scored again.
-// ok is false if the caller has to compare all rows.
+// Nearest returns the rows with the most similar vectors, in token order. An overwritten vector stays in its index, so Nearest scores each
+// row again by its current vector. For that it calls read, which returns the live data of a row that matches the query, or else nil. ok is
+// false if the caller has to compare all rows.
 func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []index.Entry, ok bool, err error) {
 	x, wanted := s.vectorIndex(), s.read.Nearest.Limit
 	if x == nil || wanted == 0 {
@@ -140,7 +140,8 @@ func (l *leaders) entries() (list []index.Entry) {
 	return list
 }
 
-// siftFirst makes sieves of the restrictions that leave few rows. The others are tested on the rows that are read.
+// siftFirst builds filters (sieves) from the restrictions if they leave few rows, so that fewer vectors are compared. Otherwise the
+// restrictions are tested only on the rows that are read.
 func (s *Search) siftFirst() {
 	if s.driver == nil || s.driver.index.ofPartition() || s.read.Keys != nil || s.expected() > float64(s.rows()/siftShare+pageSize) {
 		return
@@ -150,7 +151,7 @@ func (s *Search) siftFirst() {
 	}
 }
 
-// nextHit returns the best of what the rankings have left. more is false at the end, and if one has reached maxHits.
+// nextHit returns the best remaining hit of all rankings. more is false when no hit is left, or when a ranking has reached maxHits.
 func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 	var first *ranking
 	for _, r := range rankings {
@@ -236,8 +237,8 @@ func (s *Search) rankPart(f *File, p *part, window [2]uint32, query []float32) *
 	}}
 }
 
-// bestOfPart returns the best of the vectors from first to before end, and whether those are all. It walks the graph if the
-// read leaves most of the vectors. Otherwise it compares those that are left.
+// bestOfPart returns the most similar vectors among the positions [first, end). all says that no other vector qualifies. It searches the
+// graph if the query's restrictions leave most of the vectors. Otherwise it compares the remaining vectors one by one.
 func (s *Search) bestOfPart(r *vectorReader, first, end uint32, query []float32, limit int) (hits []vector.Hit, all bool) {
 	var subset vector.Subset
 	g, top, left := r.graph(), vector.Top{Limit: limit}, int(end-first)

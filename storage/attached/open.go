@@ -16,12 +16,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// A file is a run of blobs, the CRC-32C of the directory, the directory as JSON, and a footer: the directory's offset in 8
-// bytes, the magic, and the CRC-32C of all before. Numbers have the byte order of the machine, so the magic also tells a file
-// from another kind of machine.
+// An index file is a sequence of blobs, the CRC-32C of the directory, the directory as JSON, and a footer. The footer has the directory's
+// offset in 8 bytes, the magic number, and the CRC-32C of all preceding bytes. Numbers have the byte order of the machine, so the magic
+// number also reveals a file from a machine with another byte order.
 //
-// Earlier versions wrote no checksums of the directory and the pages, and no guides. They ignore these, so the magic is
-// the same and files can be streamed both ways.
+// Older versions wrote no guides, and no checksums of the directory and the pages. They ignore these additions, so the magic number is the
+// same and files can be streamed in both directions.
 const (
 	magic      = 0x48415801 // the last byte counts the changes of the format
 	footerSize = 16
@@ -36,13 +36,14 @@ type Options struct {
 	// Of identifies the SSTable that the file must belong to.
 	Of          string
 	Partitioner token.Partitioner
-	// The rest may be nil.
+	// Cache, Waits and Handles may be nil.
 	Cache   *cache.Cache
 	Waits   *sstable.DiskWaits
 	Handles *vfs.Handles
 }
 
-// anyFile lets a Handle go on with whatever file has its name now. Each page is checked as it is read.
+// anyFile lets a vfs.Handle reopen its file by name without checking that it is still the same file. That is safe because each page is
+// checked as it is read.
 type anyFile struct{}
 
 // Unchanged implements vfs.Witness.

@@ -15,13 +15,14 @@ const (
 	pageBytes = 4 << 10
 	// maxRun is the most pages in one read from the disk.
 	maxRun = 64
-	// The cache holds vectors and graphs in sheets of sheetPages pages. A search looks up thousands of scattered items, and
-	// the fewer entries the cache has for them, the fewer of these lookups wait for memory.
+	// The cache holds vectors and graphs in sheets, which are runs of sheetPages pages. A search looks up thousands of scattered items.
+	// With fewer and larger cache entries, fewer of these lookups miss the processor's cache.
 	sheetPages = 8
 	sheetBytes = sheetPages * pageBytes
 	// In the cache the n-th page has the number n, the n-th sheet firstSheet+n, and the n-th page of checksums -1-n.
 	firstSheet = 1 << 60
-	// The checksums are read in pages too. A blob of them has at most sumsPerBlob, so that a writer holds few.
+	// Checksums are read in pages too, with sumsPerPage in each. A blob holds at most sumsPerBlob checksums, so that a writer need not
+	// keep many in memory.
 	sumsPerPage, sumsPerBlob = pageBytes / 4, 16 * sumsPerPage
 )
 
@@ -45,7 +46,7 @@ type pages struct {
 	id    uint64 // in the cache
 	waits *sstable.DiskWaits
 	pageSums
-	// taken has all checksums if the file has none. They were taken when the whole file was checked.
+	// taken holds the checksums of all pages if the file stores none. They were computed when the whole file was checked.
 	taken []uint32
 }
 
@@ -63,18 +64,19 @@ func (s *stretch) from(at int64) []byte {
 	return nil
 }
 
-// use says what a window does about the cache.
+// use is the access pattern of a window. It decides which pages the window puts into the cache.
 type use uint8
 
 const (
 	// searching puts the pages into the cache, because a search comes back to them. Of those that it reads ahead, it only
 	// adds what the cache wants.
 	searching use = iota
-	// scanning is for vectors and graphs. It adds the sheets that the cache wants. Of the others it reads single pages.
+	// scanning is for vectors and graphs. It reads and caches a whole sheet of pages if the cache would admit it, and otherwise reads
+	// single pages.
 	scanning
-	// sampling is scanning without reading ahead, for scattered items.
+	// sampling is for scattered items. It caches as scanning does, but does not read ahead.
 	sampling
-	// building leaves the cache alone, and its reads do not count as waits of requests.
+	// building is for index builds. It bypasses the cache, and its reads do not count as disk waits of requests.
 	building
 )
 
@@ -106,7 +108,7 @@ func (w *window) bytes(at int64, n int) []byte {
 	return must(w.read(at, n, at+int64(n)))
 }
 
-// expect makes sure that bytes which will be looked at in any order take one read from the disk.
+// expect loads n bytes at a position with one read from the disk. Call it before accessing these bytes in random order.
 func (w *window) expect(at int64, n int) { must(w.read(at, 1, at+int64(n))) }
 
 // uint32 returns the i-th number of a blob.
@@ -121,8 +123,8 @@ func must(b []byte, err error) []byte {
 	return b
 }
 
-// read is bytes with an error. If it has to ask the disk, it asks for all up to until. With an until of 0 it returns nil
-// instead.
+// read returns n or more bytes from a position, or an error. If it has to read from the disk, it reads on up to the offset until. If until
+// is 0, it does not read from the disk, and returns nil for bytes that are not cached.
 func (w *window) read(at int64, n int, until int64) ([]byte, error) {
 	if at < 0 || n < 0 || int64(n) > w.Length-at {
 		return nil, fmt.Errorf("%d bytes at %d lie outside of the file", n, at)
@@ -209,7 +211,7 @@ func (w *window) load(first, needed int64) error {
 	return nil
 }
 
-// offerRun puts what was just read into the cache, as far as the window's use says so.
+// offerRun puts the pages that were just read into the cache, if the window's access pattern allows it.
 func (w *window) offerRun() {
 	unit, first := int64(pageBytes), int64(0)
 	switch w.use {

@@ -16,11 +16,13 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // position is a row or, without a clustering, a partition.
 type position struct {
 	index.Entry
-	// print is the same for a row in all sources. A row's cells may lie in several, so restrictions are intersected by it.
+	// print is a 32-bit hash of the row's primary key, and so is the same in all memtables and SSTables. A row's cells may lie in several
+	// of them, so restrictions are intersected by print and not by row id.
 	print uint32
 }
 
-// printOf returns the print of a row. Clusterings that are equal but written differently have equal terms.
+// printOf returns the print of a row: a 32-bit hash of its primary key. It hashes the terms of the clustering values, so that equal values
+// with different encodings give the same print.
 func printOf(t *schema.Table, key []byte, clustering [][]byte, buf *[]byte) uint32 {
 	b := append((*buf)[:0], key...)
 	for i, v := range clustering {
@@ -69,8 +71,8 @@ func sameRow(t *schema.Table, a, b index.Entry) bool {
 	return bytes.Equal(a.Key, b.Key) && index.Compare(t, a, b) == 0
 }
 
-// sieve is a set of prints that may have a few too many. A print sets three bits of one word. So a sieve can be small
-// enough to stay in the processor's cache, and a test is one load.
+// sieve is a Bloom filter of prints, the 32-bit hashes of rows' keys. A print sets three bits of one word. So a sieve can be small enough
+// to stay in the processor's cache, and a test is one load.
 type sieve struct {
 	words []uint64
 	shift uint8
@@ -94,10 +96,11 @@ func (s *sieve) add(p uint32) { s.words[p>>(s.shift&31)] |= bitsOf(p) }
 
 func (s *sieve) has(p uint32) bool { return bitsOf(p)&^s.words[p>>(s.shift&31)] == 0 }
 
-// index returns the place of the first of some prints that the sieve has, or their number.
+// index returns the position of the first of the prints that passes the sieve, or len(prints) if none does.
+// When it is not inlined, the loop keeps all its variables in registers.
 //
 //go:noinline
-func (s *sieve) index(prints []uint32) int { // on its own the loop keeps all in registers
+func (s *sieve) index(prints []uint32) int {
 	words, shift := s.words, s.shift&31
 	for i, p := range prints {
 		if w := words[p>>shift]; w>>(p&63)&(w>>(p>>6&63))&(w>>(p>>12&63))&1 != 0 {
@@ -107,7 +110,7 @@ func (s *sieve) index(prints []uint32) int { // on its own the loop keeps all in
 	return len(prints)
 }
 
-// sieves lets the prints pass that all have.
+// sieves is a list of filters. A print passes the list if it passes each filter.
 type sieves []*sieve
 
 func (list sieves) pass(p uint32) bool {

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// probe is a question to one index. Each row that matches the read has a term in one of its spans.
+// probe is a lookup in one index. Each row that matches the read has a term in one of the probe's spans.
 type probe struct {
 	index *Index
 	spans []span
@@ -18,7 +18,7 @@ type probe struct {
 	count int
 }
 
-// maxProbes bounds the questions for one filter. More would hardly leave fewer rows.
+// maxProbes limits the index lookups for one filter. More lookups would hardly reduce the number of candidates.
 const maxProbes = 8
 
 // probesOf returns the probes for the filters of a read.
@@ -92,7 +92,7 @@ func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
 	return each[:min(len(each), maxProbes)]
 }
 
-// spansOfValue returns spans of which each has a term of every match.
+// spansOfValue returns the spans of terms to look up for a value. Every matching row has a term in each of the spans.
 func (k termKind) spansOfValue(v []byte, how request.Matcher) (list []span) {
 	grams := request.HasGrams(k.Def)
 	switch {

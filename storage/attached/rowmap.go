@@ -23,8 +23,8 @@ const (
 	sampleRows = 16 * blockRows
 )
 
-// tokenSamples leads to the rows of a token in a few reads. Blob has the token's prefix of the part's first row and of every
-// sampleRows-th after it. First is the first of them.
+// tokenSamples lets a search find the rows of a token in a few reads. Blob holds the token prefix of the part's first row, and of every
+// sampleRows-th row after it. First is the first of these prefixes.
 type tokenSamples struct {
 	First uint64
 	Blob  blob
@@ -72,7 +72,7 @@ func (w *rowWriter) flush() {
 	w.entries, w.offsets, w.prints, w.tokens = w.entries[:0], w.offsets[:0], w.prints[:0], w.tokens[:0]
 }
 
-// rowMap reads the row map of a file, under its guard. It remembers the last part.
+// rowMap reads the row map of a file, which maps row ids to primary keys. Use it only within File.guard. It remembers the last part.
 type rowMap struct {
 	file                     *File
 	part                     *part
@@ -144,7 +144,8 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	return e
 }
 
-// samplesAround returns the row of the last sample whose token's prefix is not above, and the row of the next sample.
+// samplesAround returns the ids of two adjacent sampled rows. before is the last sample for whose token prefix the function above is
+// false, and after is the next sample.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })

@@ -43,12 +43,14 @@ func (s *Sources) Have(x *Index) bool {
 const (
 	// pageSize is the most candidates in a page.
 	pageSize = 128
-	// The costs of testing a row in a scan and of reading a candidate, in entries of an index.
+	// scanCost is the cost of testing one row in a scan, and candidateCost is the cost of reading one candidate. The unit is the cost of
+	// reading one index entry.
 	scanCost, candidateCost = 10, 200
 )
 
-// Search finds the candidates for a read, in order. The probe with the fewest entries drives it. Each other probe becomes a
-// sieve as soon as the candidates have cost as much as that does. For one goroutine.
+// Search finds the candidates for a read, in order. The index lookup (probe) with the fewest entries yields the candidates. Each other
+// probe is turned into a filter (sieve) once reading the candidates has cost as much as building that filter would. A Search is for one
+// goroutine.
 type Search struct {
 	sources Sources
 	read    *request.Read
@@ -57,7 +59,8 @@ type Search struct {
 	// windows has the row ids of each file that are in the span.
 	windows [][2]uint32
 	usable  bool
-	// driver is nil if no probe is worth it. others are sorted by their counts.
+	// driver is the probe that yields the candidates, or nil if no probe is worth its cost. others holds the remaining probes, sorted by
+	// their counts.
 	driver *probe
 	others []*probe
 	sieves sieves
@@ -71,7 +74,7 @@ type Search struct {
 	// terms and vectors read one part after the other. vectors is nil until it is needed.
 	terms   termReader
 	vectors *vectorReader
-	// vectorBytes is what paid has taken for the buffers of vectors.
+	// vectorBytes is the memory that was charged to s.paid for the buffers of s.vectors.
 	vectorBytes int
 }
 
@@ -129,7 +132,7 @@ func (s *Search) guard(f *File, work func()) {
 	}
 }
 
-// charge pays for buffers that have grown from paid bytes to size.
+// charge charges the growth of a buffer to the read's memory account. *paid is the size that was charged so far, and size is the new size.
 func (s *Search) charge(paid *int, size int) {
 	if size > *paid {
 		s.err, *paid = cmp.Or(s.err, s.paid.Take(size-*paid)), size
@@ -176,7 +179,7 @@ func (s *Search) count(p *probe) {
 	}
 }
 
-// termMemory returns an empty one if the index has just been dropped, and fails the search.
+// termMemory returns a memtable's index for a probe. If the index has just been dropped, it fails the search and returns an empty index.
 func (s *Search) termMemory(m *Memtable, p *probe) *termMemory {
 	if f := m.of(p.index); f != nil {
 		return f.memory.(*termMemory)
@@ -211,7 +214,7 @@ func (s *Search) Worthwhile() bool {
 	case p.count <= 8*pageSize:
 		return true
 	case r.RowLimit > 0 && r.RowLimit <= 8*pageSize:
-		// A scan would end soon, unless the matches lie together. So it needs a wide margin.
+		// With a small limit a scan would end soon, unless the matches are clustered. So use the index only if it is clearly better.
 		return p.spansOneTerm() && len(s.others) == 0 || p.count < s.rows()/2
 	default:
 		return s.expected() < float64(s.rows())*scanCost/candidateCost
@@ -232,7 +235,7 @@ func (p *probe) spansOneTerm() bool { return len(p.spans) == 1 && p.spans[0].isP
 // OfPartition reports whether the candidates are partitions.
 func (s *Search) OfPartition() bool { return s.driver.index.ofPartition() }
 
-// Used returns the indexes that the search has asked so far, the first one first.
+// Used returns the indexes that the search has used so far, in the order of their first use.
 func (s *Search) Used() []*Index { return s.used }
 
 func (s *Search) use(x *Index) {
@@ -283,8 +286,8 @@ func (s *Search) open() {
 	heap.Init(&s.cursors)
 }
 
-// Page appends the next candidates to dst, and none at the end. It is only for a search that is Worthwhile. Some may lie
-// just outside of the read's range.
+// Page appends the next candidates to dst, and appends nothing when all were returned. Call it only if Worthwhile is true. Some candidates
+// may lie just outside of the read's range.
 func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 	size := pageSize
 	if limit := s.read.RowLimit; limit > 0 {

@@ -22,8 +22,8 @@ const (
 	// maxTerm is the most bytes of a term. A longer one keeps keptBytes and gets a checksum of the whole.
 	maxTerm   = 64
 	keptBytes = maxTerm - 4
-	// gram is the most bytes of a part of a text, in an index that finds any part.
-	// A text beyond maxGrammed has too many parts. It gets the empty term, and is a candidate for each search.
+	// gram is the length in bytes of the n-grams in an index for substring search. A text longer than maxGrammed has too many n-grams. It
+	// gets the empty term instead, and is a candidate for every search.
 	gram, maxGrammed = 4, 4 << 10
 	// maxDigits is how many digits of a decimal or varint count.
 	maxDigits = 18
@@ -87,7 +87,7 @@ func invert(b []byte) {
 	}
 }
 
-// appendUUID follows types.Type.Compare.
+// appendUUID appends the term of a UUID. The terms sort in the order of types.Type.Compare.
 func appendUUID(dst, v []byte, k types.Kind) []byte {
 	if len(v) != 16 {
 		return dst
@@ -127,7 +127,8 @@ func appendDecimal(dst, unscaled []byte, scale int64) []byte {
 	return dst
 }
 
-// appendElements appends the terms of the elements or fields of a value. Nulls add nothing, so missing fields equal them.
+// appendElements appends the terms of the elements or fields of a value. A null adds nothing, so a missing field gives the same term as a
+// null field.
 func appendElements(dst []byte, t *types.Type, v []byte) []byte {
 	if t.IsCollection() {
 		_, v, _ = types.Elements(v)

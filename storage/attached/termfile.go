@@ -24,9 +24,9 @@ import (
 // its half is the number of ids, and they follow with their size: as uvarints of differences, or as a Roaring bitmap.
 const (
 	blockTerms = 32
-	// listedRows is the most ids that are no bitmap.
+	// listedRows is the largest number of row ids that is stored as a list. More ids are stored as a bitmap.
 	listedRows = 256
-	// maxHead is more than the bytes of a term before the ids of its rows.
+	// maxHead is an upper bound on the encoded size of a term, without the ids of its rows.
 	maxHead = maxTerm + 32
 	// batchRows is the number of prints that are asked for at once.
 	batchRows = 32
@@ -47,7 +47,7 @@ type termEntry struct {
 
 func (k termKind) newWriter(w *writer) partWriter { return &termWriter{termKind: k, writer: w} }
 
-// held counts twice, for slices that grow and for the output.
+// held returns the memory that flush would free. It doubles the size of the data, to allow for growing slices and for the output.
 func (w *termWriter) held() int { return 2 * (len(w.arena) + 16*len(w.entries)) }
 
 func (w *termWriter) add(id uint32, r *written) {
@@ -136,10 +136,10 @@ func appendRows(dst []byte, ids []uint32) []byte {
 	return append(binary.AppendUvarint(binary.AppendUvarint(dst, 2*uint64(len(ids))+1), uint64(len(b))), b...)
 }
 
-// termReader reads parts of one file, under its guard. It is at one term of a part.
+// termReader reads the terms of one file, and is positioned at one term of one part. Use it only within File.guard.
 type termReader struct {
 	*part
-	// terms reads that blob, and leads the guide or the blocks.
+	// terms is the window on the part's blob of terms. leads is the window on its guide or its blocks.
 	terms, leads window
 	// at is where the next term begins in the file, and end where the part's terms end.
 	at, end int64
@@ -147,7 +147,7 @@ type termReader struct {
 	n       int // bytes of the term
 	// before is the number of entries before the term, and count its own.
 	before, count int
-	// ids is where the ids are, unless there is only one.
+	// ids locates the term's row ids in the file. If the term has a single row, its id is in only instead.
 	ids  blob
 	only uint32
 }
@@ -256,7 +256,8 @@ func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.
 			}
 			set := roaring.New()
 			if err := set.UnmarshalBinary(b); err != nil {
-				panic(err) // for the guard
+				// File.guard turns this panic into an error.
+				panic(err)
 			}
 			many(set)
 		}
@@ -267,7 +268,8 @@ func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.
 func (r *termReader) rows(spans []span) *roaring.Bitmap {
 	var sets []*roaring.Bitmap
 	var few []uint32
-	var dense []uint64 // once sorting would take longer than clearing and reading it
+	// dense is a plain bitset. It takes over from few once sorting the ids would take longer than clearing and scanning it.
+	var dense []uint64
 	r.each(spans, func(id uint32) {
 		if dense == nil && len(few) < int(r.End-r.First)>>9 {
 			few = append(few, id)
@@ -300,16 +302,17 @@ type fileCursor struct {
 	search *Search
 	spans  []span
 	parts  []part // those that were not begun
-	// batch and then ids have the rest of the current part, from its first id, base. at and end bound the ids that are left.
+	// batch holds the next row ids of the current part, and ids yields the ones after them. Both count from base, the part's first id. The
+	// ids that are left to return lie in [at, end).
 	ids   roaring.IntPeekable
 	batch []uint32
 	buf   [batchRows]uint32
-	// prints[i] is the print of the row buf[i], which is a hash of the row's primary key. The prints are read on demand, and are valid
-	// only if sifted is set.
-	prints        [batchRows]uint32
-	sifted        bool
-	filled        int // of buf
-	paid          int // for the buffers of rows
+	// prints has those of the rows in buf, if sifted says that they were read.
+	prints [batchRows]uint32
+	sifted bool
+	filled int // of buf
+	// paid is the memory that was charged for the buffers of rows.
+	paid          int
 	base, at, end uint32
 }
 

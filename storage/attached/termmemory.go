@@ -14,7 +14,7 @@ import (
 // shardBits is how many bits of the token choose the shard. So writers rarely meet, and a search sorts a shard at a time.
 const shardBits = 3
 
-// termMemory is termKind in a memtable.
+// termMemory is the term index of a memtable.
 type termMemory struct {
 	termKind
 	shards [1 << shardBits]termShard
@@ -102,10 +102,10 @@ func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(r
 	}
 }
 
-// countedEntries is how many entries of a shard count walks over.
+// countedEntries is the most entries that termMemory.count walks over in one shard.
 const countedEntries = 1024
 
-// count estimates the entries in spans. Where there are too many to count, it takes an eighth of the shard.
+// count estimates the entries in spans. If a shard has too many to count, it assumes that an eighth of the shard's entries match.
 func (m *termMemory) count(spans []span) (sum int) {
 	for i := range m.shards {
 		s, n := &m.shards[i], 0
@@ -140,7 +140,8 @@ type memoryCursor struct {
 	search *Search
 	spans  []span
 	shard  int
-	// from is where the shard goes on. found holds its next positions, which lie in chunks.
+	// from is the position at which the search of the current shard continues. found holds the next entries, whose positions are stored in
+	// chunks.
 	from   index.Entry
 	found  []foundEntry
 	chunks slab.Chunks

@@ -17,13 +17,14 @@ type vectorReader struct {
 	// sizes has the bytes of an item of each array. shift is the logarithm of the vectors in a chunk.
 	sizes [vector.TwinArray + 1]int
 	shift int
-	// inOrder serves Run. Each item of a batch has a window of scattered, so that all of them are valid at once.
+	// inOrder is the window for sequential reads by Run. scattered has one window for each item of a batch, so that all items are valid at
+	// once.
 	inOrder, ids, center window
 	scattered            [vector.Batch]window
 	items                [vector.Batch][]byte
 	rows                 rowMap
-	// sheets remembers what the cache has given for this part, so that a search in memory asks it once for each sheet. A
-	// read from the disk empties it, because the cache may be evicting them then.
+	// sheets remembers the sheets (runs of pages) that the cache has returned for this part, so that a search in memory looks each one up
+	// only once. A read from the disk clears it, because the cache may then be evicting them.
 	sheets [1024]stretch
 	// loaded says that a batch was read from the disk, so that the windows hold memory.
 	loaded bool
@@ -123,7 +124,7 @@ func (r *vectorReader) Run(a vector.Array, first, end uint32) []byte {
 	return b[:min(int64(len(b)), limit-at)/size*size]
 }
 
-// gap is some items of a batch that the cache lacks, and that lie so close together that one read gets them.
+// gap is a run of items in a batch that are not cached, and that lie so close together that one read gets them all.
 type gap struct {
 	first, last int // in the batch
 	from, to    int64

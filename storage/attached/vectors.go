@@ -40,7 +40,7 @@ func (k vectorKind) vectorOf(r *row.Row) []byte {
 	return nil
 }
 
-// vectorMemory is vectorKind in a memtable. It only grows, so a search needs the lock only to see how far.
+// vectorMemory is the vector index of a memtable. It only grows, so a search needs the lock only to read its current length.
 type vectorMemory struct {
 	vectorKind
 	mu        sync.RWMutex // guards the rest
@@ -88,7 +88,7 @@ func (k vectorKind) newWriter(w *writer) partWriter {
 	return &vectorWriter{vectorKind: k, writer: w, chunk: k.newSet()}
 }
 
-// held is nothing, because chunks are written as they fill.
+// held returns 0, because chunks are written as soon as they are full.
 func (w *vectorWriter) held() int { return 0 }
 
 func (w *vectorWriter) add(id uint32, r *written) {
@@ -126,8 +126,8 @@ func (w *vectorWriter) finish() []part {
 	return w.parts
 }
 
-// flatFloats is the work, in floats, up to which comparing all vectors is about as fast as a graph. Each vector costs
-// vectorOverhead more.
+// flatFloats is the amount of work, counted in floats, up to which comparing all vectors is about as fast as searching a graph. Each
+// vector counts as its dimension plus vectorOverhead.
 const flatFloats, vectorOverhead = 1 << 20, 32
 
 // isFew reports whether so many vectors are best compared one by one.

@@ -30,7 +30,7 @@ type Build struct {
 	// Memory limits the bytes that Write holds in memory, and GraphMemory limits the bytes that WriteGraphs holds. An index that needs
 	// more is written in several parts.
 	Memory, GraphMemory int
-	// Step is told of progress, in rows or vectors, and ends the build with its error.
+	// Step is called with the number of rows or vectors that were processed. If it returns an error, the build ends with that error.
 	Step func(n int) error
 }
 
@@ -55,7 +55,8 @@ func (b *Build) newWriter(to io.Writer) *writer {
 }
 
 func (w *writer) write(b []byte) {
-	_, _ = w.out.Write(b) // Flush tells
+	// A write error is returned by Flush.
+	_, _ = w.out.Write(b)
 	w.summer.add(b)
 	w.at, w.sum = w.at+int64(len(b)), crc32.Update(w.sum, castagnoli, b)
 }
@@ -122,7 +123,8 @@ func (w *writer) finish(d *directory) error {
 // ErrRenumbered says that Build.Old has other row ids, as after a column was dropped. The build must do without it.
 var ErrRenumbered = errors.New("the rows have other numbers than in the former index file")
 
-// Write writes the file. Vectors get no new graph, which takes much longer than the rest; see WriteGraphs.
+// Write writes the index file. It builds no new graphs for vectors, because that takes much longer than the rest. WriteGraphs adds them
+// later.
 func (b *Build) Write(to io.Writer) error {
 	w := b.newWriter(to)
 	d := &directory{Of: b.Of, Indexes: map[string][]part{}}
@@ -133,7 +135,8 @@ func (b *Build) Write(to io.Writer) error {
 		if _, twice := d.Indexes[x.signature]; twice {
 			continue
 		}
-		// The terms of an outdated file lack guides, and are soon gathered again. Its graphs would take long.
+		// Build the term indexes of an outdated file again, because they lack guides and are quick to build. Copy its vector indexes,
+		// because their graphs would take long.
 		_, terms := x.kind.(termKind)
 		if d.Indexes[x.signature] = nil; !b.Old.Has(x) || terms && b.Old.Outdated() {
 			fresh = append(fresh, x)
@@ -153,8 +156,8 @@ func (b *Build) Write(to io.Writer) error {
 	return w.finish(d)
 }
 
-// scan reads the rows, and writes the row map and some indexes. Each row has an id, and so has a partition with a static row.
-// What an index knows of a partition goes to the partition's first id.
+// scan reads the rows, and writes the row map and the given indexes. Each row gets an id, and so does each static row. Index entries for a
+// whole partition use the partition's first id.
 func (w *writer) scan(d *directory, indexes []*Index) error {
 	rows := rowWriter{writer: w}
 	writers := lists.Map(indexes, func(x *Index) partWriter { return x.kind.newWriter(w) })
@@ -200,7 +203,7 @@ func (w *writer) scan(d *directory, indexes []*Index) error {
 	return nil
 }
 
-// relieve ends the largest part if all together hold too much.
+// relieve flushes the writer that holds the most memory, if all writers together hold more than w.Memory.
 func (w *writer) relieve(writers []partWriter) {
 	sum := lists.Sum(writers, partWriter.held)
 	if sum > w.Memory {

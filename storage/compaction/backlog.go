@@ -8,25 +8,28 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The backlog of a table is the number of SSTables that overlap at one key and wait for a compaction. Each of them makes
-// reads of that key dearer. The manager tells Options.Behind when writes let a backlog grow, so that they can be slowed.
+// The backlog of a table is the number of SSTables that overlap at one key and wait for a compaction. Each of them makes reads of that key
+// more expensive. The manager calls Options.Behind when writes let a backlog grow, so that the engine can slow them.
 //
-// Slower writes help only while compaction works on the table. And a node must not throttle its clients for hours because
-// of SSTables that they have not written. So a table *inherits* the backlog that it has at the start, that an import or a
-// stream brings, and that grows while its compaction is disabled, fails, or finds nothing to do. That part does not count.
+// Slowing writes helps only while compaction works on the table. A node also must not throttle its clients for hours because of SSTables
+// that they did not write. So part of the backlog is called inherited, and does not count. A table inherits the backlog that it has at
+// startup, and what an import or a stream adds. It also inherits what accumulates while its compaction is disabled, fails, or finds
+// nothing to do.
 
-// leap is the most that flushes and compactions add to a backlog between two looks. A larger rise is inherited.
+// leap is the most that flushes and compactions can add to a backlog between two measurements. A larger rise is treated as inherited: it
+// does not slow writes.
 const leap = 8
 
 // backlog is what the manager knows of one table's backlog.
 type backlog struct {
-	// last is the backlog at the last look, and inherited the part of it that does not count.
+	// last is the backlog at the last measurement. inherited is the part of it that does not count towards slowing writes.
 	last, inherited int
-	// known says that there was a look since the table was added or its compaction was resumed.
+	// known says that the backlog has been measured since the table was added or its compaction was resumed.
 	known bool
 }
 
-// update takes the result of a look, and returns the backlog that counts. working says that compaction makes progress.
+// update records a new measurement of the backlog, and returns the part that counts towards slowing writes. working says that compaction
+// makes progress.
 func (b *backlog) update(now int, working bool) int {
 	switch {
 	case !working || !b.known:
@@ -38,7 +41,8 @@ func (b *backlog) update(now int, working bool) int {
 	return now - b.inherited
 }
 
-// watched returns the stores whose backlog may have changed: those that are due, and those that are behind.
+// watched returns the tables whose backlog may have changed. These are the tables that may have compaction work, and the tables whose
+// writes are being slowed.
 func (m *Manager) watched() []schema.UUID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -48,7 +52,7 @@ func (m *Manager) watched() []schema.UUID {
 	return slices.AppendSeq(slices.Collect(maps.Keys(m.due)), maps.Keys(m.behind))
 }
 
-// checkBacklog tells Options.Behind if the backlog of a table has changed. Only the manager's loop calls it.
+// checkBacklog calls Options.Behind if the backlog of a table has changed. Only the manager's loop calls it.
 func (m *Manager) checkBacklog(table schema.UUID) {
 	m.mu.Lock()
 	st, was := m.stores[table], m.behind[table]
@@ -68,7 +72,7 @@ func (m *Manager) checkBacklog(table schema.UUID) {
 	}
 }
 
-// backlogLocked returns the part of a store's backlog that counts.
+// backlogLocked returns the part of a store's backlog that counts towards slowing writes.
 func (m *Manager) backlogLocked(st *member) int {
 	t := st.Schema()
 	if !st.auto || st.failing || !AutoCompaction(t) {

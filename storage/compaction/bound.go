@@ -17,12 +17,14 @@ type purgeBounds struct {
 	store  Store
 	moment Moment // nil until a key is requested, and after letGo
 	inputs map[string]bool
-	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must
-	// be requested in order: next is the first of others that was not reached yet, and active holds those whose range
-	// has not ended, ordered by lowest timestamp. soonest is the one of these whose range ends first, or nil.
-	others  []other
-	next    int
-	active  []*other
+	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must be requested in
+	// ascending order, so the three fields below can sweep over this list.
+	others []other
+	// next is the position of the first SSTable in others that begins after the last requested key.
+	next int
+	// active holds the SSTables whose range contains the last requested key, ordered by lowest timestamp.
+	active []*other
+	// soonest is the SSTable in active whose range ends first, or nil.
 	soonest *other
 	// first and last limit the inputs' keys; oldest and newest limit their timestamps.
 	first, last    Key
@@ -106,7 +108,7 @@ func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	return least, any
 }
 
-// letGo releases the store's state if that has changed, so that its memtables and replaced SSTables can go. Call it between
+// letGo releases the store's state if it is no longer current, so that its memtables and replaced SSTables can be freed. Call it between
 // two partitions.
 func (b *purgeBounds) letGo() {
 	if b.moment != nil && !b.moment.Current() {

@@ -13,19 +13,19 @@ import (
 
 // cleanup is the progress of one call of CleanupBy. The manager's mutex guards its fields.
 type cleanup struct {
-	// left holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges
-	// one of them, its outputs take that place.
+	// left holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges one of them, the
+	// ids of its outputs replace that id.
 	left idSet
 	// stopped says that one of the cleanup's tasks was stopped, which ends the cleanup.
 	stopped bool
 	errs    []error
 }
 
-// CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep when the SSTables are
-// chosen, so these have no data of a range that the node gains later. jobs limits the concurrent tasks, unless it is 0.
+// CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep at the moment when it chooses the
+// SSTables, so they cannot contain data of a range that the node gains later. jobs limits the concurrent tasks, unless it is 0.
 //
-// A cleanup can take many hours, so the table's compactions go on meanwhile. A first pass claims one SSTable after the
-// other, and leaves out those that a compaction has taken. A second pass claims what has become of those, all at once.
+// A cleanup can take many hours, so the table's compactions go on meanwhile. A first pass claims the SSTables one at a time, and skips any
+// that a compaction has taken. A second pass claims the skipped SSTables, or their compaction outputs, all at once.
 func (m *Manager) CleanupBy(ctx context.Context, table schema.UUID, keep func() []token.Range, jobs int) error {
 	c := &cleanup{left: idSet{}}
 	m.mu.Lock()
@@ -103,7 +103,7 @@ func (m *Manager) cleanIfFree(ctx context.Context, st *member, c *cleanup, t *Ta
 	c.errs, c.stopped = append(c.errs, err), c.stopped || errors.Is(err, ErrStopped)
 }
 
-// follow notes which SSTables a job that has ended has replaced by which.
+// follow updates c.left when a job has ended. If the job has read an SSTable that still needed cleaning, its outputs need cleaning too.
 func (c *cleanup) follow(job *Job) {
 	if !slices.ContainsFunc(job.tables, func(id string) bool { return c.left[id] }) {
 		return
@@ -127,11 +127,12 @@ func inside(t *Table, ranges []token.Range) bool {
 	})
 }
 
-// keptOf asks the index of an SSTable whether all of its partitions are in the ranges, or none. With many tokens for each
-// node the key range of an SSTable spans the ranges of other nodes, although it has nothing of them.
+// keptOf uses the index of an SSTable to report whether all of its partitions are in the ranges, or none. The first and last key are not
+// enough: with many tokens per node, an SSTable spans the ranges of other nodes even if it has no data in them.
 func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	p, err := token.ByClass(l.Reader.Statistics().Partitioner)
-	if err != nil || l.First.Token == p.Min() { // token.Ranges cannot say whether they have the least token
+	// token.Ranges cannot express whether they contain the minimum token.
+	if err != nil || l.First.Token == p.Min() {
 		return false, false
 	}
 	share, err := l.Reader.Share(slices.DeleteFunc(token.Union(p, ranges...), func(r token.Range) bool { return !meetsRange(l.Table, r) }))

@@ -6,9 +6,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// garbage drops data from a source if SSTables outside of the task make it obsolete: by their deletions and, with cells
-// set, also by newer versions of cells. Identical data is kept, because two SSTables that are rewritten at the same
-// time could otherwise both drop it. Source: org.apache.cassandra.db.compaction.CompactionIterator.GarbageSkipper.
+// garbage is a source that drops the data which SSTables outside of the task make obsolete. Their deletions always count. If cells is set,
+// their newer versions of cells count too. Identical data is kept, because two SSTables that are rewritten at the same time could
+// otherwise both drop it. Source: org.apache.cassandra.db.compaction.CompactionIterator.GarbageSkipper.
 type garbage struct {
 	src    row.Source
 	layout *row.Layout
@@ -88,8 +88,8 @@ type garbageRows struct {
 	of, by row.Unfiltereds
 	// over is the partition deletion in the other SSTables.
 	over row.Deletion
-	// open and byOpen are the open range deletions of the partition and of the other SSTables. kept is the part of open
-	// that was returned.
+	// open is the open range deletion of the partition, and byOpen is the open range deletion in the other SSTables. kept is the range
+	// deletion that is open in the output.
 	open, byOpen, kept row.Deletion
 	next, nextBy       *row.Unfiltered
 	begun              bool
@@ -202,8 +202,8 @@ func (g *garbageRows) compare(a, b *row.Unfiltered) int {
 	return row.CompareCuts(t, a.Marker.Cut, b.Marker.Cut)
 }
 
-// row returns what remains of row x after the same row in other SSTables, by (may be nil), and an enclosing deletion;
-// nil if nothing does.
+// row returns what remains of the row x after dropping the data that by and over make obsolete, or nil if nothing remains. by is the same
+// row in the other SSTables, or nil. over is their deletion that covers the row.
 func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	if over.IsLive() && by == nil {
 		return x
@@ -237,7 +237,7 @@ func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	return out
 }
 
-// complexOf returns the newer of over and by's deletion of a multi-cell column.
+// complexOf returns the deletion that covers a multi-cell column: either over or the column's deletion in the row by, whichever is newer.
 func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Deletion {
 	if by != nil {
 		for _, c := range by.Complex {

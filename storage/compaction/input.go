@@ -132,7 +132,7 @@ func (m *meter) one() bool {
 	return m.err == nil
 }
 
-// metered is meter as a source of partitions; meter itself iterates over their rows.
+// metered exposes a meter as a source of partitions. The meter's own methods iterate over the rows of the current partition.
 type metered struct{ *meter }
 
 // Next implements row.Source.

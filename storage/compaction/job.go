@@ -18,10 +18,12 @@ var ErrStopped = errors.New("the compaction was stopped")
 
 // Job is a running task.
 type Job struct {
-	id      string
-	kind    Kind
-	store   Store
-	tables  []string
+	id     string
+	kind   Kind
+	store  Store
+	tables []string
+	// total is the size of the current step's inputs on disk, and completed is how much of that has been read. past is the input size of
+	// the finished steps, and planned is the input size of all steps. All are in bytes.
 	started time.Time
 	// These four fields count bytes of input SSTables on disk. total is the input of the current step, and completed is the part of it
 	// that is done. past is the input of the steps that have ended, and planned is the input of all steps.
@@ -31,7 +33,8 @@ type Job struct {
 	outputs, removed []string
 	// reduced says that the job has left out inputs for lack of disk space. The manager's mutex guards it.
 	reduced bool
-	// cancel is nil until the job starts. stopped is the reason why it must not start. The manager's mutex guards both.
+	// cancel is nil until the job starts. stopped is set to the reason when the job is stopped, which may happen before it starts. The
+	// manager's mutex guards both.
 	cancel  context.CancelCauseFunc
 	stopped error
 }
@@ -100,5 +103,6 @@ type Stats struct {
 	Bytes     int64 // read by completed tasks
 	Aborted   int64 // tasks that were stopped or failed
 	Reduced   int64 // tasks with fewer inputs because of low disk space
-	Dropped   int64 // inputs left out by them
+	// Dropped counts the inputs that were left out because of low disk space.
+	Dropped int64
 }

@@ -15,16 +15,18 @@ const (
 	maxLevels = 9
 	// maxL0 is the maximum number of level 0 SSTables in one task. If there are more, they are first merged by size.
 	maxL0 = 32
-	// starved is the number of tasks without the highest level after which one of its SSTables is included.
+	// starved is the number of tasks that may run without writing to the highest level. After that, a task includes one SSTable of that
+	// level.
 	starved = 25
 	// fullScore is the ratio of a level's size to its target at which it is compacted.
 	fullScore = 1.001
 )
 
 const (
-	// Level 0 goes up once it has a l1Ratio-th of the bytes of level 1 that this rewrites, or has reached its target size.
+	// Level 0 is merged into level 1 once it holds 1/l1Ratio of the bytes that the merge would rewrite in level 1, or once it has reached
+	// its target size.
 	l1Ratio = 4
-	// An SSTable of level 0 is tiny up to a tinyPart-th of sstable_size_in_mb.
+	// An SSTable of level 0 counts as tiny if it is at most 1/tinyPart of sstable_size_in_mb.
 	tinyPart = 128
 )
 
@@ -223,8 +225,8 @@ func (s *leveled) pickL0(v *Inventory, l *levels) []*Table {
 	return append(picked, below...)
 }
 
-// oldestL0 returns up to maxL0 of the free SSTables of level 0, oldest first, each with those that overlap it. It leaves
-// out those within the span of the running ones.
+// oldestL0 returns up to maxL0 of the free SSTables of level 0. It takes them oldest first, each together with the SSTables that overlap
+// it. It leaves out SSTables that overlap the token span of the SSTables being compacted.
 func oldestL0(free []*Table, running *overlapIndex) (picked []*Table) {
 	slices.SortFunc(free, byMaxTimestamp)
 	index, taken := newOverlapIndex(free), idSet{}

@@ -39,7 +39,7 @@ type Options struct {
 	PurgeLimit PurgeLimit
 	// LongestTTL returns the longest TTL that a table's values have had. Without it expired data wait as tombstones do.
 	LongestTTL func(table schema.UUID) int32
-	// Obsolete, unless nil, returns what tells the rows of a table that need not be kept, or nil if all must be.
+	// Obsolete, unless nil, returns a predicate for the rows of a table that need not be kept. It returns nil if all rows must be kept.
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
 	// Salvaging, unless nil, is called before a scrub replaces a damaged SSTable. An error ends the scrub.
 	Salvaging func(s Store, l Live, lost []token.Range) error
@@ -53,10 +53,12 @@ type Options struct {
 	Paused bool
 	// Completed, unless nil, is called after each completed task by the goroutine that ran it.
 	Completed func(Entry)
-	// Replacing, unless nil, is called before a task replaces SSTables of a table. done is then told whether it has.
+	// Replacing, unless nil, is called before a task replaces SSTables of a table. The function that it returns is called afterwards, with
+	// whether the replacement succeeded.
 	Replacing func(table schema.UUID, t *Task, removed []*Table, added []Output) (done func(replaced bool))
-	// Behind, unless nil, is told the backlog of a table whenever that changes, from when it exceeds BacklogLimit until it
-	// has fallen to three quarters of that. Then it is told 0. It must not block.
+	// Behind, unless nil, reports a table whose compaction is behind. It is first called when the table's backlog exceeds BacklogLimit,
+	// and then each time the backlog changes. When the backlog has fallen to three quarters of the limit, it is called with 0. It must not
+	// block.
 	Behind       func(table schema.UUID, backlog int)
 	BacklogLimit int
 }
@@ -64,7 +66,8 @@ type Options struct {
 // historySize is the number of completed tasks to remember.
 const historySize = 512
 
-// All tables are checked every lookEvery, and one whose background task has failed after retryAfter.
+// The manager checks all tables for work every lookEvery. After a background task has failed, it waits retryAfter before it tries that
+// table again.
 const lookEvery, retryAfter = time.Minute, 5 * time.Second
 
 // Manager runs the compactions of all stores. Methods are safe for concurrent use, but must not be called while holding
@@ -80,16 +83,18 @@ type Manager struct {
 
 	mu sync.Mutex // guards the rest
 	// changed is signalled when a job ends or a limit changes.
-	changed    *sync.Cond
-	stores     map[schema.UUID]*member
-	due        map[schema.UUID]bool // the stores that may have work
-	behind     map[schema.UUID]int  // what Options.Behind was last told, unless that is 0
+	changed *sync.Cond
+	stores  map[schema.UUID]*member
+	due     map[schema.UUID]bool // the stores that may have work
+	// behind holds the last backlog that was passed to Options.Behind for each table, unless that was 0.
+	behind     map[schema.UUID]int
 	jobs       map[*Job]bool
 	concurrent int
 	// active counts the slots in use. waiting counts the operations that wait for a slot; they go before background
 	// tasks.
 	active, waiting int
-	// running holds the ids of SSTables in jobs; damaged those that a job found to be damaged.
+	// running holds, for each table, the ids of the SSTables that jobs have claimed. damaged holds the ids of the SSTables that were found
+	// to be damaged.
 	running, damaged map[schema.UUID]map[string]bool
 	history          []Entry
 	stats            Stats
@@ -183,7 +188,8 @@ func (m *Manager) Remove(table schema.UUID) {
 	defer m.mu.Unlock()
 	delete(m.stores, table)
 	delete(m.damaged, table)
-	wake.Up(m.wake) // the table may be behind
+	// The loop must end the slowing of the table's writes, if there is any.
+	wake.Up(m.wake)
 	m.stopJobsLocked(table, fmt.Errorf("%w: the table was dropped", ErrStopped))
 }
 
@@ -212,8 +218,9 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 	return merge.LapseOf(t, m.now().Unix(), m.opts.LongestTTL(t.ID))
 }
 
-// PurgeLimit returns the time, in Unix seconds, from which a table's tombstones must stay whatever their age, because
-// other nodes may still have data that they hide. shared says that other nodes have the table too. Nil means no such nodes.
+// PurgeLimit returns a time in Unix seconds. A table's tombstones from that time or later must be kept whatever their age, because other
+// nodes may still have data that they hide. shared says that other nodes have the table too. A nil PurgeLimit means that there are no
+// other nodes.
 type PurgeLimit func(t *schema.Table) (from int64, shared bool)
 
 // Purger returns which tombstones of t can be purged at a time in Unix seconds.
@@ -274,7 +281,8 @@ func (m *Manager) background() bool {
 		}
 	}
 	if len(m.due) == 0 {
-		m.due = map[schema.UUID]bool{} // a walk of a map costs what it once held
+		// Replace the empty map, because iterating over a Go map costs as much as its largest past size.
+		m.due = map[schema.UUID]bool{}
 	}
 	// Stores take turns, so that one with many tasks does not block the others.
 	slices.SortFunc(candidates, func(a, b *member) int { return cmp.Compare(a.turn, b.turn) })

@@ -104,7 +104,8 @@ func (m *Manager) inSlot(ctx context.Context, job *Job, t *Task) error {
 		m.changed.Broadcast()
 	})
 	defer end()
-	if t.Kind == Cleanup && m.Concurrent() == 1 && ctx.Err() == nil { // the only slot is left to compactions
+	// With a single slot, a cleanup runs without one, so that it does not block compactions for hours.
+	if t.Kind == Cleanup && m.Concurrent() == 1 && ctx.Err() == nil {
 		defer wake.Up(m.wake)
 		return m.execute(job, t)
 	}
@@ -214,8 +215,8 @@ func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want
 	})
 }
 
-// Anticompact marks the data in the ranges of some SSTables as repaired at a time in Unix milliseconds. whole has their
-// ids, and says of each whether it has no other data. Those that have are split. Source:
+// Anticompact marks the data that some SSTables have in the ranges as repaired, at a time in Unix milliseconds. whole maps the id of each
+// SSTable to whether all its data is in the ranges. An SSTable that also has other data is split. Source:
 // CompactionManager.performAnticompaction.
 func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[string]bool, ranges []token.Range, at int64) error {
 	return m.operate(ctx, table, false, 0, func(v *Inventory, _ *Strategies) (tasks []*Task) {

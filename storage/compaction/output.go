@@ -21,7 +21,8 @@ type output struct {
 	store Store
 	task  *Task
 	opts  sstable.WriterOptions
-	needs sstable.Needs // of all inputs
+	// needs is what the data of all inputs together needs of the SSTable format.
+	needs sstable.Needs
 
 	w    *sstable.Writer
 	desc sstable.Descriptor

@@ -45,7 +45,7 @@ func (x *overlapIndex) meeting(first, last token.Token) iter.Seq[*Table] {
 	return func(yield func(*Table) bool) { x.visit(0, len(x.tables), first, last, yield) }
 }
 
-// visit is meeting for the subtree of tables[from:to]. It returns false when the search is over.
+// visit yields the SSTables in the subtree of tables[from:to] that have tokens in [first, last]. It returns false when the search is over.
 func (x *overlapIndex) visit(from, to int, first, last token.Token, yield func(*Table) bool) bool {
 	root := (from + to) / 2
 	if from == to || x.reach[root].Less(first) {

@@ -104,7 +104,8 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 	return out, nil
 }
 
-// exchange replaces SSTables of a store by the outputs of a job. The job claims these before any other can see them.
+// exchange replaces SSTables of a store by the outputs of a job. The job claims its outputs before they become live, so that no other job
+// can take them.
 func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added []Output) (err error) {
 	ids := lists.Map(removed, func(x *Table) string { return x.ID })
 	m.mu.Lock()

@@ -22,7 +22,7 @@ func (m *Manager) Scrub(ctx context.Context, table schema.UUID, jobs int) ([]Dam
 	return m.scrub(ctx, table, jobs, false)
 }
 
-// Salvage is Scrub for the SSTables that are known to be damaged.
+// Salvage scrubs only the SSTables that are known to be damaged, one at a time.
 func (m *Manager) Salvage(ctx context.Context, table schema.UUID) ([]Damage, error) {
 	return m.scrub(ctx, table, 1, true)
 }
@@ -71,7 +71,8 @@ func (m *Manager) Damaged() (out []*schema.Table) {
 	return out
 }
 
-// isDamagedLocked leaves out an SSTable that only does not fit the schema.
+// isDamagedLocked reports whether an SSTable is known to be damaged. An SSTable that cannot be read only because it does not fit the
+// schema does not count.
 func (m *Manager) isDamagedLocked(table schema.UUID, l Live) bool {
 	return l.Projection != nil && (m.damaged[table][l.ID] || l.Reader.Suspect())
 }
@@ -106,21 +107,22 @@ func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]b
 	})
 }
 
-// FindDamage is the first pass of a scrub. It calls progress after each partition with the position in the uncompressed
-// data, and ends with its error.
+// FindDamage is the first pass of a scrub: it returns the positions of an SSTable's damaged partitions. After each partition it calls
+// progress with the position in the uncompressed data. If progress returns an error, FindDamage stops and returns it.
 func FindDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (map[int64]bool, error) {
 	damaged, _, err := findDamage(l, table, progress)
 	return damaged, err
 }
 
-// findDamage also returns ranges that have the tokens of the damaged partitions. Each reaches from the sound partition
-// before them to the one after them. The zero token stands for either end of the ring.
+// findDamage implements FindDamage, and also returns token ranges that contain the damaged partitions. Each range reaches from the intact
+// partition before the damage to the intact partition after it. The zero token stands for either end of the ring.
 func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (damaged map[int64]bool, lost []token.Range, err error) {
 	src := table.Salvage(nil)
 	defer src.Close()
 	var order merge.CheckedRows
 	damaged = map[int64]bool{}
-	// last is the token of the last sound partition. A damaged one may share it, so a range begins at the one before.
+	// last is the token of the last intact partition, and sound is the different token before it. A damaged partition may share the token
+	// last, so a lost range begins at sound.
 	var sound, last token.Token
 	seen := 0 // damaged partitions before the last sound one
 	for p := src.Next(); p != nil; p = src.Next() {

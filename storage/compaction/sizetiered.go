@@ -81,8 +81,9 @@ next:
 	return out
 }
 
-// interesting returns up to most SSTables of the bucket with the smallest SSTables among those that have at least least, or
-// nil. Source: SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not count.
+// interesting chooses a bucket to compact, and returns at most most of its SSTables. Among the buckets with at least least SSTables, it
+// chooses the one whose SSTables are smallest. It returns nil if no bucket has enough. Source:
+// SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not count.
 func (o *options) interesting(buckets []*bucket, least, most int) []*Table {
 	var best []*Table
 	var bestAverage int64
@@ -102,7 +103,7 @@ func (s *sizeTiered) Backlog(v *Inventory) int {
 	return depth(s.o.mergeable(v.free(), s.o.minThreshold))
 }
 
-// mergeable returns the SSTables of the buckets that have at least least.
+// mergeable returns the SSTables of all buckets that are large enough to compact. least is the smallest such number of SSTables.
 func (o *options) mergeable(tables []*Table, least int) (out []*Table) {
 	for _, b := range o.buckets(tables) {
 		if len(b.tables) >= least {

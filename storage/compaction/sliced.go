@@ -21,7 +21,7 @@ const (
 	usualSlices, mostSlices = 16, 256
 	// A slice holds at least sliceOutputs outputs of a limited size, because its last output is smaller than the others.
 	sliceOutputs = 4
-	// Slices below leastSlice bytes are worth their steps only on a disk that is nearly full.
+	// leastSlice is the smallest size of a slice in bytes, unless the disk is nearly full. Smaller slices are not worth the extra steps.
 	leastSlice = 1 << 20
 	// The sizes of slices are estimates. A slice that does not fit on the disk is sliced again, up to sliceRounds times.
 	sliceRounds = 3
@@ -32,12 +32,13 @@ type slicer struct {
 	m     *Manager
 	job   *Job
 	store Store
-	// task is the pattern for the next slice. Its Level and LevelBytes go on where the last slice has ended.
+	// task is the template for the next slice's task. Its Level and LevelBytes continue where the last slice has ended.
 	task  Task
 	entry *Entry
 }
 
-// compact merges some SSTables of the task, in slices if that is of use. round is 0 for all inputs of the task.
+// compact merges some SSTables of the task, and divides them into slices if that helps. round is 0 in the first call, which gets all
+// inputs, and grows each time a slice is divided again.
 func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error {
 	room, err := s.m.room(s.store)
 	if err != nil {
@@ -121,8 +122,8 @@ func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
 	return bounds[from:to]
 }
 
-// cutsOf returns the last token of each slice but the last one, in order. room is the usable disk space in bytes. While
-// there is room, slices end where an output would end anyway.
+// cutsOf divides a task into slices, and returns the tokens at which one slice ends and the next begins, in order. room is the usable disk
+// space in bytes. If there is enough room, slices end where an output would end anyway.
 func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	total, shardEnds := totalSize(inputs), boundsWithin(t.Bounds, inputs)
 	size := max(total/usualSlices, sliceOutputs*t.MaxSize, leastSlice)
@@ -147,8 +148,8 @@ func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	return boundsWithin(slices.Compact(cuts), inputs)
 }
 
-// prefixAt returns the token prefix between low and high up to which the SSTables have so many bytes. It assumes that
-// each SSTable is spread evenly over its tokens.
+// prefixAt returns the token prefix between low and high below which the SSTables hold the given number of bytes. It assumes that each
+// SSTable is spread evenly over its tokens.
 func prefixAt(tables []*Table, low, high uint64, bytes float64) uint64 {
 	for low < high {
 		middle, below := low+(high-low)/2, 0.0
@@ -175,8 +176,8 @@ func nearest(tokens []token.Token, at token.Token) token.Token {
 	return tokens[i]
 }
 
-// fileEndNear moves a cut to the last token of the narrowest SSTable that it would split, which spares that SSTable. Only
-// an SSTable whose token prefixes span at most width counts.
+// fileEndNear moves a cut to the last token of the narrowest SSTable that the cut would split, so that this SSTable need not be split. It
+// considers only SSTables whose token prefixes span at most width.
 func fileEndNear(tables []*Table, cut token.Token, width uint64) token.Token {
 	end := cut
 	for _, t := range tables {

@@ -33,7 +33,8 @@ type Moment interface {
 	MemtableBound(tok token.Token, key []byte) (min int64, ok bool)
 	// Current reports whether the set of SSTables and memtables is still the same.
 	Current() bool
-	// Keep lets some of the SSTables be read after Release, until release is called. That keeps nothing else alive.
+	// Keep keeps some of the SSTables readable after Release, until the returned function is called. It keeps no memtable and no other
+	// SSTable alive.
 	Keep(tables []Live) (release func())
 	Release()
 }
@@ -56,9 +57,8 @@ type Store interface {
 	Next(sstable.Needs) (sstable.Descriptor, error)
 	// Forget releases a name from Next that has no files and will not get any.
 	Forget(d sstable.Descriptor)
-	// Exchange removes SSTables by id and adds others, whose files are complete, in one durable edit. If one to remove
-	// is not live, or after any other error, nothing has changed and the files of the others still belong to the
-	// caller.
+	// Exchange removes SSTables by id and adds others, whose files are complete, in one durable edit. It fails if an SSTable to remove is
+	// not live. After any error nothing has changed, and the files in added still belong to the caller.
 	Exchange(removed []string, added []Output) error
 	// Reclaim deletes the files of the SSTables that Exchange has removed, unless they are still being read.
 	Reclaim()

@@ -60,7 +60,7 @@ type Table struct {
 	Coverage float64
 	// Suspect says that a read found damage. Strategies skip such SSTables.
 	Suspect bool
-	// Outdated says that a rewrite would give the SSTable another version.
+	// Outdated says that the SSTable would be written in another format version if it were rewritten now.
 	Outdated bool
 }
 

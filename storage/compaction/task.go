@@ -73,7 +73,7 @@ func ParseKind(name string) (k Kind, ok bool) {
 // obsolete data from its inputs.
 type Provide uint8
 
-// The values: nothing; deletions; deletions and newer versions of cells.
+// ProvideNone uses no data from outside the compaction. ProvideRow uses deletions. ProvideCell uses deletions and newer versions of cells.
 const (
 	ProvideNone Provide = iota
 	ProvideRow
@@ -129,7 +129,7 @@ type Inventory struct {
 	Now, GCBefore int64
 	// HoldBelow delays purging: a tombstone with a lower timestamp is kept until GCBefore has passed that timestamp too. See merge.Purger.
 	HoldBelow int64
-	// Lapse says which expired data can be purged besides.
+	// Lapse says which expired data can be purged in addition to the tombstones from before GCBefore.
 	Lapse merge.Lapse
 	// Tables are the live SSTables of one repair state. The field All holds every live SSTable of the store; these
 	// restrict what can be purged.

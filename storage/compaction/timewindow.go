@@ -55,9 +55,9 @@ func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table
 	return t
 }
 
-// lapsed returns the SSTables that are fully expired but for the repair that their tombstones wait for. Their statistics
-// do not tell whether they have any, so they are compacted instead of dropped. What remains has no TTL, and is taken along
-// because it could hold back the others.
+// lapsed returns the SSTables that would be fully expired if their tombstones did not have to wait for a repair. Statistics do not show
+// whether an SSTable has real tombstones besides expired values, so these SSTables are compacted instead of dropped. The output of such a
+// compaction has no TTL. It is included again in later ones, because it could keep the other SSTables from being purged.
 func (v *Inventory) lapsed(candidates []*Table) []*Table {
 	if v.Lapse.Before <= v.GCBefore {
 		return nil

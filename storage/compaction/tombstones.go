@@ -19,7 +19,8 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 		return false
 	}
 	if p := v.purger(); p.Holds(t.MinTimestamp, t.MinTimestamp) {
-		return false // even its oldest tombstone waits for its timestamp
+		// Even the SSTable's oldest tombstone has a timestamp that the purger must keep.
+		return false
 	}
 	ratio := t.droppableRatio(v.GCBefore)
 	if ratio <= o.tombstoneThreshold {
@@ -41,7 +42,7 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 			continue
 		}
 		others = append(others, x)
-		// Among many wide SSTables the first one usually settles it.
+		// Stop early if this one SSTable already prevents the purge. Among many wide SSTables the first one usually does.
 		one := others[len(others)-1:]
 		if expired = expired && expiredBeside(one); !expired && !enoughOutside(one) {
 			return false
