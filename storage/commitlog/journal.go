@@ -223,7 +223,8 @@ func ReplaceJournal(fsys vfs.FS, name string, v format.Version, records [][]byte
 	}
 	if err != nil {
 		err = errors.Join(fmt.Errorf("replace journal %s: %w", name, err), f.Close())
-		_ = fsys.Remove(name + newJournal) // it only takes room
+		// A failure is ignored, because a leftover file only wastes space.
+		_ = fsys.Remove(name + newJournal)
 		return nil, err
 	}
 	return &Journal{file: f, end: int64(len(b)), version: v}, nil
@@ -245,8 +246,8 @@ func (j *Journal) Size() int64 {
 	return j.end
 }
 
-// Append adds a record and returns when it is durable. After an error the record does not count, and later
-// appends may succeed. A crash before the next one may still leave the record in the file.
+// Append adds a record and returns when it is durable. After an error the record does not count, and later appends may succeed. But if the
+// node crashes before the next append, the failed record may still be in the file.
 func (j *Journal) Append(record []byte) error {
 	if len(record) > MaxJournalRecord {
 		return errJournalRecord

@@ -89,20 +89,20 @@ type Log struct {
 
 	mu   sync.Mutex // guards the rest
 	room sync.Cond  // signalled when buffered decreases or err is set
-	// The position of the next record: segment is its segment, first that segment's first sequence number, pos the
-	// offset and seq the record's sequence number.
+	// segment, first, seq and pos give the position of the next record. segment is the id of its segment, and first is that segment's
+	// first sequence number. seq is the record's sequence number, and pos is its offset.
 	segment, first, seq uint64
 	pos                 int
-	// open says that segment accepts records. Otherwise the next record starts a new segment.
+	// open says that the current segment accepts records. Otherwise the next record starts a new segment.
 	open bool
-	// cut says that segment accepts no more records although it has room.
+	// cut says that the current segment accepts no more records although it has room.
 	cut bool
 	// closed lists the earlier segments, oldest first. durable is the newest segment whose header is on disk.
 	closed  []segmentInfo
 	durable uint64
 	// unnoticed counts the bytes since the last call of Notify.
 	unnoticed int
-	// synced is the offset up to which segment is on disk.
+	// synced is the offset up to which the current segment is on disk.
 	synced int
 	sums   summer
 	// parts holds the records to be written, in order; buffered is their size in bytes. spare is reused for the next
@@ -138,12 +138,13 @@ type Log struct {
 	ended   []file     // earlier segments that are not synced yet, oldest first
 	past    []part     // already written, reused for the next parts
 
-	// The following fields belong to the syncer. taken is the sequence number after the last record it has seen. crowd
-	// estimates the number of concurrent writers: the records made durable by the last sync plus those that arrived
-	// meanwhile. hasty counts the syncs that do not wait for writers. sealed is the newest sealed segment.
+	// The following fields belong to the syncer goroutine. taken is the sequence number after the last record that it has seen. crowd
+	// estimates the number of concurrent writers: the records made durable by the last sync plus those that arrived meanwhile.
 	taken, crowd uint64
-	hasty        int
-	sealed       uint64
+	// hasty is the number of coming syncs that will not wait for more writers, if there are few writers.
+	hasty int
+	// sealed is the id of the newest segment whose header has a seal, which says that all earlier segments are on disk.
+	sealed uint64
 }
 
 // part is a run of consecutive records in one segment.
@@ -230,8 +231,8 @@ func (l *Log) Append(pieces ...[]byte) (uint64, Commit, error) {
 	return l.appendUpTo(l.MaxRecord(), pieces)
 }
 
-// AppendLarge is Append for a record that must not be refused for its size. A record that is larger than a segment gets a
-// larger segment to itself.
+// AppendLarge appends a record as Append does, but accepts records up to maxLargeRecord bytes. A record that is larger than a segment gets
+// a larger segment to itself.
 func (l *Log) AppendLarge(pieces ...[]byte) (uint64, Commit, error) {
 	return l.appendUpTo(max(l.MaxRecord(), maxLargeRecord), pieces)
 }

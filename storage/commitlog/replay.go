@@ -30,9 +30,11 @@ type Stats struct {
 	TornBytes int
 }
 
-// ReplayInto calls fn with every record, oldest first, and prepares the log for appends after the last. It cuts off an
-// incomplete record at the end. The error wraps ErrCorrupt for damage that a crash cannot explain. An error of fn ends
-// the replay. buffer returns the memory for each segment: record bodies stay valid until it returns the same again.
+// ReplayInto calls fn with every record, oldest first, and prepares the log for appends after the last. It cuts off an incomplete record
+// at the end. The error wraps ErrCorrupt for damage that a crash cannot explain. An error of fn ends the replay.
+//
+// buffer returns the memory into which a segment is read. The bodies of that segment's records stay valid until buffer returns the same
+// memory again.
 func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (Stats, error) {
 	var stats Stats
 	ids, err := l.segments()
@@ -87,8 +89,8 @@ func (l *Log) First() (seq uint64, found bool, err error) {
 	return seq, true, err
 }
 
-// CheckBeginning returns the error that ReplayInto would for records that are missing before the oldest segment. It changes
-// nothing.
+// CheckBeginning returns an error if records are missing before the oldest segment. ReplayInto would return the same error, but
+// CheckBeginning changes nothing.
 func (l *Log) CheckBeginning() error {
 	ids, err := l.segments()
 	if err != nil || len(ids) == 0 {
@@ -105,7 +107,7 @@ func (l *Log) misplaced(segment string, first, expected uint64) error {
 	return fmt.Errorf("segment %s begins with record %d, expected %d: %w. %s", segment, first, expected, ErrCorrupt, l.advice())
 }
 
-// Forgo does without the records up to seq, as if the options had it as Released. Call it before ReplayInto.
+// Forgo declares that the records up to seq may be missing, as if Options.Released were seq. Call it before ReplayInto.
 func (l *Log) Forgo(seq uint64) {
 	l.opts.Released, l.opts.MinSequence = seq, max(l.opts.MinSequence, seq)
 }
@@ -208,15 +210,16 @@ type replayer struct {
 	next   uint64 // expected sequence number; 0 before the first segment
 }
 
-// segment replays one segment. there is false if it and all later ones must be deleted: a power failure has lost either
-// records that they follow, or the beginning of this segment.
+// segment replays one segment. there is false if this segment and all later ones must be deleted. That happens when a power failure has
+// lost the beginning of this segment, or records before it.
 func (r *replayer) segment(id uint64) (there bool, err error) {
 	name := segmentName(id)
 	f, err := r.log.fs.Open(path.Join(r.log.dir, name))
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = f.Close() }() // everything that was cut is synced
+	// The error of Close does not matter, because any truncation of the file is synced below.
+	defer func() { _ = f.Close() }()
 	b, err := r.read(f)
 	if err != nil {
 		return false, fmt.Errorf("read segment %s: %w", name, err)

@@ -43,7 +43,8 @@ func (l *Log) runBatch() {
 	}
 }
 
-// If gathering fewer than fewWriters records took longer than a sync, the next hastySyncs syncs do not gather so few.
+// If waiting for fewer than fewWriters writers took longer than a sync, the next hastySyncs syncs do not wait when there are so few
+// writers.
 const (
 	fewWriters = 8
 	hastySyncs = 100
@@ -121,8 +122,9 @@ func (l *Log) runPeriodic() {
 	defer lag.Stop()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
-	synced := l.taken                // the sequence number after the last synced record
-	seen := synced                   // the same after the last record at the previous look
+	synced := l.taken // the sequence number after the last synced record
+	// seen is the next sequence number of the log, as the previous iteration saw it.
+	seen := synced
 	var unsynced, buffered time.Time // since when there are records to sync, and to write
 	for {
 		l.mu.Lock()

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// CheckNames returns an error if a folder has a Data.db that List passes over, such as one with a name from before
-// Cassandra 2.2. Whoever takes the tables of somebody's folder calls it first, or rows would be missing without a word.
+// CheckNames returns an error if a folder has a Data.db that List skips, such as one with a name from before Cassandra 2.2. Call it before
+// importing the SSTables of a folder, or their rows would be missing without any message.
 func CheckNames(fsys vfs.FS, dir string) error {
 	names, err := fsys.List(dir)
 	for _, name := range names {
@@ -24,5 +24,5 @@ func CheckNames(fsys vfs.FS, dir string) error {
 // KeptPrefix begins the names of the files that a DROP has left, because it could make no snapshot. They are no SSTables any more.
 const KeptPrefix = "dropped."
 
-// VoidReason tells a user why a table that Void returns is left out.
+// VoidReason explains to a user why an SSTable that Void returns is left out.
 const VoidReason = "a transaction log says that it is unfinished, or that a compaction has replaced it"

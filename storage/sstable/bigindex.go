@@ -18,10 +18,11 @@ type bigIndex struct {
 	name    string
 	size    int64
 	samples part[samples]
-	// summaryFile is nil until a search has had to do without samples. The file has count samples, which end at
-	// entriesEnd.
-	summaryFile       atomic.Pointer[paged]
-	summarySums       *checksums // what reads of the file are compared with; nil for nothing
+	// summaryFile is Summary.db, opened for reading in pages. It is nil until a search first finds that the samples are not in memory.
+	summaryFile atomic.Pointer[paged]
+	// summarySums holds the checksums that reads of Summary.db are checked against, or nil.
+	summarySums *checksums
+	// count is the number of samples in Summary.db, and entriesEnd is the offset at which they end.
 	count             int
 	entriesEnd        int64
 	firstKey, lastKey []byte
@@ -212,7 +213,7 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
-	// found is the result of the last search, for the position sought. Its end is 0 before the first.
+	// found is the result of the last search, which was for the position in sought. found.end is 0 before the first search.
 	found  block
 	sought row.Cut
 }

@@ -9,18 +9,17 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/cache"
 )
 
-// Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost, and up to four parts that
-// grow with it: the Bloom filter, the summary, the offsets of the chunks and the checksums of the pages. A read can do
-// without each part at the price of reading more, so parts are loaded and evicted as a whole. It is safe for concurrent
-// use. A nil Budget keeps all parts.
+// Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost, and up to four parts that grow with it:
+// the Bloom filter, the summary, the offsets of the chunks and the checksums of the pages. A read can do without each part at the price of
+// reading more, so parts are loaded and evicted as a whole. It is safe for concurrent use. A nil Budget keeps all parts.
 //
-// A part is loaded when there is room. Without room it is loaded when reads have missed it often enough to pay for the
-// load, and only in place of parts that no read has used meanwhile. So cold parts go first, and reads that are spread
-// evenly over too many SSTables do not load and evict a part each.
+// A part is loaded when there is room. Without room, it is loaded only after reads have missed it often enough to justify the load. It
+// then replaces only parts that no read has used since its first miss. So cold parts are evicted first, and reads that are spread evenly
+// over too many SSTables do not cause thrashing.
 type Budget struct {
 	opts BudgetOptions
-	// clock orders the uses and the misses of parts. It advances only while parts compete for room, so that reads
-	// otherwise write nothing that they share.
+	// clock is a logical clock that orders the uses and the misses of parts. It advances only while parts compete for room. At other times
+	// reads therefore write to no shared memory.
 	clock atomic.Uint64
 	_     [64]byte
 
@@ -37,9 +36,9 @@ type Budget struct {
 type BudgetOptions struct {
 	// Limit is the budget in bytes.
 	Limit int64
-	// Cache, unless nil, gives up as much of its room for pages as the SSTables take, as far as Cache.Hold allows.
+	// Cache, unless nil, shrinks by the memory that the SSTables take, as far as Cache.Hold allows.
 	Cache *cache.Cache
-	// Log is told when reads lack memory, and of damage in a part that is loaded after Open.
+	// Log receives warnings when reads lack memory, and when a part that is loaded after Open is damaged.
 	Log *slog.Logger
 	// Restless is for tests. Parts are loaded after two misses, and a shortage is not reported.
 	Restless bool
@@ -49,18 +48,18 @@ type BudgetOptions struct {
 func NewBudget(o BudgetOptions) *Budget { return &Budget{opts: o} }
 
 const (
-	// Parts may always use 1/leastRoom of the limit, however much is fixed.
+	// Evictable parts may always use 1/leastRoom of the limit, even if the fixed costs of the SSTables take more than the rest.
 	leastRoom = 8
-	// A part competes for room after leastMisses misses, and one more for each missBytes of its size. A disk delivers
-	// several times missBytes in the time of one small read.
+	// A part may evict others after reads have missed it leastMisses times, plus once for each missBytes of its size. A disk delivers
+	// several times missBytes in the time of one small read, so the load then costs less than the misses did.
 	leastMisses = 16
 	missBytes   = 16 << 10
-	// A search for cold parts looks at leastSearch parts, and at one more for each searchBytes that it needs.
+	// A search for parts to evict examines leastSearch parts, plus one for each searchBytes of memory that it must free.
 	leastSearch = 64
 	searchBytes = 1 << 10
 	// partOverhead is the memory of a part beside its content, in bytes.
 	partOverhead = 256
-	// coldestOf parts are compared when one has to go in any case.
+	// coldestOf is the number of parts that are sampled when one must be evicted. The least recently used of them goes.
 	coldestOf = 16
 )
 
@@ -177,7 +176,8 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	return b.reserveLocked(s)
 }
 
-// finish ends the load of a part. set makes the part resident; if it is nil, the part goes to the phase failed.
+// finish ends the load of a part. After a successful load it calls set, which stores the value, and marks the part as resident. A nil set
+// means that the load has failed: finish then releases the reserved room and gives the part the phase in failed.
 func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	if b == nil {
 		if set != nil {

@@ -13,7 +13,7 @@ type Census struct {
 	Tombstones [6]int64
 }
 
-// AllTombstones returns their sum.
+// AllTombstones returns the number of tombstones of all kinds.
 func (c *Census) AllTombstones() (n int64) {
 	for _, x := range c.Tombstones {
 		n += x
@@ -38,7 +38,8 @@ func (c *Census) count(r *row.Row, now int64) {
 	for i := range r.Cells {
 		if x := &r.Cells[i]; x.IsTombstone() {
 			c.Tombstones[deletedCells]++
-		} else if !x.IsLive(now) && (x.TTL != r.Liveness.TTL || x.Local != r.Liveness.Expiry) { // not together with its row
+			// A cell that expires together with its row is counted only as an expired row.
+		} else if !x.IsLive(now) && (x.TTL != r.Liveness.TTL || x.Local != r.Liveness.Expiry) {
 			c.Tombstones[expiredCells]++
 		}
 	}

@@ -25,12 +25,13 @@ var summedComponents = [...]string{CompIndex, CompPartitions, CompRows, CompSumm
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksums is the content of Checksums.db. A nil checksums has no component.
+// checksums is the content of Checksums.db. A nil *checksums has checksums for no component.
 type checksums struct {
 	dataLength int64
 	sizes      [len(summedComponents)]int64
-	own        uint32  // the last four bytes of the file
-	all        numbers // the whole file, whose fields are all made of such numbers
+	own        uint32 // the last four bytes of the file
+	// all is the whole file, read as an array of four-byte numbers. Every field of the file is a multiple of that size.
+	all numbers
 	// lost says that the file was damaged or removed after Open. The SSTable is then read without it.
 	lost atomic.Bool
 }
@@ -76,8 +77,8 @@ func selfChecked(b []byte, name string) (uint32, error) {
 	return binary.BigEndian.Uint32(b[end:]), nil
 }
 
-// openChecksums sets r.sums, unless the SSTable has no Checksums.db. It also leaves it nil if other files have taken
-// the SSTable's name since, as in a restore by a program that does not know the component.
+// openChecksums sets r.sums, unless the SSTable has no Checksums.db. It also leaves r.sums nil if Checksums.db belongs to an earlier
+// SSTable of the same name. That happens after a restore by a program that does not know this component.
 func (r *Reader) openChecksums() error {
 	s := &checksums{}
 	s.all.r = r
@@ -152,7 +153,7 @@ func (s *checksums) matches(i int, sum uint32, held *numberBlock) (bool, error) 
 	if err == nil && binary.BigEndian.Uint32(b) == sum || err != nil && !isDamage(err) {
 		return err == nil, err
 	}
-	// A single block of the file has no checksum, so the damage may be here.
+	// A single block of Checksums.db cannot be verified, so the mismatch may be damage in that file. Check the whole file.
 	all := s.all.whole.value.Load()
 	if all == nil {
 		if all, err = s.reread(&s.all); isDamage(err) {
@@ -212,8 +213,8 @@ func readPieces(fsys vfs.FS, dir, name string, use func([]byte)) error {
 	return err
 }
 
-// AddChecksums gives an SSTable a Checksums.db unless it has a sound one. It takes the files as they are, so only damage
-// from now on is found that way; Reader.Verify finds the rest. The caller syncs the folder.
+// AddChecksums writes a Checksums.db for an SSTable, unless it has an intact one. It computes the checksums from the files as they are, so
+// they reveal only later damage. Reader.Verify finds earlier damage. The caller syncs the folder.
 func AddChecksums(fsys vfs.FS, dir string, d Descriptor) error {
 	r := &Reader{fs: fsys, place: vfs.Place{FS: fsys, Dir: dir}, dir: dir, desc: d, onDemand: true}
 	var err error
@@ -231,7 +232,8 @@ func AddChecksums(fsys vfs.FS, dir string, d Descriptor) error {
 		return err
 	}
 	name := path.Join(dir, d.File(CompChecksums))
-	if err := fsys.Remove(name); err != nil && !isMissing(err) { // it may be a link into somebody's folder
+	// Remove the old file instead of overwriting it, because it may be a hard link to a file in another folder.
+	if err := fsys.Remove(name); err != nil && !isMissing(err) {
 		return err
 	}
 	return vfs.WriteFile(fsys, name, b)
@@ -260,7 +262,8 @@ func (s *checksums) checked(f vfs.File, component, name string) vfs.File {
 	return f
 }
 
-// checkedFile has the size that it was written with, so a read of a part that was cut off fails too.
+// checkedFile is a component whose reads are verified against Checksums.db. It reports the size recorded there, so reading a part that was
+// cut off fails too.
 type checkedFile struct {
 	vfs.File
 	name string
@@ -300,7 +303,7 @@ func (f *checkedFile) ReadAt(p []byte, off int64) (int, error) {
 	return len(p), nil
 }
 
-// lostFile stands for an index that is missing. Each read finds its end.
+// lostFile stands in for an index file that is missing. Every read returns io.EOF.
 type lostFile struct{ vfs.File }
 
 func (lostFile) ReadAt([]byte, int64) (int, error) { return 0, io.EOF }
@@ -319,7 +322,8 @@ func (r *Reader) openChecked() error {
 			return err
 		}
 	}
-	// A damaged offset of a chunk fails the checksum of that chunk. So it need not cost the whole table.
+	// CompressionInfo.db is opened without checking it against Checksums.db. A damaged chunk offset fails the checksum of that one chunk,
+	// so it need not make the whole SSTable unreadable.
 	err := r.openData()
 	if err == nil && r.sums != nil && r.data.length != r.sums.dataLength {
 		return corrupt(r.data.name, 0, "%d bytes of data, %s says %d", r.data.length, CompChecksums, r.sums.dataLength)
@@ -327,7 +331,8 @@ func (r *Reader) openChecked() error {
 	return err
 }
 
-// openUncompressed does nothing if CRC.db is sound. Otherwise it opens Data.db and sums its chunks again.
+// openUncompressed checks CRC.db, and does nothing more if it is intact. Otherwise it opens Data.db and computes the checksums of its
+// chunks again.
 func (r *Reader) openUncompressed() error {
 	name := r.desc.File(CompCRC)
 	damage := readPieces(r.fs, r.dir, name, func([]byte) {})
@@ -346,8 +351,8 @@ func (r *Reader) openUncompressed() error {
 	return r.sumChunks(damage)
 }
 
-// sumChunks computes the checksums of a damaged CRC.db from Data.db, and keeps them until the SSTable is closed. It
-// returns the damage unless Digest.crc32 vouches for the data.
+// sumChunks replaces a damaged CRC.db by checksums that it computes from Data.db, and keeps them until the SSTable is closed. It trusts
+// Data.db only if that file matches Digest.crc32. Otherwise it returns the error in damage.
 func (r *Reader) sumChunks(damage error) error {
 	r.rebuilding.Lock()
 	defer r.rebuilding.Unlock()
@@ -376,7 +381,7 @@ func (r *Reader) sumChunks(damage error) error {
 	return nil
 }
 
-// verifyChecksums reads the components that are mostly in memory, so that reads do not notice their damage.
+// verifyChecksums checks the components that are usually kept in memory. Ordinary reads would not notice damage to their files.
 func (r *Reader) verifyChecksums() error {
 	for _, component := range [...]string{CompSummary, CompFilter, CompCompression, CompCRC} {
 		if r.sums == nil || r.Spoilt() != nil && (component == CompSummary || component == CompFilter) {

@@ -289,8 +289,8 @@ func appendDecimal(dst, v []byte) []byte {
 	return append(dst, 0)
 }
 
-// complementDigits converts base-100 digits, each offset by 0x80, into those of the negative fraction: the first digit
-// is negative, and the others count up from it.
+// complementDigits converts the base-100 digits of a fraction, each offset by 0x80, into the digits of its negative. In the result the
+// first digit is negative, and the following digits are added to it.
 func complementDigits(digits []byte) {
 	borrow := byte(0)
 	for i := len(digits) - 1; i > 0; i-- {

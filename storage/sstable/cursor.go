@@ -166,7 +166,8 @@ func (c *cursor) short32(n uint64, size int) {
 	c.short(int(n) * size)
 }
 
-// count32 is count for an int32.
+// count32 reads the number of elements that follow as an int32. It fails if that many elements of at least size bytes do not fit into the
+// remaining bytes.
 func (c *cursor) count32(size int) int {
 	v := c.i32()
 	if c.err != nil {

@@ -56,15 +56,15 @@ type decoder struct {
 	row        row.Row
 	u          unfiltered
 	sizes      rowSizes
-	// flags and ext are those of the row that begin has started, and end is the position where it ends.
+	// flags and ext are the flags and extended flags of the row that begin has started. end is the position where that row ends.
 	flags, ext byte
 	end        int64
 	// static is separate from row, because it must stay valid as long as the partition.
 	static row.Row
-	// meter pays for large rows; paidBytes and paidCells are what it has paid.
+	// meter accounts for the memory of large rows. paidBytes and paidCells are the amounts that were charged to it so far.
 	meter                *row.Meter
 	paidBytes, paidCells int
-	// picker, if set, needs only some cells. sketch, if set, gets the outline of the row that is decoded.
+	// picker, if set, selects the cells that the read needs. sketch, if set, records the positions of the cells in the row being decoded.
 	picker *row.Picker
 	sketch *sketch
 	// Initial memory for the reused slices.
@@ -288,7 +288,7 @@ func (cs *columns) sort(r *row.Row) {
 	}
 }
 
-// maxForeseen bounds the cells that get room before they are decoded, because their count may be damaged.
+// maxForeseen limits the number of cells for which memory is allocated in advance, because their stored count may be damaged.
 const maxForeseen = 1 << 20
 
 // With manyColumns or more columns, a subset is written as a list of numbers instead of bits.

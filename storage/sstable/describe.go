@@ -62,7 +62,7 @@ func (d *describer) head() {
 	line("Bloom Filter FP chance", "%s", doubleText(d.r.stats.FilterChance))
 	line("Minimum timestamp", "%s", d.timestamp(s.MinTimestamp))
 	line("Maximum timestamp", "%s", d.timestamp(s.MaxTimestamp))
-	// The subtraction can overflow, as in the original.
+	// The subtraction can overflow, as it does in Cassandra's sstablemetadata.
 	span := int64(time.Duration(s.MaxTimestamp-s.MinTimestamp) / (time.Second / d.o.Unit))
 	line("Duration", "Days: %d Hours: %d Minutes: %d Seconds: %d", span/86400, span/3600%24, span/60%60, span%60)
 	line("SSTable min local deletion time", "%s", d.seconds(s.MinLocal))
@@ -135,7 +135,7 @@ func (d *describer) tail() {
 	clustering := make([]string, len(h.ClusteringTypes))
 	for i, name := range h.ClusteringTypes {
 		clustering[i] = name
-		// The original does not print the type of the base table's key.
+		// Cassandra's sstablemetadata does not print the type of the base table's key.
 		if args, ok := unwrap(name, "PartitionerDefinedOrder"); ok {
 			class, _, _ := strings.Cut(args, ":")
 			clustering[i] = marshal + "PartitionerDefinedOrder(" + class + ")"
@@ -235,7 +235,7 @@ func (r *Reader) keyText(key []byte) string {
 	return strings.Join(out, ":")
 }
 
-// plainText prints a value like the original outside of JSON, with collections in hexadecimal.
+// plainText prints a value as Cassandra's tools do outside of JSON, with collections in hexadecimal.
 func plainText(t *types.Type, v []byte) string {
 	switch t.Kind {
 	case types.List, types.Set, types.Map:
@@ -333,7 +333,7 @@ func positionText(p LogPosition) string {
 	return fmt.Sprintf("CommitLogPosition(segmentId=%d, position=%d)", p.Segment, p.Offset)
 }
 
-// columnsText prints columns in the iteration order of a Java HashMap with their names, like the original.
+// columnsText prints columns in the order of Cassandra's sstablemetadata, which iterates over a Java HashMap keyed by their names.
 func columnsText(columns []HeaderColumn) string {
 	out := make([]string, len(columns))
 	for i, c := range javaHashOrder(columns) {

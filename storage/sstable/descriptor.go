@@ -23,7 +23,7 @@ const (
 	CompTOC         = "TOC.txt"
 	CompPartitions  = "Partitions.db"
 	CompRows        = "Rows.db"
-	// CompAttached holds the indexes of package attached. It comes and goes with them, so TOC.txt does not list it.
+	// CompAttached holds the indexes of package attached. It is created and removed with these indexes, so TOC.txt does not list it.
 	CompAttached = "Attached.db"
 	// CompChecksums holds checksums of the other components. Only Helenus knows it, so TOC.txt does not list it either.
 	CompChecksums = "Checksums.db"

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// slowLoad is longer than a page takes from the memory of the operating system, and shorter than from a disk.
+	// slowLoad separates page loads from the operating system's cache, which are faster, from loads from a disk, which are slower.
 	slowLoad = 60 * time.Microsecond
 	// A slow load adds slowWeight to the score and a quick one takes 1 off. So the score rises if more than one load in
 	// nine is slow, and a thread that loses its processor now and then does not matter.
@@ -22,8 +22,8 @@ const (
 	mostLoads = 256
 )
 
-// DiskWaits tells whether reads have to wait for the disk, and bounds how many do. It is safe for concurrent use; an
-// update of the score that gets lost does no harm.
+// DiskWaits detects whether reads have to wait for the disk, and limits how many wait at once. It is safe for concurrent use. A lost
+// update of its score does no harm.
 type DiskWaits struct {
 	score atomic.Int32
 	until atomic.Pointer[time.Time]
@@ -37,10 +37,10 @@ type DiskWaits struct {
 	running [2]atomic.Int32
 }
 
-// NewDiskWaits returns one for the tables of a node.
+// NewDiskWaits returns a DiskWaits, which all SSTables of a node share.
 func NewDiskWaits() *DiskWaits { return &DiskWaits{loads: make(chan struct{}, mostLoads)} }
 
-// read is readFull in its turn, with a look at the clock. A nil DiskWaits only reads.
+// read calls readFull when fewer than mostLoads loads are in progress, and records how long it took. A nil DiskWaits only reads.
 func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
@@ -49,8 +49,8 @@ func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	return readFull(f, name, p, off)
 }
 
-// ReadAt fills p from a file that another package reads for a request, such as an index file. The read counts as the load
-// of a page does. A nil DiskWaits only reads.
+// ReadAt fills p from a file that another package reads for a request, such as an index file. The read is limited and timed like the load
+// of an SSTable page. A nil DiskWaits only reads.
 func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
@@ -60,15 +60,15 @@ func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	return readFull(f, name, p, off)
 }
 
-// OnStall has f called when a load stalls while the files do not count as cold yet. Requests that were not expected to
-// wait may then be holding up others. d may be nil.
+// OnStall registers f, which is called when a load stalls while Cold is still false. Requests that were not expected to wait for the disk
+// may then be holding up others. d may be nil.
 func (d *DiskWaits) OnStall(f func()) {
 	if d != nil {
 		d.onStall.Store(&f)
 	}
 }
 
-// begin waits for the turn of a load, and returns the counter that has it.
+// begin waits until another load may start. It counts the load as running, and returns the counter that end must decrement.
 func (d *DiskWaits) begin() *atomic.Int32 {
 	d.loads <- struct{}{}
 	n := &d.running[d.ticks.Load()%2]
@@ -91,7 +91,8 @@ func (d *DiskWaits) keepTicking() {
 // tick looks for loads that began before the previous tick.
 func (d *DiskWaits) tick() {
 	if d.running[(d.ticks.Load()+1)%2].Load() > 0 {
-		// A long stall is seen at every second tick. A thread that only lost its processor must not leave the files cold.
+		// A long stall is seen again at every second tick, so mark the files as cold only briefly. A thread that was merely descheduled
+		// must not leave them cold for long.
 		cold, until := d.Cold(), time.Now().Add(4*stallTime)
 		if old := d.until.Load(); old == nil || old.Before(until) {
 			d.until.CompareAndSwap(old, &until)

@@ -257,7 +257,7 @@ func (d *dumper) cell(c *row.Cell, l row.Liveness) {
 	}
 	separator := ", "
 	if c.IsTombstone() {
-		// After a deletion, the original's printer continues on a new line.
+		// After a deletion, Cassandra's sstabledump continues on a new line.
 		d.add(`, "deletion_info" : { "local_delete_time" : "`, d.seconds(c.Local), `" }`)
 		separator = ",\n            "
 	} else {

@@ -69,8 +69,8 @@ func (r *Reader) readFilter() (*filter, error) {
 	return parseFilter(b, name, r.desc.Version)
 }
 
-// reloadFilter is readFilter for a table that is in use. The filter of another SSTable would hide rows, so it makes sure
-// whose file it has read, unless the checksums have shown that.
+// reloadFilter reads Filter.db for an SSTable that is already in use. Another SSTable may have taken the file's name, and its filter would
+// hide rows. So reloadFilter checks that the SSTable is unchanged, unless the checksums have already shown that.
 func (r *Reader) reloadFilter() (*filter, error) {
 	f, err := r.readFilter()
 	if err != nil || r.sums == nil || r.sums.lost.Load() {
@@ -121,7 +121,7 @@ func (f *filter) mayContain(h1, h2 int64) bool {
 	return true
 }
 
-// prefetchBits of a key are enough to exclude it from seven in eight filters.
+// prefetchBits is the number of a key's filter bits that are prefetched. Three bits exclude an absent key in seven of eight cases.
 const prefetchBits = 3
 
 // prefetch asks for the memory that mayContain reads first.

@@ -2,12 +2,12 @@ package sstable
 
 import "math/bits"
 
-// guide narrows a search among ascending token prefixes. Hashes are spread evenly, so their high bits tell where to look.
-// In a large summary that takes two cache misses, and a binary search six.
+// guide narrows a search among ascending token prefixes. Hashes are spread evenly, so their high bits show where to look. In a large
+// summary a search with the guide takes two cache misses, where a binary search takes six.
 type guide struct {
 	lowest uint64
 	shift  int
-	// starts[b] is the number of prefixes in buckets before b. The last two are that of all prefixes.
+	// starts[b] is the number of prefixes in the buckets before b. The last two elements both equal the total number of prefixes.
 	starts []uint32
 }
 

@@ -34,7 +34,9 @@ type Header struct {
 	// header.
 	Static, Regular []HeaderColumn
 
-	shared *sharedColumns // nil unless the columns are those of a file, unchanged
+	// shared is the data that SSTables with the same columns share. It is nil unless the columns were read from a file and not changed
+	// since.
+	shared *sharedColumns
 }
 
 // HeaderColumn is a column as described in a header.

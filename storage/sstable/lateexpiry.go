@@ -2,7 +2,7 @@ package sstable
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// LateExpiry says what follows for data that expire late, on a node that writes only version nb.
+// LateExpiry is the end of a warning about data that expires after 2038, on a node that writes only version nb.
 const LateExpiry = "expire after 2038-01-19. The format nb cannot hold that: they expire on that day once a compaction or a cleanup " +
 	"has written them again. To keep the dates, set storage_compatibility_mode: NONE on all nodes before the data move in"
 
@@ -13,7 +13,8 @@ func (r *Reader) ExpiresLate() bool {
 	if !r.desc.Version.modern() || s.MaxTTL == 0 {
 		return false
 	}
-	if s.MaxLocal != row.NoLocal { // else some data never expire
+	// MaxLocal is the latest expiry time, unless some data never expires.
+	if s.MaxLocal != row.NoLocal {
 		return s.MaxLocal > row.LastExpiry
 	}
 	n := len(s.DropTimes)
@@ -21,15 +22,16 @@ func (r *Reader) ExpiresLate() bool {
 		return false
 	}
 	last := s.DropTimes[n-1].Second
-	if n >= dropBins { // a bin of a full histogram is a mean, and Cassandra's may hide later times
+	// Add a margin, because a bin of a full histogram is a mean, and in Cassandra's files it may hide later times.
+	if n >= dropBins {
 		last += 4 * (last - s.DropTimes[0].Second) / dropBins
 	}
 	return last > row.LastExpiry
 }
 
-// Needs describes the data for a new SSTable, as far as only one version suits them.
+// Needs describes the properties of an SSTable's data that only one format version can store unchanged.
 type Needs struct {
-	// Late says that some may expire after row.LastExpiry.
+	// Late says that some data may expire after row.LastExpiry, which needs version oa.
 	Late bool
 	// Signed says that a deletion may have a negative timestamp. See signedDeletion.
 	Signed bool
@@ -45,12 +47,12 @@ func (r *Reader) Needs() Needs {
 	return Needs{Late: r.ExpiresLate(), Signed: r.stats.Stats.MinTimestamp < 0 && r.HasTombstones()}
 }
 
-// With returns the needs of both data together.
+// With returns the needs of an SSTable that holds the data of both n and o.
 func (n Needs) With(o Needs) Needs {
 	return Needs{Late: n.Late || o.Late, Signed: n.Signed || o.Signed}
 }
 
-// Version returns the version that holds the data unchanged, and usual if both do.
+// Version returns the format version that stores the data unchanged. If both nb and oa do, it returns usual.
 func (n Needs) Version(usual Version) Version {
 	switch {
 	case n.Late:

@@ -31,21 +31,21 @@ type Finder struct {
 	excluded bool
 }
 
-// Meter makes m pay for the large rows of all further lookups.
+// Meter charges the memory of large rows in all further lookups to m.
 func (f *Finder) Meter(m *row.Meter) {
 	if f.d.meter != m {
 		f.d.meter, f.d.paidBytes, f.d.paidCells = m, 0, 0
 	}
 }
 
-// Pick lets further lookups leave out the cells of large rows that p does not need. Nil ends that.
+// Pick lets further lookups leave out the cells of large rows that p does not need. With nil, they return all cells again.
 func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 
-// Spare says whether further lookups must not add pages or keys to the cache.
+// Spare sets whether further lookups avoid adding pages and keys to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded reports whether the last lookup found nothing although no Bloom filter was wrong: the key is outside of the
-// table's key range, the filter has excluded it, or the filter was not in memory.
+// Excluded reports whether the last lookup found nothing, without being a false positive of the Bloom filter. That is so if the key is
+// outside of the table's key range, the filter excluded it, or the filter was not in memory.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
@@ -67,8 +67,8 @@ func (v *Projection) Lookup(key []byte, slices []row.Slice, reversed bool) (*row
 	return new(Finder).Lookup(v, key, slices, reversed)
 }
 
-// Lookup is Projection.Lookup with reused memory: the partition and everything read from it are valid until the next
-// call.
+// Lookup finds a partition as Projection.Lookup does, but reuses the Finder's memory. The partition and everything read from it are valid
+// until the next call.
 func (f *Finder) Lookup(v *Projection, key []byte, slices []row.Slice, reversed bool) (*row.Partition, error) {
 	p, err := f.lookup(v, key, slices, reversed)
 	if err != nil || p == nil {
@@ -121,8 +121,9 @@ func (r *Reader) excludes(k *sought) bool {
 // lacksFilter reports whether the table has a Bloom filter that is not in memory.
 func (r *Reader) lacksFilter() bool { return r.filter.size > 0 && r.filter.value.Load() == nil }
 
-// searchedInVain notes a lookup of a key that the table does not have. It reports whether the Bloom filter was lacking.
-// A filter is never read in pages, which would cost a read for each hash. The index answers with one.
+// searchedInVain is called after the index was searched for a key that the table does not have. If the Bloom filter is not in memory, it
+// counts a miss of the filter and returns true. A filter is never read in pages, because that would cost one read per hash, whereas the
+// index needs one read in all.
 func (r *Reader) searchedInVain() bool {
 	lacks := r.lacksFilter()
 	if lacks {
@@ -155,13 +156,13 @@ func (r *Reader) MayContain(key []byte) bool {
 // smallFilter is the size up to which a Bloom filter is likely to stay in the processor's cache.
 const smallFilter = 256 << 10
 
-// Expectation announces a lookup of Key in several tables, so that it waits for all their Bloom filters at once.
+// Expectation prefetches the Bloom filter bits of Key in several SSTables before the lookups, so that their cache misses overlap.
 type Expectation struct {
 	Key []byte
 	k   sought
 }
 
-// In announces the lookup in one table.
+// In prefetches the key's Bloom filter bits in one SSTable.
 func (e *Expectation) In(r *Reader) {
 	if r.filter.size <= smallFilter || !r.murmur {
 		return

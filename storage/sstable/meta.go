@@ -40,7 +40,8 @@ func (r *Reader) Size() (int64, error) {
 	return r.sizeOf(func(string) (int64, bool) { return 0, false })
 }
 
-// SizeWithoutIndexes is Size without CompAttached. It asks only for the sizes that Open has not learnt.
+// SizeWithoutIndexes returns the size on disk of all components except CompAttached. It asks the file system only for the sizes that Open
+// has not already found.
 func (r *Reader) SizeWithoutIndexes() (int64, error) {
 	return r.sizeOf(func(component string) (int64, bool) {
 		switch {

@@ -44,7 +44,7 @@ func (n *numbers) readAll() (*[]byte, error) {
 	return &b, readFull(n.f, n.name, b, n.off)
 }
 
-// rest gives up the descriptor of a file that will not be read soon.
+// rest closes the descriptor of a file that will not be read soon. The file is opened again on demand.
 func rest(f vfs.File) {
 	if checked, ok := f.(*checkedFile); ok {
 		f = checked.File

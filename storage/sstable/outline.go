@@ -9,12 +9,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The format has no index within a row. So the first read that needs only some cells of a large row decodes all of it,
-// and leaves an outline in the cache. Later reads decode only the stretches that they need.
+// The format has no index within a row. So the first read that needs only some cells of a large row decodes all of it, and leaves an
+// outline in the cache. The outline divides the row into byte ranges, called stretches. Later reads decode only the stretches that they
+// need.
 
-// outline divides a row into stretches. A simple column is one. A multi-cell column has one for its deletion, and one
-// for every few cells. The encoding is the number of stretches; for each its offset in the row, the index of its
-// column in the file and the end of its first path; then these paths. All numbers have 4 bytes.
+// outline divides a large row into stretches, which are byte ranges that can be decoded separately. A simple column is one stretch. A
+// multi-cell column has one stretch for its deletion, and one for every few cells.
+//
+// The encoding begins with the number of stretches. For each stretch follow its offset in the row, the index of its column in the file,
+// and the end of its first cell path. These paths come last. All numbers have 4 bytes.
 type outline []byte
 
 const stretchEntry = 12
@@ -29,10 +32,11 @@ func (o outline) offset(i int) int64 { return int64(o.field(i, 0)) }
 
 func (o outline) column(i int) int { return o.field(i, 1) }
 
-// path returns the first path of a stretch of cells, which is never the first stretch.
+// path returns the path of the first cell in the i-th stretch. i must be above 0, which holds for every stretch of a multi-cell column's
+// cells.
 func (o outline) path(i int) []byte { return o[4+stretchEntry*o.len():][o.field(i-1, 2):o.field(i, 2)] }
 
-// sketch makes an outline.
+// sketch builds the outline of a row while the row is decoded.
 type sketch struct {
 	row, last      int64 // positions of the row and of its last stretch
 	cells          int   // in the last stretch
@@ -58,15 +62,17 @@ func (s *sketch) outline() outline {
 	return bytes.Join([][]byte{binary.LittleEndian.AppendUint32(nil, uint32(len(s.entries)/stretchEntry)), s.entries, s.paths}, nil)
 }
 
-// outlines reports whether the row that head has started is worth an outline.
+// outlines reports whether the row that partition.head has started is large enough to be read through an outline.
 func (p *partition) outlines() bool {
 	size := p.d.end - p.pos
 	return size > row.SmallRow && size <= math.MaxInt32 && p.d.v.regular.complex && !p.w.moving
 }
 
-// pick is whole for the cells that the picker needs.
+// pick decodes at least those cells of the current row that the picker needs. If the row's outline is not cached, it decodes the whole row
+// and caches the outline.
 func (p *partition) pick() error {
-	file, page := p.w.p, ^p.pos // no page has a negative number
+	// The outline is cached under a negative page number, which no real page has.
+	file, page := p.w.p, ^p.pos
 	if o := file.cache.Page(file.id, page); o != nil {
 		return p.pickBy(o)
 	}
@@ -131,7 +137,7 @@ func (p *partition) pickCells(o outline, first, end int, col *column) error {
 	return c.err
 }
 
-// stretches pays for some stretches and returns their bytes.
+// stretches returns a cursor over the stretches [first, end) of a row, and charges their memory to the picker.
 func (p *partition) stretches(o outline, first, end int) cursor {
 	from, to := o.offset(first), p.d.end-p.pos
 	if end < o.len() {

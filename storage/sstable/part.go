@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// partPhase says where a part is.
+// partPhase is the state of a part of an SSTable's metadata: whether it is in memory, and whether it can be loaded.
 type partPhase uint8
 
 const (
@@ -21,8 +21,10 @@ type partState struct {
 	size int64         // bytes in memory
 	used atomic.Uint64 // Budget.clock at the last use
 	// Budget.mu guards the rest.
-	since    uint64 // Budget.clock at the first of misses
-	misses   int32  // since the part has last competed for room
+	// since is the value of Budget.clock at the first of the counted misses.
+	since uint64
+	// misses counts the reads that lacked the part since it last tried to evict others.
+	misses   int32
 	missedIn uint32 // the last period of shortageWatch in which a read has lacked it
 	slot     int32  // the position in Budget.resident
 	phase    partPhase
@@ -93,8 +95,8 @@ func isDamage(err error) bool { return errors.Is(err, ErrCorrupt) || isMissing(e
 // awaitedPart is the size in bytes up to which a read waits for the load of a part.
 const awaitedPart = 1 << 20
 
-// missed tells the Budget that a read lacks the part, and loads the part if the Budget says so. It returns nil if the
-// read has to do without it. That read meets any error of the load by itself, as far as the error matters.
+// missed reports to the Budget that a read lacks the part, and loads the part if the Budget grants room. It returns nil if the read has to
+// do without the part. A load error is dropped: if it matters, the read meets it again in its own access to the file.
 func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
 	if !r.budget.missed(&p.partState) {
 		return nil

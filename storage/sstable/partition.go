@@ -9,7 +9,7 @@ import (
 // next call; the key and the static row as long as the partition.
 type partition struct {
 	row.Partition
-	// start is the partition's offset in the uncompressed data, rows that of its first row or marker.
+	// start is the partition's offset in the uncompressed data. rows is the offset of its first row or marker.
 	start, rows int64
 	d           *decoder
 	w           *window
@@ -127,8 +127,8 @@ func (p *partition) head() *unfiltered {
 // skip skips the item that head has started.
 func (p *partition) skip() { p.pos = p.d.end }
 
-// rest decodes the remainder of the item that head has started. It returns nil after an error, and if the schema leaves
-// nothing of a row.
+// rest decodes the remainder of the item that head has started. It returns nil after an error. It also returns nil for a row that is empty
+// once dropped columns are left out.
 func (p *partition) rest() *unfiltered {
 	u := &p.d.u
 	if u.Row != nil {
@@ -153,7 +153,7 @@ func (p *partition) rest() *unfiltered {
 	return u
 }
 
-// whole decodes all the rest of a row.
+// whole decodes the remainder of a row with all its cells.
 func (p *partition) whole() error {
 	c := &p.w.c
 	if n := int(p.d.end - p.pos); p.d.end > c.base+int64(len(c.b)) {
@@ -172,7 +172,7 @@ func (p *partition) whole() error {
 	return c.err
 }
 
-// forward returns the next row or marker of the file. It skips rows of which the schema leaves nothing.
+// forward returns the next row or marker of the file. It skips rows that are empty once dropped columns are left out.
 func (p *partition) forward() *unfiltered {
 	if p.ahead || p.plain() {
 		p.ahead = false

@@ -19,7 +19,8 @@ import (
 // Reader is an open SSTable. It is safe for concurrent use. It keeps the Bloom filter, the summary, the chunk offsets
 // and the checksums of pages in memory, as far as its Budget allows.
 type Reader struct {
-	fs     vfs.FS // compares what it reads with Checksums.db, which place.FS does not
+	// fs verifies what it reads against Checksums.db. place.FS is the same file system without that check.
+	fs     vfs.FS
 	dir    string
 	desc   Descriptor
 	stats  *Statistics
@@ -51,11 +52,11 @@ type Reader struct {
 	// statsSum is the CRC-32C of Statistics.db, and statsSize its size.
 	statsSum  uint32
 	statsSize int32
-	// rebuilding is held while a damaged part is computed from a whole file. It guards unvouched, which says that the
-	// checksums of the chunks cannot be computed.
+	// rebuilding is held while a damaged part is recomputed from a whole file. It also guards unvouched.
 	rebuilding sync.Mutex
-	unvouched  bool
-	// flaw is damage that Open has found and got around. It makes the table suspect, so that it is written again.
+	// unvouched says that a damaged CRC.db cannot be recomputed, because Digest.crc32 does not confirm that Data.db is intact.
+	unvouched bool
+	// flaw is damage that Open has found and worked around. It makes the table suspect, so that it is written again.
 	flaw error
 }
 
@@ -92,7 +93,7 @@ func (r *Reader) Resident() Resident {
 type OpenOptions struct {
 	// Cache caches pages and keys for lookups and scans; with nil every read goes to the file.
 	Cache *cache.Cache
-	// Waits, unless nil, learns how long the pages take that Cache lacks.
+	// Waits, unless nil, measures how long it takes to load the pages that are not in Cache.
 	Waits *DiskWaits
 	// Table, unless nil, is the table's schema. It supplies what headers of Cassandra 3.0 omit. Without it, Open
 	// guesses that from the data.
@@ -105,9 +106,10 @@ type OpenOptions struct {
 	// OnDemand leaves it to reads to open the files, and to load the filter, the summary and the chunk offsets.
 	// It needs a Budget.
 	OnDemand bool
-	// Handles bounds the table's descriptors; nil has no limit. With a limit the files must keep their names until the
-	// last reference is gone, which is when Released is called, unless it is nil.
-	Handles  *vfs.Handles
+	// Handles limits the table's open file descriptors; nil has no limit. With a limit, files are opened again by name, so they must keep
+	// their names until the last reference is gone.
+	Handles *vfs.Handles
+	// Released, unless nil, is called when the last reference to the Reader is gone.
 	Released func()
 }
 
@@ -186,7 +188,8 @@ func (r *Reader) open(t *schema.Table) error {
 	}
 	r.first, r.last = r.index.ends()
 	r.firstToken, r.lastToken = r.order.token(r.first), r.order.token(r.last)
-	return r.openFilter() // last, because it saves the fewest reads for its size
+	// The filter is loaded last, because it saves the fewest reads for its size.
+	return r.openFilter()
 }
 
 // statisticsBuffers holds the memory into which tables with a Budget read Statistics.db. They keep nothing of it.
@@ -243,7 +246,7 @@ func (r *Reader) Unchanged() error {
 			return r.note(err)
 		}
 	}
-	// Not the error of a missing file, for which an optional component would be given up.
+	// Do not return a missing-file error, because the caller would then go on without an optional component.
 	if err == nil || isMissing(err) {
 		err = vfs.ErrReplaced
 	}
@@ -363,10 +366,11 @@ func (r *Reader) Spoilt() error {
 	return nil
 }
 
-// SpoiltWarning is what the log is told of the damage that Spoilt returns.
+// SpoiltWarning is the log message for the damage that Spoilt returns.
 const SpoiltWarning = "An SSTable is read without a damaged optional component"
 
-// spoil records the damage of an optional component. After Open it also logs it, because the opener no longer asks.
+// spoil records the damage of an optional component. After Open has returned it also logs the damage, because the caller of Open checks
+// Spoilt only once.
 func (r *Reader) spoil(err error) {
 	if r.spoilt.Store(new(errors.Join(r.Spoilt(), err))); r.budget != nil && r.opened {
 		r.budget.opts.Log.Warn(SpoiltWarning, slog.String("dir", r.dir), slog.Any("error", err))

@@ -104,7 +104,7 @@ func (s *Salvage) after(at int64) (pos int64, ok bool) {
 // errFound stops an iteration.
 var errFound = errors.New("found")
 
-// Err implements row.Source. It is an error of the disk, never one of what it holds.
+// Err implements row.Source. It returns only I/O errors, never errors about damaged content.
 func (s *Salvage) Err() error { return s.s.err }
 
 // Close implements row.Source.

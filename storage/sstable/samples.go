@@ -44,8 +44,8 @@ func (x *bigIndex) openSummary() error {
 	return err
 }
 
-// openWhole is openSummary for a file that may have no checksums, so that only all of it shows whether it is sound. It
-// takes checksums for later reads of the file.
+// openWhole opens a summary by reading all of Summary.db. That is the only way to check a file that may have no checksums. It computes
+// checksums for later reads of the file.
 func (x *bigIndex) openWhole() error {
 	r, name := x.r, x.r.desc.File(CompSummary)
 	b, err := readSmall(r.fs, r.dir, name, maxSummary)
@@ -64,7 +64,8 @@ func (x *bigIndex) openWhole() error {
 	return nil
 }
 
-// openChecked is openSummary for a file with checksums. It reads only the two ends of a summary that it does not keep.
+// openChecked opens a summary whose file has checksums. If the summary is not loaded into memory now, it reads only the two ends of the
+// file.
 func (x *bigIndex) openChecked(size int64) error {
 	r := x.r
 	r.budget.declare(&x.samples.partState, size+(r.EstimatedKeys()/defaultInterval+1)*sampleOverhead)
@@ -98,7 +99,7 @@ func (x *bigIndex) openChecked(size int64) error {
 	return w.c.err
 }
 
-// describe notes what stays in memory of a summary.
+// describe copies from a summary the facts that always stay in memory: its size, and the first and last key.
 func (x *bigIndex) describe(s *summary) {
 	x.count, x.entriesEnd = s.len(), int64(summaryHead+len(s.offsets)+len(s.bytes))
 	x.firstKey, x.lastKey = bytes.Clone(s.first), bytes.Clone(s.last)
@@ -118,7 +119,8 @@ func (x *bigIndex) readSamples() (*samples, error) {
 	return x.parseSamples(b)
 }
 
-// checkedOr returns the error of a read of Summary.db, or an error if the read has had to do without its checksums.
+// checkedOr returns err, the result of a read of Summary.db. If err is nil but the file's checksums are lost, it returns an error, because
+// the read was not verified.
 func (x *bigIndex) checkedOr(err error) error {
 	if s := x.summarySums; err == nil && s != nil && s.lost.Load() {
 		return corrupt(x.r.desc.File(CompSummary), 0, "its checksums are lost")
@@ -202,8 +204,8 @@ type stretch struct {
 	pos, end int64
 }
 
-// stretchOf returns the stretch that begins with the last sample that is not after a key. room is memory for
-// stretch.first. With sparing it adds nothing to the cache.
+// stretchOf returns the part of Index.db that may contain a key: it begins at the last sample that is not after the key. room is a buffer
+// for stretch.first. If sparing is set, nothing is added to the cache.
 func (x *bigIndex) stretchOf(k *sought, room *[]byte, sparing bool) (stretch, error) {
 	s := x.samples.value.Load()
 	if s != nil {
@@ -236,7 +238,7 @@ func (r *Reader) follows(tok token.Token, key []byte, k *sought) bool {
 	return r.order.compare(tok, key, k.tok, k.key) > 0
 }
 
-// nearSamples lie in so few cache lines that a search asks for all of them.
+// nearSamples is the largest number of samples that a search prefetches all at once, because they fill only a few cache lines.
 const nearSamples = 32
 
 // floor returns the last sample that is not after the key, or -1.
@@ -276,7 +278,7 @@ var summaryWindowPool = sync.Pool{New: func() any { return new(summaryWindows) }
 // guess nearly always hits the right page. Where the keys have gaps, the search goes on by halving.
 const guesses = 8
 
-// searchFile is stretchOf for a summary that is not in memory. It reads pages of Summary.db through the cache.
+// searchFile implements stretchOf for a summary that is not in memory. It reads pages of Summary.db through the cache.
 func (x *bigIndex) searchFile(k *sought, room *[]byte, sparing bool) (stretch, error) {
 	pages, err := x.summaryPages()
 	if err != nil {
@@ -314,7 +316,7 @@ func (x *bigIndex) searchFile(k *sought, room *[]byte, sparing bool) (stretch, e
 	return found, nil
 }
 
-// entryInFile is summary.entry for Summary.db. The key is valid until w is used again.
+// entryInFile reads the i-th sample from Summary.db: a key and its position in Index.db. The key is valid until w is used again.
 func (x *bigIndex) entryInFile(w *summaryWindows, i int) (key []byte, pos int64, err error) {
 	at := summaryHead + 4*int64(i)
 	b, err := w.offsets.bytes(at, 8) // an entry follows even the last offset

@@ -5,7 +5,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// KeyBound is one end of a Range. Its fields have the same meaning as those of request.KeyBound.
+// KeyBound is one end of a Range. Its fields mean the same as in request.KeyBound.
 type KeyBound struct {
 	// Open means that there is no limit on this side; the other fields are ignored.
 	Open  bool
@@ -55,7 +55,7 @@ func (v *Projection) Scan(rg Range) row.Source {
 	return s
 }
 
-// Metered makes m pay for the large rows of a source from Scan or ScanParts, and returns the source.
+// Metered charges the memory of large rows in a source from Scan or ScanParts to m, and returns the source.
 func Metered(src row.Source, m *row.Meter) row.Source {
 	switch s := src.(type) {
 	case *scan:
@@ -76,11 +76,12 @@ func Sparing(src row.Source) {
 	}
 }
 
-// Stream is Scan for reading large amounts once: it reads ahead, verifies every checksum and bypasses the cache.
+// Stream reads the partitions of a range, for callers that read large amounts once. Unlike Scan, it reads ahead, verifies every checksum
+// and bypasses the cache.
 func (v *Projection) Stream(rg Range) row.Source { return v.StreamAhead(rg, scanAhead) }
 
-// StreamAhead is Stream for reading many tables at once. ahead is the number of bytes to read ahead, but at least one
-// chunk is read.
+// StreamAhead works like Stream, but with a chosen read-ahead, for callers that read many tables at once. ahead is the number of bytes to
+// read ahead. At least one chunk is read.
 func (v *Projection) StreamAhead(rg Range, ahead int64) row.Source {
 	s := v.scan(rg)
 	s.w.stream(v.r.data.pages, ahead)
@@ -197,8 +198,8 @@ func (x *bigIndex) seek(rg *Range) (pos int64, ok bool, err error) {
 	return pos, err == nil && at < x.size, err
 }
 
-// first returns the position in the index of the first entry that is not before the range, and that of its partition in
-// the data. If there is none, at is the end of the index.
+// first finds the first index entry that is not before the range. It returns the entry's position in Index.db, and its partition's
+// position in the data. If there is no such entry, at is the end of the index.
 func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 	if !rg.Start.Open {
 		// Find the last sample that is before the start, or the start itself. Without a key, the start may come before all

@@ -7,9 +7,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// ScanParts is Scan for reading only a part of each partition: the content of slices, as returned by Lookup, or the
-// first rows if slices is nil. It uses the index to go to the next partition, and the block index to go to a slice, so
-// the skipped parts cost nothing. A table without Index.db is read by Scan, which returns everything.
+// ScanParts reads the partitions of a range, but only a part of each. It returns the content of slices, as Lookup does. If slices is nil
+// it returns each partition from its first row, and the caller may stop early. It uses the index to go to the next partition, and the
+// block index to go to a slice, so the skipped parts cost nothing. A table without Index.db is read by Scan, which returns everything.
 func (v *Projection) ScanParts(rg Range, slices []row.Slice) row.Source {
 	x, ok := v.r.index.(*bigIndex)
 	if !ok {

@@ -20,8 +20,8 @@ func IsComponent(name string) bool { return slices.Contains(components[:], name)
 // sendStep is the size of the pieces of a whole table. They fit into a processor's cache.
 const sendStep = 256 << 10
 
-// Send gives the table's files to sink unchanged, without TOC.txt and Checksums.db. It fails if one is damaged.
-// Earlier versions refuse CompAttached, so it only goes with indexes set.
+// Send gives the table's files to sink unchanged, without TOC.txt and Checksums.db. It fails if one is damaged. It sends CompAttached only
+// if indexes is set, because older versions refuse that component.
 func (r *Reader) Send(sink Sink, indexes bool) error {
 	list, err := Components(r.fs, r.dir, r.desc)
 	if err != nil {

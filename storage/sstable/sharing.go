@@ -22,7 +22,7 @@ type sharedColumns struct {
 	projections map[weak.Pointer[schema.Table]]*Projection
 }
 
-// The memos are emptied when they reach these sizes. SSTables keep what they have.
+// The caches of parsed columns and of projections are emptied when they reach these sizes. Open SSTables keep the entries that they use.
 const (
 	mostColumnBytes = 1 << 20
 	mostProjections = 256

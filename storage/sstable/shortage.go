@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Above a memory limit of twice othersShare, the memtables, the requests and the least of the cache no longer grow, and
-// take at most othersShare together. A quarter of the limit is always left for garbage.
+// othersShare is the most memory that memtables, requests and the minimum cache take together. They stop growing at a memory limit of
+// twice othersShare. A quarter of the limit is always left for garbage.
 const othersShare = 8 << 30
 
 // ShareOf returns the part of a node's memory limit that is the Budget of its SSTables.
@@ -16,7 +16,8 @@ func ShareOf(limit int64) int64 { return max(limit/4, limit/4*3-othersShare) }
 // limitFor is the inverse of ShareOf.
 func limitFor(share int64) int64 { return min(4*share, (share+othersShare+2)/3*4) }
 
-// Shortage says how much memory the SSTables of a node lack. It is zero unless reads suffer, or the limit is exceeded.
+// Shortage says how much memory the SSTables of a node lack. It is zero unless reads often miss evicted metadata, or the SSTables exceed
+// their budget.
 type Shortage struct {
 	// Misses counts the times that reads have lacked a part in the last ten to twenty minutes.
 	Misses int64
@@ -30,8 +31,8 @@ const (
 	// Misses are counted in periods of shortagePeriod. From harmfulMisses on they are a Shortage.
 	shortagePeriod = 10 * time.Minute
 	harmfulMisses  = 1000
-	// The log is told of a Shortage once in warnPeriod. It waits for warnDelay first, or the advice would only cover the
-	// parts that were missed first.
+	// A Shortage is logged at most once per warnPeriod. The first warning waits for warnDelay, or its advice would cover only the parts
+	// that were missed first.
 	warnPeriod = time.Hour
 	warnDelay  = 10 * time.Second
 )
@@ -89,7 +90,8 @@ func (b *Budget) shortageLocked(now time.Time) (s Shortage) {
 	return s
 }
 
-// Warn logs the Shortage, if there is one. Reads do so by themselves; a start calls it for what is fixed.
+// Warn logs the Shortage, if there is one. Reads log it by themselves. A start calls Warn, because the fixed costs of the SSTables may
+// exceed the budget before any read.
 func (b *Budget) Warn() {
 	if b != nil {
 		b.Stats().Shortage.log(b.opts.Log)

@@ -14,20 +14,22 @@ type slicer struct {
 	blocks   blockIndex
 	slices   []cuts
 	reversed bool
-	i        int // current slice; in reverse order the one after it
-	inside   bool
-	sought   bool         // the block where the slice begins was searched
-	begun    bool         // a block was started
-	ahead    bool         // the partition has started an item that was not returned yet
-	ended    bool         // the partition is at its end
-	open     row.Deletion // open range deletion at the current position
-	edge     unfiltered   // marker at the end of a slice
-	// Only in reverse order: the current block, and the ones where the slice begins and ends. items holds the positions of
-	// the block's rows and markers that are still to be returned. atEnd and atStart are the deletions that are open at
-	// the ends of the slice, until their markers are returned.
-	block          block
-	first, last    int64
-	items          []int64
+	// i is the index of the current slice. In reverse order it counts down from len(slices).
+	i      int
+	inside bool
+	sought bool         // the block where the slice begins was searched
+	begun  bool         // a block was started
+	ahead  bool         // the partition has started an item that was not returned yet
+	ended  bool         // the partition is at its end
+	open   row.Deletion // open range deletion at the current position
+	edge   unfiltered   // marker at the end of a slice
+	// The remaining fields are used only in reverse order. block is the current block.
+	block block
+	// first and last are the offsets of the blocks in which the slice begins and ends.
+	first, last int64
+	// items holds the positions of the current block's rows and markers that are still to be returned.
+	items []int64
+	// atStart and atEnd are the range deletions that are open at the two ends of the slice, until their markers are returned.
 	atStart, atEnd row.Deletion
 }
 

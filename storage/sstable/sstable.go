@@ -57,7 +57,7 @@ func readSmall(fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
 	return readInto(nil, fsys, dir, name, limit)
 }
 
-// readInto is readSmall with the memory of b, if that is large enough.
+// readInto reads a whole component of at most limit bytes. It reuses the memory of b if that is large enough.
 func readInto(b []byte, fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(path.Join(dir, name))
 	if err != nil {

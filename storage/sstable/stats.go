@@ -64,8 +64,8 @@ type Stats struct {
 	FirstKey, LastKey  []byte
 	TokenCoverage      float64
 
-	// sparse says that the histograms have only the buckets that count something, each with the one after it, which has
-	// its upper bound.
+	// sparse says that the histograms keep only their non-empty buckets. The bucket after each of them is kept too, because it stores the
+	// upper bound.
 	sparse bool
 }
 

@@ -229,9 +229,8 @@ type spot struct {
 	itself bool
 }
 
-// below returns the last leaf before a path; ok is false if there is none. With the parameter "or", a leaf at the path
-// counts too. It appends the
-// leaf's path to dst.
+// below returns the last leaf before a path; ok is false if there is none. If the parameter named or is true, a leaf exactly at the path
+// counts too. It appends the leaf's path to dst.
 func (t *trie) below(root int64, path, dst []byte, or bool) (l leaf, ok bool, err error) {
 	var best spot
 	for pos, i := root, 0; ; i++ {

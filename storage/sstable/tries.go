@@ -106,8 +106,8 @@ func (x *tries) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	return cache.Entry{Position: re.position, Index: value}, err == nil, err
 }
 
-// lookup returns the only leaf that can belong to a key: the one at the end of its path or, if the path ends earlier,
-// the last node on it if that has no children.
+// lookup returns the only leaf that can belong to a key, given the key's path. That is the node at the end of the path, or a node without
+// children that is reached earlier.
 func (x *tries) lookup(w *window, path []byte) (leaf, bool, error) {
 	t := newTrie(w, x.partitions, x.trieEnd)
 	for pos, i := x.root, 0; ; i++ {
@@ -287,7 +287,7 @@ func (b *rowTrie) before(k *block) (block, error) {
 	return p, err
 }
 
-// leaves reads all leaves: those of the blocks, and the last one.
+// leaves reads all leaves of the trie: one for each block, and a last one that marks the end of the partition.
 func (b *rowTrie) leaves() ([]rowBlock, error) {
 	t := newTrie(b.w, b.x.rows, b.at)
 	var list []rowBlock

@@ -16,7 +16,8 @@ import (
 // partitions, rows or markers, or indexes, summary, filter or statistics that do not match the data.
 func (r *Reader) Verify() error { return r.VerifyUntil(func() error { return nil }) }
 
-// VerifyUntil is Verify, but ends with the first error of stop. It calls stop for each partition and row.
+// VerifyUntil checks the table as Verify does, but can be interrupted. It calls stop for each partition and row, and returns the first
+// error that stop returns.
 func (r *Reader) VerifyUntil(stop func() error) error {
 	if _, err := Components(r.fs, r.dir, r.desc); err != nil {
 		return err

@@ -22,7 +22,8 @@ type paged struct {
 	cache  *cache.Cache // nil if pages are not cached
 	id     uint64
 	waits  *DiskWaits
-	// read says that the cache may have something of the file. Forgetting a file walks the whole cache.
+	// read says that the cache may hold pages of the file. If it is false, closing the file skips Cache.Forget, which walks the whole
+	// cache.
 	read atomic.Bool
 }
 
@@ -123,7 +124,8 @@ type window struct {
 	base    int64 // position of buf[0]
 	mine    bool  // buf belongs to the window and changes when it moves
 	own     []byte
-	passing [2]heldPage // pages that the cache did not want; two, for what crosses from one to the next
+	// passing holds pages that the cache did not admit. There are two, for data that crosses from one page to the next.
+	passing [2]heldPage
 	// latest and before are the last two pages from the cache. A search in an index goes back and forth between two.
 	latest, before heldPage
 	raw            rawReader

@@ -28,7 +28,7 @@ type Writer struct {
 	seen   collector
 	enc    encoder
 	blocks blockBuilder
-	// tombstones counts those of the current partition, if there is a Guard.
+	// tombstones counts the tombstones of the current partition, if there is a Guard.
 	tombstones int64
 	// The previous partition.
 	lastToken token.Token

@@ -22,8 +22,8 @@ type EncodingStats struct {
 // DefaultEncodingStats is for data without timestamps, deletions and TTLs.
 var DefaultEncodingStats = EncodingStats{MinTimestamp: epochMicros, MinLocal: epochSeconds}
 
-// defaultColumnIndexSize is the default of column_index_size, as in cassandra_latest.yaml. A read of one row passes over
-// half a block.
+// defaultColumnIndexSize is the default of column_index_size, as in cassandra_latest.yaml. On average, a read of one row scans half a
+// block of this size.
 const defaultColumnIndexSize = 4 << 10
 
 // WriterOptions configure a Writer. It also uses the options of Table for compression, the Bloom filter and the

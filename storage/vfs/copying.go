@@ -11,7 +11,7 @@ import (
 // The copy is durable and appears whole or not at all, but it does not follow later writes to the original.
 type Copying struct{ FS }
 
-// copySuffix ends the name of a copy until it is complete. After a crash, such a file goes with the SSTable or the
+// copySuffix ends the name of a copy until it is complete. If a crash leaves such a file, it is deleted together with the SSTable or
 // snapshot whose name it has.
 const copySuffix = ".copy"
 
@@ -28,7 +28,8 @@ func (c Copying) Link(from, to string) error {
 		err = c.Rename(to+copySuffix, to)
 	}
 	if err != nil {
-		_ = c.Remove(to + copySuffix) // it only takes room
+		// A failure is ignored, because a leftover copy only wastes space.
+		_ = c.Remove(to + copySuffix)
 	}
 	return err
 }
@@ -55,17 +56,18 @@ func copyFile(fsys FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// probeName begins the names of the files that Probe makes. They count as clutter, because a crash may leave them.
+// probeName begins the names of the files that Probe makes. IsClutter is true for them, because a crash may leave them behind.
 const probeName = ".helenus-probe"
 
-// Probe tries the operations in a folder that some file systems lack. It reports whether there are hard links, and returns
-// an error if an operation is missing that has no substitute. A full or failing disk is no such error: the node has
-// other ways to deal with those.
+// Probe tests a folder for operations that some file systems lack. It reports whether hard links work. It returns an error if an operation
+// that has no substitute is unsupported. It returns no error for a full or failing disk, because the node has other ways to deal with
+// those.
 func Probe(fsys FS, dir string) (links bool, err error) {
 	first, second, third := path.Join(dir, probeName+"-1"), path.Join(dir, probeName+"-2"), path.Join(dir, probeName+"-3")
 	defer func() {
 		for _, name := range []string{first, second, third} {
-			_ = fsys.Remove(name) // what is left counts as clutter
+			// A file that is left behind is harmless: see IsClutter.
+			_ = fsys.Remove(name)
 		}
 	}()
 	open, err := fsys.Create(first)

@@ -14,7 +14,8 @@ var clutter = []string{
 	"Thumbs.db", "desktop.ini", "$RECYCLE.BIN", "System Volume Information", ".snapshot", ".snapshots", ".zfs", "@eaDir",
 }
 
-// IsClutter reports whether a name in a folder says nothing about who uses that folder. Such files are left alone.
+// IsClutter reports whether a name belongs to a file that version control, desktops, file servers or Probe may leave in any folder. Such a
+// file does not show that the folder is in use, and is left alone.
 func IsClutter(name string) bool {
 	return slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash") || strings.HasPrefix(name, probeName)
 }
@@ -34,7 +35,8 @@ func WriteFile(fsys FS, name string, b []byte) error {
 // ReplaceFile gives a file new content, atomically and durably. A crash may leave the file name.new.
 func ReplaceFile(fsys FS, name string, b []byte) error {
 	if err := WriteFile(fsys, name+".new", b); err != nil {
-		_ = fsys.Remove(name + ".new") // it only takes room
+		// A failure is ignored, because a leftover file only wastes space.
+		_ = fsys.Remove(name + ".new")
 		return err
 	}
 	return errors.Join(fsys.Rename(name+".new", name), fsys.SyncDir(path.Dir(name)))

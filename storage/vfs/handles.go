@@ -8,15 +8,14 @@ import (
 	"syscall"
 )
 
-// ErrReplaced is wrapped by the error of a Handle whose name has come to mean another file.
+// ErrReplaced is wrapped by the error of a Handle whose name now refers to another file.
 var ErrReplaced = errors.New("the file was replaced or changed while it was in use")
 
-// Handles bounds the descriptors of files that are only read and never change, such as those of SSTables. It closes the
-// descriptors that were not used lately, and a Handle opens its file again on demand. It is safe for concurrent use. A
-// nil Handles has no limit.
+// Handles limits the open descriptors of files that are only read and never change, such as SSTables. It closes the descriptors that were
+// not used lately, and a Handle opens its file again on demand. It is safe for concurrent use. A nil Handles has no limit.
 //
-// A descriptor is never closed during a read. So the limit is exceeded while more files than that are being read or
-// pinned, and nobody waits for a descriptor.
+// Nobody waits for a descriptor, and none is closed during a read. So the limit is exceeded while more files than the limit are being read
+// or pinned.
 type Handles struct {
 	limit int
 	mu    sync.Mutex // guards the rest, and Handle.slot
@@ -41,23 +40,25 @@ func (p *Handles) Count() int {
 // Witness decides whether a file whose size or time has changed still has the content that its reader knows, as it has
 // after a touch, or after a move to another disk.
 type Witness interface {
-	// Unchanged returns nil if so. It must not read through the Handle that asks.
+	// Unchanged returns nil if the file still has the known content. It must not read through the Handle that calls it.
 	Unchanged() error
 }
 
-// Handle is a read-only File whose descriptor comes and goes. So its name must stay until Close: whoever renames,
-// replaces or removes the file earlier calls Pin first. It is safe for concurrent use.
+// Handle is a read-only File whose descriptor may be closed and opened again by name. So the file must keep its name until Close. To
+// rename, replace or remove the file earlier, call Pin first. It is safe for concurrent use.
 type Handle struct {
 	at   *Place
 	name string
 	size int64 // when the Handle was made
 
-	mu       sync.Mutex // guards the rest but slot. It comes before Handles.mu, whose holder only tries it.
-	file     File       // nil while there is no descriptor
-	modified int64      // the file's time in Unix nanoseconds
-	users    int32      // reads in progress, plus one after Pin
-	slot     int32      // the position in Handles.open while file is set
-	used     bool       // the file was read since the hand has last passed it
+	// mu guards the fields below, except slot. It is taken before Handles.mu. A goroutine that holds Handles.mu may only use TryLock on
+	// it.
+	mu       sync.Mutex
+	file     File  // nil while there is no descriptor
+	modified int64 // the file's time in Unix nanoseconds
+	users    int32 // reads in progress, plus one after Pin
+	slot     int32 // the position in Handles.open while file is set
+	used     bool  // the file was read since the hand has last passed it
 	closed   bool
 }
 
@@ -66,11 +67,12 @@ type Place struct {
 	Handles *Handles
 	FS      FS
 	Dir     string
-	// Witness may be nil. If a file later has another size or time, reads fail with ErrReplaced unless it vouches for it.
+	// Witness may be nil. If a file has another size or time when it is opened again, reads fail with ErrReplaced, unless Witness confirms
+	// that its content is unchanged.
 	Witness Witness
 }
 
-// Open is Place.Open for a single file.
+// Open returns a Handle for a single file in a folder. For the witness, see Place.Witness.
 func (p *Handles) Open(fsys FS, dir, name string, witness Witness) (*Handle, error) {
 	return (&Place{p, fsys, dir, witness}).Open(name)
 }
@@ -89,7 +91,7 @@ func (at *Place) Open(name string) (*Handle, error) {
 	return h, nil
 }
 
-// Name is Open for a file that may never be read. It takes no descriptor yet.
+// Name returns a Handle for a file in the folder without opening the file. It suits a file that may never be read.
 func (at *Place) Name(name string) (*Handle, error) {
 	info, err := at.FS.Stat(path.Join(at.Dir, name))
 	if err != nil {
@@ -165,7 +167,7 @@ func (h *Handle) ReadAt(b []byte, off int64) (int, error) {
 	return n, err
 }
 
-// Pin keeps the file open until Close, so that it stays readable when its name goes.
+// Pin keeps the file open until Close, so that it stays readable after it is renamed, replaced or removed.
 func (h *Handle) Pin() error {
 	_, err := h.use()
 	return err
@@ -235,8 +237,8 @@ func (p *Handles) removeLocked(h *Handle) {
 	p.open[last], p.open = nil, p.open[:last]
 }
 
-// closeIdle closes one descriptor that is not in use, and reports whether there was one. Without needed it does so only
-// above the limit.
+// closeIdle closes one descriptor that is not in use, and reports whether it did. Unless needed is set, it does so only if the limit is
+// exceeded.
 func (p *Handles) closeIdle(needed bool) bool {
 	if p == nil {
 		return false

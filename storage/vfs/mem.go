@@ -376,7 +376,7 @@ func (m *Mem) List(dir string) ([]string, error) {
 	return names, nil
 }
 
-// mayBeIn spares List most calls of path.Dir, which is slow.
+// mayBeIn is a quick test of whether name may lie directly in dir. It saves List most calls of path.Dir, which is slow.
 func mayBeIn(name, dir string) bool {
 	return len(dir) == 1 || len(name) > len(dir) && name[:len(dir)] == dir && !strings.Contains(name[len(dir)+1:], "/")
 }

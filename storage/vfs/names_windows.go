@@ -23,8 +23,9 @@ func withoutDevicePrefix(name string) string {
 	return name
 }
 
-// Native returns a name as the system takes it. A keyspace may be named like a device, such as con or nul, and a folder of
-// that name can only be reached with the prefix. So can a path beyond 260 characters, on older systems.
+// Native returns a name in the form that Windows needs, with devicePrefix where necessary. A keyspace may be named like a device, such as
+// con or nul, and a folder of that name can be reached only with the prefix. On older systems the same is true of a path beyond 260
+// characters.
 func Native(name string) string {
 	const maxOrdinary = 247 // leaves room for a file's short name
 	if strings.HasPrefix(name, devicePrefix) || !filepath.IsAbs(name) {

@@ -31,7 +31,7 @@ func Native(name string) string { return name }
 
 func withoutDevicePrefix(name string) string { return name }
 
-// openFile is os.OpenFile without its attempt to have the file polled, which takes four more system calls.
+// openFile opens a file as os.OpenFile does, but does not try to register it with Go's poller, which takes four more system calls.
 func openFile(name string, flag int) (*os.File, error) {
 	for {
 		fd, err := syscall.Open(name, flag|syscall.O_CLOEXEC, 0o600)

@@ -55,7 +55,8 @@ func openFile(name string, flag int) (*os.File, error) {
 	return createFile(name, access, shareAll, disposition, windows.FILE_ATTRIBUTE_NORMAL)
 }
 
-// rename replaces a file that is open too. MoveFileEx refuses that, but os.Root asks for the rules of POSIX.
+// rename renames a file, and can replace a file that is open. MoveFileEx refuses that, so it falls back on os.Root, which asks for POSIX
+// semantics.
 func rename(from, to string) error {
 	err := os.Rename(from, to)
 	if !errors.Is(err, fs.ErrPermission) || filepath.Dir(from) != filepath.Dir(to) {
@@ -68,8 +69,8 @@ func rename(from, to string) error {
 	return errors.Join(dir.Rename(filepath.Base(from), filepath.Base(to)), dir.Close())
 }
 
-// syncDir opens the folder for writing, as FlushFileBuffers demands. A folder that this user may not write has no names
-// of ours to sync.
+// syncDir syncs a folder. It opens the folder for writing, as FlushFileBuffers demands. It skips a folder that this user may not write,
+// because the process cannot have changed any name there.
 func syncDir(dir string) error {
 	d, err := createFile(dir, windows.GENERIC_WRITE, shareAll, windows.OPEN_EXISTING, windows.FILE_FLAG_BACKUP_SEMANTICS)
 	if err == nil {

@@ -7,9 +7,9 @@ import (
 	"hash/crc32"
 )
 
-// A seal is the checksum of a small text file. It is the file's last line, and spells the CRC-32C of all bytes before it
-// in 32 blanks (0) and tabs (1), highest bit first. It is white space because earlier versions and Cassandra's tools
-// read the same files, and their parsers skip nothing else.
+// A seal is the checksum of a small text file. It is the file's last line, and spells the CRC-32C of all bytes before it in 32 blanks (0)
+// and tabs (1), highest bit first. It consists of white space because older versions and Cassandra's tools read the same files, and their
+// parsers ignore only white space.
 const sealSize = 32 + 1
 
 // ErrDamaged is wrapped by the error for a file that does not match its seal.
@@ -39,7 +39,7 @@ func Unseal(content []byte) ([]byte, error) {
 	return content[:n], nil
 }
 
-// ReadSealed is ReadFile and Unseal.
+// ReadSealed reads a file of at most limit bytes, checks its seal (a trailing checksum), and returns the text before the seal.
 func ReadSealed(fsys FS, name string, limit int64) ([]byte, error) {
 	b, err := ReadFile(fsys, name, limit)
 	if err != nil {

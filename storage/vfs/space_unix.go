@@ -14,8 +14,8 @@ func (OS) Space(dir string) (free, total int64, err error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
-	// A file system that makes inodes as it needs them, such as Btrfs, reports none at all. Some shared folders report a
-	// made-up count with none free, so only an attempt can tell.
+	// A file system that creates inodes as it needs them, such as Btrfs, reports none at all. Some shared folders report a made-up total
+	// with none free. So only an attempt to create a file shows whether inodes have really run out.
 	if st.Files > 0 && st.Ffree <= 0 && lacksInodes(dir) {
 		st.Bavail = 0
 	}
@@ -26,7 +26,8 @@ func (OS) Space(dir string) (free, total int64, err error) {
 func lacksInodes(dir string) bool {
 	f, err := os.CreateTemp(dir, probeName)
 	if err == nil {
-		_, _ = f.Close(), os.Remove(f.Name()) // what is left counts as clutter
+		// A file that is left behind is harmless: see IsClutter.
+		_, _ = f.Close(), os.Remove(f.Name())
 	}
 	return IsFull(err)
 }

@@ -49,8 +49,8 @@ type FS interface {
 	// Lock locks a file, which it creates if necessary, until the result is closed. It fails if another process holds
 	// the lock.
 	Lock(name string) (io.Closer, error)
-	// Together makes calls that do not depend on each other and returns their errors. A disk takes syncs that run side
-	// by side in about the time of one. File systems for tests use InOrder, so that a seed replays a run.
+	// Together runs calls that do not depend on each other, possibly in parallel, and returns their errors. A disk completes several
+	// parallel syncs in about the time of one. File systems for tests use InOrder, so that the same seed repeats the same run.
 	Together(calls ...func() error) error
 }
 
@@ -125,8 +125,8 @@ const (
 	leastCalls  = 4
 )
 
-// Each calls work with the numbers below n, side by side as far as FS.Together does so. A disk that takes a millisecond
-// for one read serves dozens in that time.
+// Each calls work for each number below n, in parallel if the file system's Together is parallel. That pays off because a disk that takes
+// a millisecond for one read can serve dozens in the same time.
 func Each(fsys FS, n int, work func(i int)) {
 	var next atomic.Int64
 	worker := func() error {
