@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// An Archiver looks for complete segments every archiveEvery, and retries a failed one after archiveRetry. A segment
-// that does not fill up is closed once it has had a write for archiveWithin.
+// An Archiver looks for complete segments every archiveEvery, and retries a failed one after archiveRetry. A segment that does not fill up
+// is closed archiveWithin after its first write was seen.
 const (
 	archiveEvery  = time.Second
 	archiveRetry  = background.LongestPause
@@ -55,8 +55,8 @@ type Archiver struct {
 	// turn, of capacity 1, is full while segments are archived. It guards the rest.
 	turn chan struct{}
 	last uint64 // id of the last archived segment
-	// cutAt is the sequence number of the empty record that has closed a segment last. since is the time when writes in
-	// the current segment were first seen, zero while it has none.
+	// cutAt is the sequence number of the last empty record that was appended to close a segment. since is the time when writes in the
+	// current segment were first seen, and is zero while it has none.
 	cutAt   uint64
 	since   time.Time
 	failing bool
@@ -102,8 +102,8 @@ func (a *Archiver) Run() {
 	}
 }
 
-// CatchUp archives the closed segments, and reports whether that has succeeded. It first closes the current one if that
-// is due, or with all.
+// CatchUp archives the closed segments, and reports whether that has succeeded. It first closes the current segment if that has held
+// writes for archiveWithin, or if all is set.
 func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 	select {
 	case a.turn <- struct{}{}:
@@ -143,9 +143,9 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 // archived.
 const outgoingName = "archiving"
 
-// archive passes a segment on. From format.V7 on it passes a copy that names the version of the data folder, because
-// earlier programs would restore late expiry times and cut them short. The log's own segment cannot name the version:
-// the first programs with V7 would take it for a torn one, and delete it.
+// archive passes a segment to Options.Copy. From format.V7 on it passes a copy whose header names the version of the data folder. Older
+// programs then refuse the copy, instead of restoring expiry times after 2038 and cutting them short. The log's own segment cannot name
+// that version, because the first programs with V7 would treat it as torn and delete it.
 func (a *Archiver) archive(ctx context.Context, segment string) error {
 	fsys, name, v := a.opts.FS, path.Base(segment), a.opts.Folder.Version()
 	if v < format.V7 {
@@ -154,7 +154,8 @@ func (a *Archiver) archive(ctx context.Context, segment string) error {
 	dir := path.Join(a.opts.Dir, outgoingName)
 	outgoing := path.Join(dir, name)
 	err := vfs.InOrder(
-		func() error { return vfs.RemoveAll(fsys, dir) }, // what a crash has left may be linked into the archive
+		// A copy that a crash has left may be hard-linked into the archive, so remove it instead of overwriting it.
+		func() error { return vfs.RemoveAll(fsys, dir) },
 		func() error { return fsys.MkdirAll(dir) },
 		func() error { return commitlog.CopyWithVersion(fsys, segment, outgoing, v) },
 		func() error { return a.opts.Copy(ctx, outgoing, name) },
@@ -163,7 +164,7 @@ func (a *Archiver) archive(ctx context.Context, segment string) error {
 	return err
 }
 
-// cut closes the current segment by a record without mutations in the next one.
+// cut closes the current segment by appending a record without mutations to the next segment.
 func (a *Archiver) cut() error {
 	before := a.log.LastSequence()
 	a.log.Cut()

@@ -35,7 +35,7 @@ type Target struct {
 
 // RestoreStats reports the results of a restore.
 type RestoreStats struct {
-	// Segments counts the segments read; Skipped those already restored to the same point in time.
+	// Segments counts the segments that were read. Skipped counts the segments that were already restored to the same point in time.
 	Segments, Skipped int
 	// Mutations counts the mutations that were applied. Later counts the mutations that were skipped because they come after the point in
 	// time, and Unknown counts the mutations for tables that do not exist.
@@ -43,12 +43,13 @@ type RestoreStats struct {
 	TornBytes                 int
 }
 
-// restoredName is a journal in the engine's folder, with one record for each segment and point in time that Restore has
-// finished. It is written whole, between two fences: a journal that was cut would have old segments restored again, and
-// with them deleted rows. Earlier versions wrote no fences, and take one for the record of an unknown segment.
+// restoredName is a journal in the engine's folder, with one record for each segment and point in time that Restore has finished. It is
+// always written whole, and its first and last record are restoredFence. The fences reveal a journal that was cut short. Such a journal
+// would have old segments restored again, which would bring deleted rows back. Older versions wrote no fences, and read a fence as the
+// record of an unknown segment.
 const restoredName, restoredFence = "restored.journal", "-"
 
-// readRestored returns the records of that journal, without the fences.
+// readRestored returns the records of the journal of restored segments, without the fence records at its ends.
 func readRestored(fsys vfs.FS, name string) (marks []string, err error) {
 	info, err := fsys.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {

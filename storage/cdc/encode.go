@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Captured reports whether a table has cdc = true. It may be nil.
+// Captured reports whether a table has cdc = true. t may be nil.
 func Captured(t *schema.Table) bool { return t != nil && t.Options.CDC != nil && *t.Options.CDC }
 
 // event is the change of a partition, a range or a row. docs/cdc.md describes the fields.

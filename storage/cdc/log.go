@@ -42,12 +42,13 @@ const (
 	maxSegment     = 8 << 20
 	// maxPending is the number of unwritten bytes from which writers wait.
 	maxPending = 4 << 20
-	// decidedReserve, in bytes, is far more than the writes that are under way when the log becomes full.
+	// decidedReserve is how many bytes writes that are already decided may add beyond Options.Space. It is far more than the writes that
+	// are under way when the log becomes full.
 	decidedReserve = 256 << 20
 )
 
-// Log is the log of changes. Call Open, then Add for the replayed records that it Lacks, then Start. After that it is
-// safe for concurrent use.
+// Log is the log of changes. Call Open, then Add for each replayed record for which Lacks is true, then Start. After that it is safe for
+// concurrent use.
 type Log struct {
 	fs      vfs.FS
 	opts    Options
@@ -55,15 +56,17 @@ type Log struct {
 
 	adding  sync.Mutex // keeps pending in the order of positions
 	pending []change
-	// used counts the bytes of all changes, unwritten those that are not on disk yet.
+	// used counts the bytes of all changes. unwritten counts the bytes that are not on disk yet.
 	used, unwritten atomic.Int64
 
 	writing sync.Mutex // guards the files, taken and covered; taken before the other locks
-	taken   []change   // from pending
-	covered uint64     // no record up to here is missing
+	// taken holds the changes that Flush has taken from pending but not written yet.
+	taken   []change
+	covered uint64 // no record up to here is missing
 
-	mu       sync.Mutex // with writing, guards changes of the rest
-	segments []segment  // oldest first; not empty after Start
+	// mu guards the fields below. A change to them also needs writing to be held.
+	mu       sync.Mutex
+	segments []segment // oldest first; not empty after Start
 	last     uint64
 	grown    chan struct{} // closed when last changes
 }
@@ -147,7 +150,8 @@ func (l *Log) recover() error {
 	return errors.Join(l.write(*s, nil), l.fs.SyncDir(l.opts.Dir))
 }
 
-// Lacks reports whether a replayed record has to be added. A new log begins after the replay.
+// Lacks reports whether a replayed commit log record is missing here and has to be added. It is always false for a new log, which begins
+// after the replay.
 func (l *Log) Lacks(position uint64) bool { return len(l.segments) > 0 && position > l.covered }
 
 // Covered returns the position up to which no record is missing. Call it before Start.
@@ -174,7 +178,8 @@ func (l *Log) Start(end uint64) error {
 // Admit returns why no change may be added now. It waits if the disk is behind.
 func (l *Log) Admit() error { return l.admit(l.opts.Space) }
 
-// AdmitDecided is Admit for a change that the cluster has already decided on. Such changes may exceed Options.Space by decidedReserve.
+// AdmitDecided returns why a change that the cluster has already decided on cannot be added now. Unlike Admit, it lets the log exceed
+// Options.Space by decidedReserve.
 func (l *Log) AdmitDecided() error { return l.admit(l.opts.Space + decidedReserve) }
 
 func (l *Log) admit(space int64) error {
@@ -324,7 +329,7 @@ type Status struct {
 	Used, Space    int64
 }
 
-// Status returns the current one.
+// Status returns the log's current positions and sizes.
 func (l *Log) Status() Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()

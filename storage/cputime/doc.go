@@ -1,3 +1,3 @@
-// Package cputime tells tests and benchmarks the processor time of their process, which depends less on other processes than the
-// elapsed time does.
+// Package cputime gives tests and benchmarks the processor time of their process, which depends less on other processes than the elapsed
+// time does.
 package cputime

@@ -11,10 +11,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ListName is a file in the first directory that names the others, one per line. Without it, a start could take the
-// SSTables of a disk that is not mounted for ones that an operator has removed. It has no seal, because
-// earlier versions would take that for a directory. A start refuses a name that the settings lack. An empty first and last
-// line show that the list is whole; earlier versions wrote none.
+// ListName is a file in the first data directory that names the other directories, one per line. Without it, a start could mistake the
+// SSTables of an unmounted disk for SSTables that an operator has removed. A start fails if the file names a directory that the settings
+// lack.
+//
+// The file has no checksum line (vfs.Seal), because older versions would read that line as a directory. Instead, an empty first and last
+// line show that the list is complete. Older versions did not write these lines.
 const ListName = "data.directories"
 
 const maxList = 1 << 20 // bytes

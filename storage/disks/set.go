@@ -27,8 +27,9 @@ type Set struct {
 	making sync.Mutex      // guards made
 	made   map[string]bool // folders that are known to be durable
 
-	mu     sync.Mutex     // guards the rest
-	turns  map[string]int // by folder, so that every table is spread
+	mu sync.Mutex // guards the rest
+	// turns holds the round-robin position for each folder, so that every table is spread over the directories.
+	turns  map[string]int
 	chosen map[string]int // the directories of the latest new SSTables
 }
 
@@ -52,7 +53,7 @@ func Within(dir, name string) (string, bool) {
 	return path.Clean(rel), ok
 }
 
-// Of returns the number of the directory with a real path, or -1.
+// Of returns the index of the data directory that contains a real path, or -1.
 func (s *Set) Of(name string) int {
 	return slices.IndexFunc(s.dirs, func(dir string) bool {
 		_, ok := Within(dir, name)
@@ -75,7 +76,8 @@ func (s *Set) inEach(rel string) (out []string) {
 	return out
 }
 
-// Places returns the real paths that a name stands for. There are several for what is in the folder of a table.
+// Places returns the real paths that a name stands for. A name within a table's folder has one path in each data directory. Any other name
+// stands only for itself.
 func (s *Set) Places(name string) []string {
 	const idLength = 32
 	rel, ok := Within(s.dirs[0], name)
@@ -119,13 +121,15 @@ func (s *Set) find(name string) (string, error) {
 	})
 }
 
-// absent reports whether an error only says that a place does not have a file. The error may just have made the set give up the place.
+// absent reports whether an error for the real path at means only that the file is not in that directory. That is also so if the directory
+// was given up, possibly because of this very error.
 func (s *Set) absent(at string, err error) bool {
 	i := s.Of(at)
 	return errors.Is(err, fs.ErrNotExist) || i > 0 && s.lost[i].Load()
 }
 
-// first returns the result of the first place where f succeeds. A file only counts as missing if every place says so.
+// first calls f with each real path of a name, and returns the first successful result. It reports the file as missing only if it is
+// missing in every directory.
 func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, worst error) {
 	for _, at := range s.Places(name) {
 		v, err := f(at)
@@ -139,7 +143,7 @@ func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, wo
 	return none, worst
 }
 
-// all calls f for each place. The name has to exist in one of them.
+// all calls f with each real path of a name. The name has to exist in at least one directory.
 func (s *Set) all(name string, f func(at string) error) error {
 	var missing, failed error
 	found := false

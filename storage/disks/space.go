@@ -24,10 +24,12 @@ func (s *Set) Volumes() (out []Volume) {
 	return out
 }
 
-// roomiest returns the directories that take turns for new SSTables: those within a tenth of the most free space.
+// roomiest returns the directories that receive new SSTables in turn. These are the directories with at least 90% as much free space as
+// the emptiest one.
 func (s *Set) roomiest() []Volume {
 	all, most := s.Volumes(), int64(0)
-	if len(all) == 0 { // the system does not tell
+	// The system reports no free space for any directory, so use all of them.
+	if len(all) == 0 {
 		all = lists.Append(all, s.Dirs(), func(dir string) Volume { return Volume{Dir: dir} })
 	}
 	for _, v := range all {
@@ -36,8 +38,8 @@ func (s *Set) roomiest() []Volume {
 	return slices.DeleteFunc(all, func(v Volume) bool { return v.Free < most-most/10 })
 }
 
-// Space implements vfs.FS. For the first directory it is the sum of all. For the folder of a table it is what one new
-// SSTable is sure to find.
+// Space implements vfs.FS. For the first directory it returns the sums over all directories. For the folder of a table it returns the
+// space of the fullest directory that may receive the next SSTable.
 func (s *Set) Space(dir string) (free, total int64, err error) {
 	whole := path.Clean(dir) == s.dirs[0]
 	if !whole && len(s.Places(dir)) == 1 || len(s.Volumes()) == 0 {

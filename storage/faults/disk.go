@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// block is the unit of room. A file or a folder takes one besides its content.
+// block is the unit of disk space, in bytes. A file or a folder takes one block besides its content.
 const block = 4096
 
 const opSync = "sync"

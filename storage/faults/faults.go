@@ -1,8 +1,8 @@
-// Package faults makes the clock and the disk of a running node fail, on the orders of the process that started it.
-// Only a program built with the tag faults contains it. The bad week (integration/badweek) gives the orders.
+// Package faults makes the clock and the disk of a running node fail, on the orders of the process that started it. Only a program built
+// with the tag faults contains it. The fault test in integration/badweek gives the orders.
 //
-// The first order is in the environment, so it holds from the start. Later orders come on standard input, and each
-// gets an Answer on file descriptor 3. All are JSON.
+// The first order is in the environment, so it holds from the start. Later orders come on standard input, and each gets an Answer on file
+// descriptor 3. All are JSON.
 package faults
 
 import (
@@ -44,7 +44,8 @@ type Order struct {
 	Only string
 	// Stall is how long changes and syncs wait, from now.
 	Stall time.Duration
-	// Fuse, if positive, counts changes and syncs down. The last one and all after it wait for the power cut.
+	// Fuse, if positive, counts down with each change or sync of the disk. The operation that brings it to zero, and all later ones, block
+	// until the power is cut.
 	Fuse int
 	// Cut, unless 0, cuts the power and ends the process. It seeds the choice of what is lost.
 	Cut uint64

@@ -17,11 +17,12 @@ import (
 // sector is the unit that a power cut keeps or loses whole.
 const sector = 512
 
-// unsynced knows what a power cut may undo. It allows what vfs.Mem.CrashClone does, but for real files. What earlier
+// unsynced tracks the changes that a power cut may undo. It allows the same losses as vfs.Mem.CrashClone, but for real files. What earlier
 // processes wrote counts as synced.
 type unsynced struct {
 	files map[string]*inode
-	// folders has the changes of names since each folder's last sync, oldest first. The parts of a change go together.
+	// folders holds the changes of names since each folder's last sync, oldest first. The renamings within one change survive or are lost
+	// together.
 	folders map[string][][]renaming
 }
 
@@ -195,7 +196,8 @@ func (n *inode) cut(r *rand.Rand) (*Remains, error) {
 	if r.IntN(2) == 0 {
 		size = n.synced
 	}
-	kept := r.IntN(3) // in halves
+	// kept is the share of unsynced sectors that survive: 0 for none, 1 for about half, and 2 for all.
+	kept := r.IntN(3)
 	for _, i := range slices.Sorted(maps.Keys(n.sectors)) {
 		if s, at := n.sectors[i], i*sector; at < size && (s.dropped || at+sector > info.Size() && size > info.Size() || r.IntN(2) >= kept) {
 			copy(content[at:], s.content[:])

@@ -3,11 +3,14 @@ package format
 // Mode is the setting storage_compatibility_mode. Source: org.apache.cassandra.utils.StorageCompatibilityMode.
 type Mode uint8
 
-// The modes. All but Cassandra4 write SSTables of version oa, and step the folder up to V7.
+// The modes. All but Cassandra4 write SSTables of version oa, and raise the folder's format version to V7.
 const (
-	Cassandra4      Mode = iota // clients cannot ask for an expiry after 2038
-	Upgrading                   // they can while no node is in the mode Cassandra4
-	NoCompatibility             // they can once all nodes have left that mode, even if one returns to it
+	// With Cassandra4, clients cannot ask for an expiry after 2038.
+	Cassandra4 Mode = iota
+	// With Upgrading, clients can ask for an expiry after 2038 while no node is in the mode Cassandra4.
+	Upgrading
+	// With NoCompatibility, clients can ask for an expiry after 2038 once all nodes have left Cassandra4, even if one returns to it.
+	NoCompatibility
 )
 
 // ModeNamed returns the mode for a value of the setting, and Cassandra4 for any other text.

@@ -61,7 +61,8 @@ func (c *check) Err() error {
 // Close implements row.Source.
 func (c *check) Close() { c.src.Close() }
 
-// CheckedRows does the same for the rows of one partition.
+// CheckedRows verifies that the rows and markers of one partition are in strict order, and that each marker closes the range deletion that
+// the previous one opened.
 type CheckedRows struct {
 	order unfilteredOrder
 	of    row.Unfiltereds

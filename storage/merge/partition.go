@@ -21,7 +21,7 @@ func Partitions(l *row.Layout, parts []*row.Partition, reversed bool) *row.Parti
 	return PartitionsIn(nil, l, parts, reversed)
 }
 
-// PartitionsIn is Partitions with the memory of s.
+// PartitionsIn merges partitions as Partitions does, but allocates from s.
 func PartitionsIn(s *row.Scratch, l *row.Layout, parts []*row.Partition, reversed bool) *row.Partition {
 	n, last := 0, (*row.Partition)(nil)
 	for _, p := range parts {
@@ -48,9 +48,10 @@ type merger struct {
 	queue queue
 	from  []row.Unfiltereds
 	spent []int // sources whose item was returned: the next call advances them
-	// open holds the open range deletion of each source. active is the newest of them if it is newer than deletion, the
-	// partition deletion.
-	open             []row.Deletion
+	// open holds the open range deletion of each source.
+	open []row.Deletion
+	// deletion is the partition deletion. active is the newest open range deletion if that is newer than the partition deletion, and
+	// otherwise row.Live.
 	active, deletion row.Deletion
 	buf, statics     [2]row.Row
 	out              row.Unfiltered

@@ -16,11 +16,11 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Only what was deleted or has expired before
 	// it can be purged.
 	GCBefore int64
-	// HoldBelow makes the tombstones with a lower timestamp wait until GCBefore has passed that timestamp too. A replica
-	// that has lost a purged tombstone can then tell by the timestamp that its row is old, even if a fast clock wrote it.
-	// HoldBelow is the result of Timeless for a table that other nodes have too. With 0 no tombstone waits.
+	// HoldBelow delays the purge of tombstones whose timestamp is below it: they are kept until GCBefore has passed their timestamp too.
+	// So a replica that has missed a purged tombstone can recognise the deleted row as old by its timestamp, even if a fast clock wrote
+	// it. For a table that other nodes have too, HoldBelow is the result of Timeless. With 0 no purge is delayed.
 	HoldBelow int64
-	// Lapse lets expired data go later than GCBefore.
+	// Lapse lets expired data be purged even if it expired after GCBefore.
 	Lapse Lapse
 	// IgnoreGrace reports for which partitions gc_grace_seconds is ignored; nil means none.
 	IgnoreGrace func(key []byte) bool
@@ -38,8 +38,9 @@ type Purger struct {
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
 }
 
-// Timeless returns the least timestamp that does not count as a time in a table. A timestamp after the year 2255 comes from
-// a client and not from a clock. With a gc_grace_seconds of 0 no timestamp counts, so that tombstones can go at once.
+// Timeless returns the lowest timestamp that is not treated as a time in a table. A timestamp after the year 2255 was chosen by a client
+// and does not come from a clock. With a gc_grace_seconds of 0 it returns 0: no timestamp is treated as a time, so that tombstones can be
+// purged at once.
 func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
@@ -52,13 +53,14 @@ func (p *Purger) Holds(least, most int64) bool {
 	return p.HoldBelow > 0 && least < p.HoldBelow && most/1e6 >= p.GCBefore
 }
 
-// Lapse says which expired data go by time alone, while tombstones wait for a repair. Data expire on every replica by
-// themselves. They only hide what they have overwritten, and where data are meant to expire that has expired too. The
-// zero value lets nothing go.
+// Lapse says which expired data may be purged by age alone, while tombstones must wait for a repair. That is safe because data expires on
+// every replica by itself. An expired value hides only the values that it has overwritten, and in a table whose data is meant to expire,
+// these have expired too. The zero value allows no such purge.
 type Lapse struct {
 	// Before is the current time minus gc_grace_seconds, in Unix seconds.
 	Before int64
-	// TTL is the least TTL of such data. A shorter one than the table's longest may hide a value that still lives.
+	// TTL is the shortest TTL that data must have had to be purged in this way. A value with a shorter TTL than the table's longest may
+	// hide an older value that is still live.
 	TTL int32
 }
 
@@ -81,7 +83,7 @@ func Purge(src row.Source, p Purger) row.Source {
 	return PurgeIn(nil, src, p)
 }
 
-// PurgeIn is Purge with the memory of s.
+// PurgeIn purges a source as Purge does, but allocates from s.
 func PurgeIn(s *row.Scratch, src row.Source, p Purger) row.Source {
 	x := row.New[purge](s)
 	x.src, x.rows.p = src, p
@@ -134,11 +136,12 @@ func (s *purge) Close() { s.src.Close() }
 type purgedRows struct {
 	p    Purger
 	part *row.Partition
-	// Timestamps must be below below to be purged, if bounded is set. asked says that Overlap was called.
+	// If bounded is set, only timestamps lower than the field below may be purged. asked says that Purger.Overlap was called for this
+	// partition.
 	below          int64
 	bounded, asked bool
 	ignoreGrace    bool
-	// open is the source's open range deletion, kept the part of it that was returned.
+	// open is the source's open range deletion. kept is the range deletion that is open in the output.
 	open, kept  row.Deletion
 	ahead       *row.Unfiltered
 	buf, static row.Row
@@ -221,7 +224,7 @@ func (r *purgedRows) row(buf, x *row.Row, active row.Deletion) *row.Row {
 	return x
 }
 
-// purged is row without the effect of Strict.
+// purged returns what remains of a row under an enclosing deletion, without applying Purger.Strict.
 func (r *purgedRows) purged(buf, x *row.Row, active row.Deletion) *row.Row {
 	hidden := !active.IsLive() || !x.Deletion.IsLive() || len(x.Complex) > 0
 	if !hidden && !r.fades(x) {

@@ -18,7 +18,7 @@ func Rows(ctx context.Context, l *row.Layout, src row.Source) row.Iterator {
 	return RowsIn(ctx, nil, l, src)
 }
 
-// RowsIn is Rows with the memory of s.
+// RowsIn returns a source's rows as Rows does, but allocates from s.
 func RowsIn(ctx context.Context, s *row.Scratch, l *row.Layout, src row.Source) row.Iterator {
 	it := row.New[rows](s)
 	it.ctx, it.l, it.src = ctx, l, src

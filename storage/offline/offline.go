@@ -33,7 +33,7 @@ import (
 type Folder struct {
 	Table *schema.Table
 	Dir   string // the table's folder
-	// Warn, unless nil, is told what a change of an SSTable costs.
+	// Warn, unless nil, is called when rewriting an SSTable loses something, such as expiry times after 2038.
 	Warn func(d sstable.Descriptor, text string)
 
 	fs       vfs.FS
@@ -129,7 +129,7 @@ func (o *Folder) Exchange(added []manifest.Written, removed ...sstable.Descripto
 	return o.commit(nil)
 }
 
-// Snapshot links whatever files some SSTables have into a snapshot.
+// Snapshot hard-links the existing files of some SSTables into a snapshot, even if some components are missing.
 func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 	dir, m := path.Join(o.Dir, folder.SnapshotsDir, tag), snapshot.Manifest{Created: new(time.Now().UTC().Truncate(time.Millisecond))}
 	if err := o.fs.MkdirAll(dir); err != nil {

@@ -9,12 +9,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Matcher says how a term of a text is compared with one of a query. The zero value needs them equal.
+// Matcher says how a term of a text is compared with a term of a query. The zero value requires them to be equal.
 type Matcher byte
 
 // The flags of a Matcher.
 const (
-	AnyBefore Matcher = 1 << iota // the text's term may have more before the query's
+	// AnyBefore lets the text's term have extra characters before the query's term.
+	AnyBefore Matcher = 1 << iota
+	// AnyAfter lets the text's term have extra characters after the query's term.
 	AnyAfter
 )
 

@@ -38,7 +38,8 @@ func (b *Builder) Reset(t *schema.Table, key []byte, tok token.Token) {
 
 func (b *Builder) clearRow() {
 	b.row.Liveness, b.row.Deletion = row.NoLiveness, row.Live
-	clear(b.row.Cells) // a pooled builder must not keep what it was lent
+	// A pooled builder must not keep the values alive that Lend gave it.
+	clear(b.row.Cells)
 	b.row.Cells, b.row.Complex = b.row.Cells[:0], b.row.Complex[:0]
 }
 
@@ -90,7 +91,7 @@ func (b *Builder) Cell(c row.Cell) {
 	b.row.Cells = append(b.row.Cells, c)
 }
 
-// Lend is Cell without a copy of the value, which must not change while the row is open.
+// Lend adds a cell to the open row without copying its value. The value must not change while the row is open.
 func (b *Builder) Lend(c row.Cell) {
 	c.Path = b.keep(c.Path)
 	b.row.Cells = append(b.row.Cells, c)

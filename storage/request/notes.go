@@ -16,7 +16,7 @@ type Notes struct {
 
 // Cost is what a replica has done for a read by indexes.
 type Cost struct {
-	// Indexes names those that it has asked, and Candidates counts the rows or partitions that it has read for them.
+	// Indexes names the indexes that the replica has searched. Candidates counts the rows or partitions that it has read for them.
 	Indexes    []string
 	Candidates int
 }

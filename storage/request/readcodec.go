@@ -265,7 +265,7 @@ func (d *readDecoder) parts(r *Read) {
 	}
 }
 
-// nearest takes the last filter for what it is.
+// nearest removes the last filter of a decoded read and turns it into r.Nearest, which AppendRead encodes as a filter.
 func (d *readDecoder) nearest(r *Read) {
 	last := len(r.Filter) - 1
 	if last < 0 || len(r.Filter[last].Values) != 1 || len(r.Filter[last].Values[0]) != 4 {

@@ -26,7 +26,8 @@ func EncodeMutations(dst []byte, ms []Mutation) []byte {
 	return append(head, tail...)
 }
 
-// EncodeInTwo is EncodeMutations without a copy of the last mutation's data, which may be large. That is tail.
+// EncodeInTwo encodes mutations as EncodeMutations does, but returns the encoding in two pieces. tail is the last mutation's data, which
+// may be large and is not copied.
 func EncodeInTwo(dst []byte, ms []Mutation) (head, tail []byte) {
 	dst = binary.AppendUvarint(dst, uint64(len(ms)))
 	for i := range ms {

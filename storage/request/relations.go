@@ -49,7 +49,8 @@ func Relations(t *schema.Table, start, end row.Cut) (out [][]Filter) {
 	return out
 }
 
-// RelationsToDelete is Relations without an empty clause, which would delete the static row too.
+// RelationsToDelete returns WHERE clauses for deleting the rows between two cuts. Unlike Relations it never returns an empty clause, which
+// would delete the static row too.
 func RelationsToDelete(t *schema.Table, start, end row.Cut) [][]Filter {
 	if len(start.Values)+len(end.Values) > 0 {
 		return Relations(t, start, end)

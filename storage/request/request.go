@@ -67,18 +67,18 @@ type Read struct {
 	Reversed bool
 	// Columns lists the requested regular and static columns in ascending order; nil means all.
 	Columns []schema.ColumnID
-	// Spans, if set, are the only cells of regular columns that the reader looks at. AppendRead does not encode them.
-	// Picker is set by the storage engine alone, while it makes use of them.
-	Spans  []row.Span
+	// Spans, if set, selects the only cells of regular columns that the reader looks at. AppendRead does not encode it.
+	Spans []row.Span
+	// Picker is set only by the storage engine, while it reads by Spans.
 	Picker *row.Picker
 	// Filter drops the rows and partitions that do not match every term.
 	Filter []Filter
 	// Nearest, if set, lets a replica leave out all rows but those with the most similar vectors.
 	Nearest *Nearest
-	// Index, if set, finds the rows by a classic secondary index; a replica chooses among the others by Filter. Term is the value to look up; for an index on entries it is
-	// the map key and value, encoded by IndexTerm.
+	// Index, if set, is the classic secondary index that finds the rows. A replica chooses other kinds of index by itself, from Filter.
 	Index *schema.Index
-	Term  []byte
+	// Term is the value to look up in Index. For an index on entries it is the map key and value, encoded by IndexTerm.
+	Term []byte
 	// After continues after the last position of an earlier page.
 	After *Position
 	// Now decides what has expired, in Unix seconds. A read that runs as a transaction replaces it by the transaction's time,
@@ -106,9 +106,10 @@ type Read struct {
 	AsIs bool
 	// Scratch, unless nil, holds the read's iterators. Neither AppendRead nor Clone takes it along.
 	Scratch *row.Scratch
-	// Memory pays for the rows that the read holds. AppendRead does not take it along.
+	// Memory is the account to which the rows that the read holds are charged. AppendRead does not encode it.
 	Memory ram.Account
-	// Tally is set for a piece of a Split. The read counts on from it, and leaves the warning to Split.End.
+	// Tally is set if the read is one piece of a Split. The read continues counting rows and tombstones from it, and leaves the warning
+	// about tombstones to Split.End.
 	Tally *Tally
 }
 
@@ -194,8 +195,8 @@ type Filter struct {
 	sorted bool // Values are in order, and none is nil
 }
 
-// Between returns the keys in a range that does not wrap around. If it starts at the lowest token it includes that one,
-// which an empty key has.
+// Between returns the KeyRange for a token range that does not wrap around. A range that starts at the lowest token includes that token,
+// because an empty key has it.
 func Between(r token.Range) KeyRange {
 	return KeyRange{Start: KeyBound{Token: r.Start, Open: r.Start == token.Token{}}, End: KeyBound{Token: r.End, Inclusive: true}}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// IndexOf returns an index, other than a classic one, that can find the rows which match a filter; or nil. This is more
-// than statements may ask without ALLOW FILTERING.
+// IndexOf returns a non-classic index that can find the rows which match a filter, or nil. It also accepts filters that a statement may
+// use only with ALLOW FILTERING.
 func (f *Filter) IndexOf(t *schema.Table) *schema.Index {
 	for _, x := range t.Indexes {
 		if !x.IsClassic() && x.Column.ID == f.Column.ID && f.isServedBy(t, x) {

@@ -18,7 +18,8 @@ type Tally struct {
 	Live, Tombstones int64
 	// Key is the last partition, if there are tombstones.
 	Key []byte
-	// With Measured, pieces also count for the metrics, which follow other rules.
+	// Measured says that the pieces also count rows and tombstones for the table's metrics, in MeasuredLive and MeasuredTombstones. The
+	// metrics count by other rules than the tombstone limits.
 	Measured                         bool
 	MeasuredLive, MeasuredTombstones int64
 }

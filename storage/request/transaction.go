@@ -15,9 +15,10 @@ type Partition struct {
 	Key   []byte
 }
 
-// Transaction reads some partitions and then writes some, as if in one moment. Its runner keeps none of its memory.
+// Transaction reads some partitions and then writes some, as if in one moment. The code that runs it keeps no reference to its memory
+// afterwards.
 type Transaction struct {
-	// Reads have one key each, and use no index. A partition may have several.
+	// Reads have one key each, and use no index. Several reads may name the same partition.
 	Reads []*Read
 	// Writes lists each partition that Decide may change. It may have duplicates.
 	Writes []Partition

@@ -192,7 +192,8 @@ func (r *FS) Create(name string) (vfs.File, error) {
 	return &file{f, r, name}, nil
 }
 
-// Open implements vfs.FS. Only the journals at the top of the folder grow after they were opened again.
+// Open implements vfs.FS. Only files at the top of the folder may use the reserve after Open, because the journals there are the only
+// files that grow after they were opened again.
 func (r *FS) Open(name string) (vfs.File, error) {
 	f, err := r.FS.Open(name)
 	if err != nil || path.Dir(name) != r.dir {
