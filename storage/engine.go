@@ -106,12 +106,10 @@ type Engine struct {
 	change sync.Mutex
 	// before has the latest schema, which during Replay is that of the previous run; nil if that is not known.
 	// generation is that of the next one. waiting holds the tables that have data here and no store.
-	before *manifest.Run
-	// generation is the generation of the metadata log to which the next schema belongs.
+	before     *manifest.Run
 	generation uint64
-	// waiting holds the ids of the tables that have data on this node but no store, because the schema lacks them.
-	waiting map[schema.UUID]bool
-	listed  table.Definitions // the tables of the last SetSchema
+	waiting    map[schema.UUID]bool
+	listed     table.Definitions // the tables of the last SetSchema
 }
 
 // Open opens an engine's folder and creates what is missing. With dir "" everything stays in memory. The caller must

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Requested reports whether a read's columns, which ascend, include one. Nil includes all.
+// Requested reports whether a read asks for the column id. columns lists the read's columns in ascending order, and nil means all columns.
 func Requested(columns []schema.ColumnID, id schema.ColumnID) bool {
 	if invariant.Enabled {
 		invariant.Check(slices.IsSorted(columns), "the columns of a read do not ascend: %v", columns)

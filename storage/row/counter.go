@@ -21,7 +21,7 @@ const (
 // shardKind is the kind of a shard. If two contexts have a shard of the same host, the greater kind wins.
 type shardKind uint8
 
-// A global shard wins over a local one, and that over a remote one.
+// A global shard wins over a local shard, and a local shard wins over a remote shard.
 const (
 	remoteShard shardKind = iota
 	localShard
@@ -125,8 +125,8 @@ func ReconcileCounter(a, b *Cell) Cell {
 	return out
 }
 
-// reconcileCovered is ReconcileCounter in a deleted row. A tombstone that the row's deletion has replaced no longer hides
-// later increments.
+// reconcileCovered merges two cells of a counter in a row that the deletion d covers. Unlike in ReconcileCounter, a cell tombstone that d
+// has superseded does not hide a later increment.
 func reconcileCovered(a, b *Cell, d Deletion) Cell {
 	switch {
 	case a.IsTombstone() && d.Deletes(a.Timestamp) && !d.Deletes(b.Timestamp):

@@ -2,18 +2,18 @@ package row
 
 import "github.com/helenusdb/helenus/cql/schema"
 
-// LiveFilter returns the part of it that a client can see at now, in seconds. It drops tombstones, deleted data and
-// expired data. A row is returned if its marker or any cell is live; in a view with IsStrict the marker must be. A
-// partition is returned if it has such a row, or a live cell in its static row. Rows with only live cells are not
-// copied. Close closes it.
+// LiveFilter returns an iterator over the data that a client can see at now, in seconds. It drops tombstones, deleted data and expired
+// data. A row is returned if its marker or any cell is live. In a view with IsStrict, the marker must be live. A partition is returned if
+// it has such a row, or a live cell in its static row. Rows with only live cells are not copied. Closing the result closes the underlying
+// iterator.
 //
-// If a partition has no live static cells, NextPartition already searches for the first live row, so that it never
-// returns an empty partition.
+// If a partition has no live static cells, NextPartition already searches for the first live row, so that it never returns an empty
+// partition.
 func LiveFilter(it Iterator, t *schema.Table, now int64) Iterator {
 	return LiveFilterIn(nil, it, t, now)
 }
 
-// LiveFilterIn is LiveFilter with the memory of s.
+// LiveFilterIn filters an iterator as LiveFilter does, but allocates from s.
 func LiveFilterIn(s *Scratch, it Iterator, t *schema.Table, now int64) Iterator {
 	f := New[liveFilter](s)
 	f.Iterator, f.now, f.strict = it, now, t.IsStrict()
@@ -71,7 +71,7 @@ func (f *liveFilter) next() *Row {
 	return nil
 }
 
-// live returns the live part of a row: r itself, a copy in in, or nil.
+// live returns the live part of a row, or nil if there is none. The result is r itself, or a copy in the buffer *in.
 func (f *liveFilter) live(r *Row, in **Row) *Row {
 	if f.deleted.IsLive() && r.isPlain() {
 		return r

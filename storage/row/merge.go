@@ -12,7 +12,8 @@ import (
 // Source: org.apache.cassandra.db.rows.Row.Merger.
 func Merge(dst, a, b *Row, l *Layout) { MergeUnder(dst, a, b, l, Live) }
 
-// MergeUnder is Merge for a row that a further deletion covers. That deletion only matters to counters.
+// MergeUnder merges two versions of a row as Merge does. cover is a partition or range deletion over the row, and affects only how
+// counters are merged.
 func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	dst.Clustering = a.Clustering
 	dst.Liveness = a.Liveness
@@ -25,7 +26,8 @@ func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	}
 	dst.Complex = mergeComplex(dst.Complex[:0], a.Complex, b.Complex, dst.Deletion)
 	cells := dst.Cells[:0]
-	if n := len(a.Cells) + len(b.Cells); n > cap(cells) && n > 64 { // growing would leave several times as much garbage
+	// Allocate a large row's cells at once. Growing the slice step by step would leave several times as much garbage.
+	if n := len(a.Cells) + len(b.Cells); n > cap(cells) && n > 64 {
 		cells = make([]Cell, 0, n)
 	}
 	i, j := 0, 0

@@ -2,13 +2,15 @@ package row
 
 import "github.com/helenusdb/helenus/cql/ram"
 
-// Meter pays for the rows that the sources of one read hold. Each source holds one row at a time, so it pays for its
-// largest. A source that is refused ends, and the account keeps the refusal. Nil pays nothing. For one goroutine.
+// Meter charges the rows that the sources of one read hold to the read's memory account. Each source holds one row at a time, so it is
+// charged for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil Meter charges nothing. A
+// Meter is for one goroutine.
 type Meter struct {
 	Tab ram.Tab
 	// Copies is how often the cells of a row are copied after their source has decoded them.
 	Copies int
-	// Memtables is what the memtables of the read have paid. They share it, because their sources last for one key.
+	// Memtables is the number of bytes charged for the read's memtables. They share one amount, because a memtable's source lasts for only
+	// one key.
 	Memtables int
 }
 
@@ -18,7 +20,7 @@ const SmallRow = 4 << 10
 // MergeCopies is what a merge of several versions adds to Meter.Copies.
 const MergeCopies = 2
 
-// Raise makes a source pay for n bytes. paid is what it has paid so far.
+// Raise raises the charge of one source to n bytes, if it is lower. *paid is the amount that was charged for that source so far.
 func (m *Meter) Raise(paid *int, n int) error {
 	if m == nil || n <= *paid {
 		return nil
@@ -30,7 +32,8 @@ func (m *Meter) Raise(paid *int, n int) error {
 	return err
 }
 
-// RaiseCells is Raise for the cells of a row, with more copies than all rows have.
+// RaiseCells raises the charge of one source to the memory of a row with the given number of cells. more is the number of copies that this
+// row needs in addition to m.Copies.
 func (m *Meter) RaiseCells(paid *int, cells, more int) error {
 	if m == nil {
 		return nil

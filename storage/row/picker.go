@@ -17,12 +17,13 @@ type Span struct {
 	From, To []byte
 }
 
-// Picker lets the sources of a read leave out those cells of a large row that are in no span. A source that does so
-// calls Omit. From then on, only the cells inside the spans are right: others may lack their tombstones. For one goroutine.
+// Picker lets the sources of a read skip the cells of a large row that are in none of the read's spans. A source that skips cells calls
+// Omit. After that, only the cells inside the spans are reliable, because the tombstones of other cells may have been skipped. A Picker is
+// for one goroutine.
 type Picker struct {
 	layout *Layout
 	spans  []Span // by column and From
-	// witnesses names a cell of each source that has left cells out.
+	// witnesses names one cell of each source that has skipped cells. Widen reads these cells to find out whether the row exists.
 	witnesses []Span
 	statics   bool // the static row is needed
 	tab       ram.Tab
@@ -89,7 +90,7 @@ func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end in
 	return max(from-1, 0), end
 }
 
-// Pay charges for stretches of cells, and reports whether a source may decode them.
+// Pay charges the memory for decoding some stretches of cells, plus the given bytes. It reports whether the charge was accepted.
 func (p *Picker) Pay(stretches, bytes int) bool {
 	if p.err == nil {
 		p.err = p.tab.Take(bytes + ram.Times(stretches, Stretch*CellBytes*(1+MergeCopies)))
@@ -115,16 +116,19 @@ func (p *Picker) Decides(r *Row, now int64) bool {
 		r != nil && (r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.IsLive(now) && p.wants(&c) }))
 }
 
-// Widen adds the witnesses to the spans, for another try: one of them is likely to be live.
+// Widen adds to the spans the cells that the sources have passed to Omit, for another attempt at the read. One of these cells is likely to
+// be live, which proves that the row exists.
 func (p *Picker) Widen() {
 	p.add(p.witnesses)
 	p.witnesses = p.witnesses[:0]
 }
 
-// Stretch is the number of cells from one landmark of a large row to the next.
+// Stretch is the number of cells in a stretch: a run of cells in a large row that can be decoded separately. The start of a stretch is
+// called a landmark.
 const Stretch = 16
 
-// AppendLandmarks appends where each stretch of an encoded body begins: the distance from its end, as 4 bytes.
+// AppendLandmarks appends the position of every Stretch-th cell of an encoded row body. Each position has 4 bytes, and is the distance
+// from the end of the body.
 func AppendLandmarks(dst, body []byte) []byte {
 	var x Row
 	var c Cell
@@ -153,7 +157,8 @@ func (r *Reader) MiddleCell(landmarks []byte) (c Cell) {
 	return c
 }
 
-// PickedBody is Body for the cells that p needs. The body must fill r, and have at least one landmark.
+// PickedBody decodes the body of a row as Body does, but only the cells that p needs. The body must fill r, and have at least one landmark
+// from AppendLandmarks.
 func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 	base, n := r.head(dst), len(landmarks)/4
 	first := func(i int) (c Cell) {

@@ -41,7 +41,8 @@ func (c Cut) CompareRow(t *schema.Table, clustering [][]byte) int {
 	return -side(c.After)
 }
 
-// CompareEncodedRow is CompareRow for an encoded clustering, which it reads from r.
+// CompareEncodedRow reads an encoded clustering from r, and orders that row and the position. The result is negative if the row comes
+// first.
 func (c Cut) CompareEncodedRow(t *schema.Table, r *Reader) int {
 	if d := r.CompareEncoded(t, c.Values); d != 0 {
 		return d
@@ -136,7 +137,7 @@ func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	return out
 }
 
-// overlay appends what becomes of the ranges that add overlaps or adjoins.
+// overlay appends the ranges that result from laying the deletion add over the ranges in touched, which add overlaps or adjoins.
 func overlay(list []rangeDeletion, t *schema.Table, touched *rangeNode, add rangeDeletion) []rangeDeletion {
 	less := func(a, b Cut) bool { return CompareCuts(t, a, b) < 0 }
 	push := func(start, end Cut, d Deletion) {
@@ -191,7 +192,8 @@ func (rs *Ranges) Covering(clustering [][]byte) Deletion {
 	return Live
 }
 
-// From returns the deletion that holds just beyond a position in reading order, or Live, and where that may change.
+// From returns the deletion that applies just after a position in reading order, or Live. until is the next position at which the deletion
+// may change.
 func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
 	until = Cut{After: !reversed}
 	for n := rs.root; n != nil; {

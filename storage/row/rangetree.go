@@ -9,7 +9,8 @@ type rangeNode struct {
 	priority uint32
 }
 
-// scatter turns a count into a priority. Unlike chance, it gives the same tree in each run. It is the last step of MurmurHash3.
+// scatter turns a count into a pseudo-random priority, with the last step of MurmurHash3. Unlike a random number, it gives the same tree
+// in each run.
 func scatter(n uint32) uint32 {
 	n = (n ^ n>>16) * 0x85ebca6b
 	n = (n ^ n>>13) * 0xc2b2ae35
@@ -61,7 +62,8 @@ func (n *rangeNode) join(later *rangeNode) *rangeNode {
 	return later.with(n.join(later.left), later.right)
 }
 
-// each visits the ranges in order, without the first ones for which skip holds, while visit returns true.
+// each calls visit for the ranges in order, until visit returns false. It leaves out the ranges for which skip is true, which must be the
+// first ones.
 func (n *rangeNode) each(skip, visit func(*rangeDeletion) bool) bool {
 	for ; n != nil; n = n.right {
 		if !skip(n.rangeDeletion) && (!n.left.each(skip, visit) || !visit(n.rangeDeletion)) {

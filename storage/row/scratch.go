@@ -20,7 +20,7 @@ func (s *slot[T]) reset() {
 	}
 }
 
-// New is new(T). The result is valid until s is reset.
+// New returns a pointer to a zero T, as new(T) does, but takes the memory from s if it can. The result is valid until s is reset.
 func New[T any](s *Scratch) *T {
 	if s == nil {
 		return new(T)
@@ -39,7 +39,7 @@ func New[T any](s *Scratch) *T {
 	return &x.value
 }
 
-// Reset takes the values back. It clears them, or they would keep flushed memtables alive.
+// Reset makes the values that s has handed out available again. It clears them, or they would keep flushed memtables alive.
 func (s *Scratch) Reset() {
 	for _, x := range s.slots {
 		x.reset()

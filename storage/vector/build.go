@@ -31,7 +31,8 @@ func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
 	if g.Quantizer, g.Codes = quantize(s); g.Codes == nil && s.Metric == DotProduct {
-		return nil, step(n) // without the lift it is no distance
+		// Without codes, the dot product cannot be turned into a distance (see Quantizer.lift), so no graph can be built.
+		return nil, step(n)
 	}
 	if s.Source != nil {
 		if g.Codes == nil {
@@ -67,7 +68,8 @@ func (b *builder) levelOf(at uint32) int {
 	return min(bits.TrailingZeros32(at)/levelBits, len(b.starts)-2)
 }
 
-// chainTwins fills Twins and returns the first vector of each chain. Linked, equal vectors would crowd out all other neighbors.
+// chainTwins links equal vectors into chains in Twins, and returns the first vector of each chain. Only these get links in the graph,
+// because equal vectors would otherwise crowd out all other neighbors.
 func (b *builder) chainTwins() (firsts []uint32) {
 	bytesOf := func(at uint32) string {
 		p := b.pointOf(at)
@@ -91,11 +93,12 @@ func (b *builder) chainTwins() (firsts []uint32) {
 
 const (
 	leastWidth = 48
-	// The calibration wants to miss at most calibrationMisses of the ten nearest vectors of all its probes.
+	// Calibration searches for calibrationProbes vectors. It accepts a beam width if these searches together miss at most
+	// calibrationMisses of their ten nearest neighbors.
 	calibrationProbes, calibrationMisses = 100, 20
 )
 
-// calibrate returns Width. It searches for vectors of the set as if they were not in it.
+// calibrate returns the value for Graph.Width. It measures the recall by searching for vectors of the set as if they were not in it.
 func (b *builder) calibrate(linked []uint32) int {
 	probes := linked[max(len(linked)-calibrationProbes, 0):] // the last ones have shaped the graph least
 	tenth := make([]float32, len(probes))

@@ -9,15 +9,15 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
-// Graph is a hierarchy of small worlds (HNSW, by Malkov and Yashunin) over a Set. Every 16th vector of a level is also on
-// the next, so no table of levels is needed, and vector 0 is the entrance. If the Set has a Source, that has the
-// arrays, and Codes, Links and Twins are nil. Otherwise a Graph is safe for concurrent use.
+// Graph is a hierarchical navigable small world graph (HNSW, by Malkov and Yashunin) over a Set. Every 16th vector of a level is also on
+// the next level, so no table of levels is needed, and vector 0 is the entry point. If the Set has a Source, the Source holds the arrays,
+// and Codes, Links and Twins are nil. Otherwise a Graph is safe for concurrent use.
 type Graph struct {
 	Set *Set
 	// Quantizer and Codes are nil if the graph compares the vectors themselves.
 	Quantizer *Quantizer
 	Codes     []int8
-	// Links has Degree neighbors for each vector, level by level. none ends a shorter list.
+	// Links has Degree neighbors for each vector, level by level. A shorter list ends with the constant none.
 	Links []uint32
 	// Twins chains the vectors that the graph cannot tell apart. Only the first of them has links. 0 ends a chain.
 	Twins []uint32
@@ -33,7 +33,7 @@ const (
 	none      = math.MaxUint32
 )
 
-// levelStarts returns where each level begins in Links, in lists, and where the last one ends.
+// levelStarts returns the index of each level's first neighbor list in Links, followed by the total number of lists.
 func levelStarts(n int) []int {
 	starts := []int{0, n}
 	for n > 1<<levelBits {
@@ -62,7 +62,7 @@ type walker struct {
 	starts   []int
 	codeSize int
 	source   Source // nil if the arrays are in memory
-	// asked and measured hold the argument of a call of source and the result of distances.
+	// asked is a buffer for the argument of a call to source. measured is a buffer for the result of walker.distances.
 	asked    [1]uint32
 	measured [Batch]float32
 	// beam holds the nearest vectors so far, in order.
@@ -131,8 +131,8 @@ func (w *walker) pointOf(at uint32) point {
 	return point{floats: w.Set.At(at)}
 }
 
-// query returns a vector from outside. It gets no code if it is far from all, as it also is where the lift has made up
-// for many lengths.
+// query converts a query vector into a point. The point gets no quantized code if the query is far from all vectors of the set. That is
+// also the case for DotProduct if the lengths of the set's vectors differ widely.
 func (w *walker) query(v []float32) point {
 	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.codeSize-1]*z.Scale < 4) {
 		w.lifted, w.code = slices.Grow(w.lifted[:0], w.codeSize)[:w.codeSize], slices.Grow(w.code[:0], w.codeSize)[:w.codeSize]
@@ -187,7 +187,7 @@ func (w *walker) between(a, b []float32) (d float32) {
 	return d
 }
 
-// enter puts the entrance into the beam, and moves it toward p on the levels above one.
+// enter puts the entry point into the beam, and moves it toward p on all levels above the given level.
 func (w *walker) enter(p *point, level int) {
 	w.asked[0] = 0
 	w.beam = append(w.beam[:0], near{distance: w.distances(p, w.asked[:])[0]})
@@ -196,7 +196,8 @@ func (w *walker) enter(p *point, level int) {
 	}
 }
 
-// walk follows the links of a level from the vectors in the beam, until none leads to one of the width nearest to p.
+// walk searches one level, starting from the vectors in the beam. The beam keeps up to width vectors that are nearest to p. The search
+// ends when no link from the beam leads to a nearer vector.
 func (w *walker) walk(p *point, level, width int) {
 	for i := range w.beam {
 		w.beam[i].expanded = false
@@ -257,13 +258,15 @@ func (w *walker) admit(x near, width int) int {
 	return low
 }
 
-// reranked returns how many of the nearest codes are scored by their vectors, to find the limit best.
+// reranked returns how many candidates, chosen by their quantized codes, are scored again by their full vectors to find the best limit
+// vectors.
 func reranked(limit int) int { return limit + limit/2 + 8 }
 
-// walkCost is the cost of a walk for each place in its beam, in vectors that Sift compares.
+// walkCost is the cost of a graph search per unit of beam width. It is measured in vectors that Sift could compare in the same time.
 const walkCost = 100
 
-// WidthFor returns the beam for the limit best vectors among a run of count. It is 0 if Sift is faster.
+// WidthFor returns the beam width for finding the best limit vectors among count consecutive vectors. It returns 0 if Sift would be faster
+// than Search.
 func (g *Graph) WidthFor(limit, count int) int {
 	width := max(g.Width*(limit+24)/48, g.Width, 2*limit) * (g.size() / max(count, 1))
 	if width >= count/walkCost {
@@ -272,7 +275,7 @@ func (g *Graph) WidthFor(limit, count int) int {
 	return width
 }
 
-// Search offers top the best of the vectors from first to before end that a walk with a beam of width finds.
+// Search searches the graph with a beam of the given width. It offers the best vectors that it finds at the positions [first, end) to top.
 func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) {
 	w := g.walker()
 	p := w.query(query)
@@ -296,8 +299,8 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 	w.release()
 }
 
-// Sift offers top the best of the vectors of a subset from first to before end. It compares their codes first, which
-// touches less memory.
+// Sift finds the best vectors of a subset at the positions [first, end) without using the links, and offers them to top. It compares their
+// quantized codes first, which touches less memory.
 func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w := g.walker()
 	p, rough := w.query(query), Top{Limit: 2 * reranked(top.Limit)}
@@ -321,7 +324,7 @@ func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w.release()
 }
 
-// codesFrom returns the code first and any number of those after it, up to before end.
+// codesFrom returns one or more consecutive codes, starting at the position first and not reaching end.
 func (w *walker) codesFrom(first, end uint32) []int8 {
 	if w.source != nil {
 		return as[int8](w.source.Run(CodeArray, first, end))

@@ -16,7 +16,8 @@ type kernels struct {
 
 const codeLanes = 32
 
-// best has the fastest kernels that this processor runs right. No one machine can test them all, so each tests its own.
+// best holds the fastest kernels that give correct results on this processor. No single test machine can run all kernels, so each process
+// checks its own at startup.
 var best = func() *kernels {
 	list := append(available(), plain)
 	return list[slices.IndexFunc(list, (*kernels).agree)]
@@ -41,7 +42,7 @@ func (k *kernels) results(a, b []float32) [5]float32 {
 // Kernel names the instructions that are used.
 func Kernel() string { return best.name }
 
-// Dot returns the dot product. As in the following, b is at least as long as a.
+// Dot returns the dot product. b must be at least as long as a, here and in the other methods of kernels.
 func (k *kernels) Dot(a, b []float32) (sum float32) {
 	b = b[:len(a)]
 	n := len(a) &^ (k.lanes - 1)
@@ -72,5 +73,5 @@ func (k *kernels) Cosine(a, b []float32) (dot, aa, bb float32) {
 	return dot + x, aa + y, bb + z
 }
 
-// Codes is Distance for quantized vectors, whose length is a positive multiple of codeLanes.
+// Codes returns the squared Euclidean distance of two quantized vectors, whose length is a positive multiple of codeLanes.
 func (k *kernels) Codes(a, b []int8) uint32 { return k.codes(&a[0], &b[:len(a)][0], len(a)) }

@@ -1,6 +1,6 @@
 package vector
 
-// available returns the kernels that this processor can run. Each of this architecture has NEON.
+// available returns the kernels that this processor can run. Every arm64 processor has NEON.
 func available() []*kernels {
 	return []*kernels{{"NEON", 4, dotNEON, distanceNEON, cosineNEON, codesNEON}}
 }

@@ -2,7 +2,7 @@ package vector
 
 import "unsafe"
 
-// plain runs everywhere, and is the judge of the other kernels.
+// plain holds the kernels in pure Go. They run on every processor, and the other kernels are checked against them.
 var plain = &kernels{
 	name: "plain", lanes: 1,
 	dot:      func(a, b *float32, n int) float32 { return plainDot(unsafe.Slice(a, n), unsafe.Slice(b, n)) },

@@ -32,8 +32,8 @@ func (s *Set) CodeSize() int {
 	return n
 }
 
-// lift writes v into the space where only distance counts. For Cosine all vectors get the same length. For DotProduct
-// further elements make up for what a vector lacks of the greatest length, and a query is stretched to it.
+// lift transforms v into dst so that Euclidean distance orders vectors as the metric does. For Cosine it scales all vectors to the same
+// length. For DotProduct it pads a stored vector with extra elements until its length is z.Longest, and scales a query to that length.
 func (z *Quantizer) lift(dst, v []float32, m Metric, query bool) {
 	clear(dst[copy(dst, v):])
 	length, factor := float32(math.Sqrt(float64(best.Dot(v, v)))), float32(1)
@@ -69,7 +69,8 @@ func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
 	return lost <= kept/50
 }
 
-// train derives a Quantizer from a sample of a set. The few largest elements are cut off rather than make all codes coarse.
+// train derives a Quantizer from a sample of a set. It lets the few largest elements be clipped, because covering them would make all
+// codes coarse.
 func train(s *Set) *Quantizer {
 	n, size := s.Len(), s.CodeSize()
 	z := &Quantizer{Center: make([]float32, size), Scale: 1}
@@ -109,7 +110,8 @@ func quantize(s *Set) (*Quantizer, []int8) {
 		z.lift(lifted, s.At(uint32(i)), s.Metric, false)
 		z.encode(codes[i*size:][:size], lifted)
 	}
-	// Rounding moves each element by a square of 1/12 on average. The tenth neighbor should be far beyond that.
+	// Rounding adds a squared error of 1/12 per element on average. The codes are usable only if the distance to the tenth neighbor is far
+	// above that error.
 	const probes, margin = 16, 4
 	coarse := 0
 	for p := range probes {

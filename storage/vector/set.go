@@ -19,7 +19,7 @@ const (
 	Euclidean  Metric = "euclidean"
 )
 
-// Score returns the similarity of two vectors, as Cassandra's function does but for rounding. It is NaN if there is none.
+// Score returns the similarity of two vectors. It equals Cassandra's result except for rounding. It is NaN if the similarity is undefined.
 func (m Metric) Score(a, b []float32) float32 {
 	switch m {
 	case Euclidean:
@@ -43,9 +43,9 @@ func AppendFloats(dst []float32, v []byte) []float32 {
 type Set struct {
 	Metric Metric
 	Dim    int
-	// Chunks hold PerChunk vectors each, but for the last.
+	// Chunks hold PerChunk vectors each, except that the last may hold fewer.
 	Chunks [][]float32
-	// Source, unless nil, has the vectors in place of Chunks, and the arrays of the set's Graph. The set is then for one
+	// Source, unless nil, provides the vectors instead of Chunks, and also the arrays of the set's Graph. The set is then for one
 	// goroutine, and cannot grow.
 	Source Source
 }
@@ -88,7 +88,7 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
-// run returns the vector first and any number of those after it, up to before end.
+// run returns one or more consecutive vectors, starting at the position first and not reaching end.
 func (s *Set) run(first, end uint32) []float32 {
 	if s.Source != nil {
 		return as[float32](s.Source.Run(VectorArray, first, end))
@@ -97,7 +97,7 @@ func (s *Set) run(first, end uint32) []float32 {
 	return chunk[:min(len(chunk)/s.Dim, int(end-first))*s.Dim]
 }
 
-// Scan offers top the vectors of a subset from first to before end.
+// Scan scores each vector of a subset at the positions [first, end), and offers it to top.
 func (s *Set) Scan(query []float32, first, end uint32, of Subset, top *Top) {
 	if of != nil {
 		of(first, end, func(at []uint32) { s.score(query, at, top) })
@@ -110,7 +110,7 @@ func (s *Set) Scan(query []float32, first, end uint32, of Subset, top *Top) {
 	}
 }
 
-// score offers top some vectors that lie scattered.
+// score scores the vectors at the listed positions, which may be scattered, and offers them to top.
 func (s *Set) score(query []float32, list []uint32, top *Top) {
 	for at := range slices.Chunk(list, Batch) {
 		if s.Source != nil {
@@ -138,7 +138,8 @@ type Hit struct {
 type Top struct {
 	Limit int
 	hits  []Hit
-	floor float32 // with cut: a score that is no longer enough
+	// If cut is set, a hit needs a score above floor to be kept.
+	floor float32
 	cut   bool
 }
 

@@ -29,7 +29,7 @@ type Source interface {
 	Has(a Array) bool
 	// Items returns up to Batch items. They are asked for together so that a disk can read them side by side.
 	Items(a Array, at []uint32) [][]byte
-	// Run returns the item first and any number of those after it, up to before end.
+	// Run returns one or more consecutive items, starting at the position first and not reaching end.
 	Run(a Array, first, end uint32) []byte
 }
 
@@ -38,10 +38,10 @@ func as[T int8 | uint32 | float32](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))/unsafe.Sizeof(T(0)))
 }
 
-// prefetchedBytes is how much of an item is asked for ahead. The processor foresees the rest by itself.
+// prefetchedBytes is how much of an item is prefetched. The processor's own prefetcher loads the rest.
 const prefetchedBytes = 1 << 10
 
-// itemsOf is Source.Items, and has the processor load the items side by side.
+// itemsOf calls Source.Items and prefetches the items, so that their cache misses overlap.
 func itemsOf(s Source, a Array, at []uint32) [][]byte {
 	items := s.Items(a, at)
 	for _, b := range items {
@@ -50,8 +50,8 @@ func itemsOf(s Source, a Array, at []uint32) [][]byte {
 	return items
 }
 
-// Subset selects vectors of a Set. It passes those from first to before end to take, in order and at most Batch at a time.
-// A nil Subset has all vectors.
+// Subset selects vectors of a Set. It passes the selected positions in [first, end) to take, in order and at most Batch at a time. A nil
+// Subset selects all vectors.
 type Subset func(first, end uint32, take func(at []uint32))
 
 // Where returns the Subset of the vectors that pass a test.

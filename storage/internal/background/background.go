@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/commitlog"
 )
 
-// A failed task is tried again after a pause that doubles from firstPause up to LongestPause. A task that keeps failing
-// is logged once in TellAgain.
+// A failed task is tried again after a pause that doubles from firstPause up to LongestPause. A task that keeps failing is logged at most
+// once per TellAgain.
 const (
 	firstPause   = 20 * time.Millisecond
 	LongestPause = 5 * time.Second

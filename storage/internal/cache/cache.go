@@ -20,7 +20,7 @@ type Cache struct {
 	files  atomic.Uint64
 	shards []shard
 	keys   *keyTable
-	// holding is held while held changes, the number of bytes that others use.
+	// holding guards held, which is the number of bytes that callers of Hold have reserved.
 	holding sync.Mutex
 	held    int64
 	bound   int64 // the size limit that Hold has last given to the shards; 0 before that
@@ -33,9 +33,9 @@ const (
 	minShard = 1 << 20
 	// Keys get 1/keyShare of the budget.
 	keyShare = 8
-	// Pages always keep 1/leastPages of their budget, however much others hold.
+	// Pages always keep 1/leastPages of their budget, however much memory Hold has reserved.
 	leastPages = 4
-	// The room for pages follows what others hold in steps of 1/holdSteps of its budget.
+	// When Hold changes the room for pages, it does so in steps of 1/holdSteps of their budget.
 	holdSteps = 256
 )
 
@@ -45,7 +45,7 @@ func New(budget int64) *Cache {
 	return newCache(budget, budget/keyShare)
 }
 
-// NewPages is New for a cache without keys.
+// NewPages returns a cache of at most budget bytes that holds only pages and no keys.
 func NewPages(budget int64) *Cache { return newCache(budget, 0) }
 
 func newCache(budget, keys int64) *Cache {
@@ -117,8 +117,8 @@ func (c *Cache) Page(file uint64, page int64) []byte {
 	return c.shard(h).get(k, uint32(h))
 }
 
-// Wants reports whether a page that is missing is worth its memory. A full cache wants pages that it has evicted lately,
-// and a sample of the others. Otherwise uniform reads of a large table would allocate and evict a page each.
+// Wants reports whether a page that is not cached should be added. A full cache admits pages that it has evicted lately, and a sample of
+// the others. Otherwise every uniformly random read of a large table would allocate one page and evict another.
 func (c *Cache) Wants(file uint64, page, size int64) bool {
 	if c == nil {
 		return false
@@ -137,7 +137,7 @@ func (c *Cache) PutPage(file uint64, page int64, b []byte) {
 	c.shard(h).put(k, uint32(h), b, false)
 }
 
-// ReplacePage is PutPage, but replaces an existing page.
+// ReplacePage caches a page as PutPage does, but replaces a page that is already cached.
 func (c *Cache) ReplacePage(file uint64, page int64, b []byte) {
 	if c == nil || len(b) == 0 {
 		return

@@ -1,7 +1,7 @@
 package cache
 
-// index leads from the hash of a page to its slot, by linear probing. A lookup reads one cache line of it. Go's map read
-// three in turn, which was a twentieth of a read from a large table.
+// index maps the hash of a page to its slot, by linear probing. A lookup reads one cache line of it. A Go map would read three in turn,
+// which costs about a twentieth of a read from a large table.
 type index struct {
 	buckets []bucket // a power of two, at most half of them in use
 	count   int

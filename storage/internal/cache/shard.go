@@ -55,7 +55,7 @@ const (
 	overhead = 160
 	// There is one ghost for every ghostPage bytes of the shard.
 	ghostPage = 8 << 10
-	// A full shard takes one in 1<<admitBits of the unknown pages that it misses.
+	// A full shard admits one in 1<<admitBits of the missed pages that it has not evicted lately.
 	admitBits = 5
 )
 

@@ -45,7 +45,7 @@ func New(tables *table.Set, bg *background.Group, o Options) *Indexer {
 	return &Indexer{opts: o, tables: tables, bg: bg, graphing: make(chan struct{}, 1)}
 }
 
-// Prepare indexes an SSTable before it becomes live. Without graphs it leaves the vector graphs for later.
+// Prepare builds the index file of an SSTable before it becomes live. Unless graphs is set, it leaves the vector graphs for later.
 func (ix *Indexer) Prepare(f *table.File, graphs bool) {
 	if err := ix.update(f, updating{graphs: graphs}); !errors.Is(err, errObsolete) {
 		ix.bg.Report(err, "build of an index")
@@ -85,7 +85,8 @@ func (ix *Indexer) run() {
 		clear(ix.due)
 		ix.mu.Unlock()
 		var failed []*table.Store
-		for _, graphs := range []bool{false, true} { // first what keeps reads from testing all rows
+		// Build the indexes without graphs first, because reads test all rows until these exist.
+		for _, graphs := range []bool{false, true} {
 			due = slices.DeleteFunc(due, func(st *table.Store) bool {
 				err := ix.catchUp(st, updating{graphs: graphs})
 				if ix.bg.Report(err, "build of an index"); err != nil {
@@ -142,8 +143,8 @@ func (ix *Indexer) Await(ctx context.Context, id schema.UUID) error {
 	return ix.catchUp(st, updating{graphs: true, stop: ctx.Err})
 }
 
-// Verify checks the index files of a table against their checksums. Damaged ones are built again in the background.
-// It ends early with ctx.
+// Verify checks the index files of a table against their checksums. Damaged files are built again in the background. It stops early if ctx
+// is cancelled.
 func (ix *Indexer) Verify(ctx context.Context, id schema.UUID) {
 	if st := ix.tables.Get(id); st != nil {
 		_ = st.EachFile(func(f *table.File) error {

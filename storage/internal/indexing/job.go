@@ -56,7 +56,7 @@ func (j *indexJob) step(n int) error {
 	return nil
 }
 
-// awaitTurn waits until no other graph is being built, and fills Indexer.graphing.
+// awaitTurn waits until no other graph is being built, and takes the semaphore Indexer.graphing. The caller must release it.
 func (j *indexJob) awaitTurn() error {
 	for {
 		select {
@@ -70,7 +70,7 @@ func (j *indexJob) awaitTurn() error {
 	}
 }
 
-// Running describes the builds, as compactions are described.
+// Running describes the running index builds in the form that is used for compactions.
 func (ix *Indexer) Running() (list []compaction.Info) {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()

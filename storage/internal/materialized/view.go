@@ -265,7 +265,8 @@ func livenessOf(c *row.Cell) row.Liveness {
 	return row.Liveness{Timestamp: c.Timestamp, TTL: c.TTL, Expiry: c.Local}
 }
 
-// removedAt returns the timestamp for the expired marker: the greatest that marker may have used for this row.
+// removedAt returns the timestamp for the expired row marker that removes a view row. It is the greatest timestamp that View.marker may
+// have used for this row.
 func (v *View) removedAt(c *Change, e entry) int64 {
 	if v.extra != nil {
 		return max(e.cell.Timestamp, c.Deleted.Timestamp)

@@ -35,7 +35,7 @@ type chain struct {
 	static      bool
 }
 
-// fold pays for a row and merges its versions. It returns nil if the read is refused the memory, which ends it.
+// fold charges the memory of a row and merges its versions. If the charge is refused, it returns nil and the read ends.
 func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
 	if it.err == nil && it.meter != nil && !it.layout.Plain {
 		it.err = it.pay(ref, static)
@@ -47,7 +47,8 @@ func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
 	return f.fold(it.layout, &it.view, chain{newest: ref, static: static}, it.read.Picker)
 }
 
-// pay charges the cells of a row, except those that a picker pays for. Their bytes stay in the arena.
+// pay charges the memory for the decoded cells of a row, except for the cells that a picker charges itself. Their values are not charged,
+// because they stay in the arena.
 func (it *Iterator) pay(ref slab.Ref, static bool) error {
 	cells, copies := 0, 0
 	for ref != 0 {

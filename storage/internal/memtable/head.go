@@ -5,14 +5,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A queue deletes the first rows of its partition again and again, and reads what follows. So a partition with range
-// deletions has a head, which is a clustering prefix. The rows with lower prefixes are wholly deleted, and readers skip
-// them. The last deleted row stays in sight, so that the deletion counts as a tombstone.
+// A table that is used as a queue deletes the first rows of a partition again and again, and reads the rows that follow. To keep such
+// reads fast, a partition with range deletions has a head, which is a result of clusteringPrefix. All rows with lower prefixes are
+// completely deleted, and readers skip them. The last deleted row is not skipped, so that the deletion still counts as a tombstone.
 
-// mostChecked bounds the rows whose timestamps one deletion checks. Later deletions go on from there.
+// mostChecked limits the rows whose timestamps advanceHead checks for one deletion. The next deletion continues from there.
 const mostChecked = 1024
 
-// head returns the head of a partition.
+// head returns the clustering prefix below which all rows of a partition are deleted, or 0.
 func (s *shard) head(p *partition) uint64 {
 	if p.ranges == 0 {
 		return 0
@@ -26,7 +26,8 @@ func (s *shard) seekPrefix(p *partition, prefix uint64) slab.Pos {
 	return pos
 }
 
-// advanceHead takes a range deletion that was just written. newest says that it is newer than all of the partition.
+// advanceHead moves a partition's head past the leading rows that a new range deletion has deleted completely. newest says that the
+// deletion is newer than all data of the partition.
 func (s *shard) advanceHead(l *row.Layout, p *partition, rt *row.RangeTombstone, newest bool) {
 	first := s.pool.First(&p.rows)
 	if l.Counter || !first.Valid() { // deleted counters are still needed

@@ -41,16 +41,18 @@ type Iterator struct {
 	key   []byte
 	view
 	static slab.Ref
-	// The rows of the current partition: refs holds the addresses of a page, i the next of them. The other fields say
-	// how many rows the page may have, whether another page may follow, and after which row this one began. slice is
-	// the slice, in reading order, where the page ended.
-	refs   []slab.Ref
-	i      int
-	limit  int
-	more   bool
+	// refs holds the addresses of a page of rows in the current partition, and i is the index of the next one.
+	refs []slab.Ref
+	i    int
+	// limit is the number of rows that the page may have.
+	limit int
+	// more says that another page may follow.
+	more bool
+	// behind is the clustering of the row after which this page began.
 	behind [][]byte
-	slice  int
-	first  [firstRows]slab.Ref
+	// slice is the index, in reading order, of the slice in which the page ended.
+	slice int
+	first [firstRows]slab.Ref
 
 	rows, statics folder
 	encoded       row.Reader
@@ -217,8 +219,8 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 	return it.noteLocked(p, pos, end, 1)
 }
 
-// noteLocked notes the rows from pos on in a direction, 1 or -1, and reports whether the page has held all before the
-// cut. Where prefixes decide it does not look at the rows, which are rarely in the processor's cache.
+// noteLocked adds rows to the page, starting at pos and moving in a direction, 1 or -1. It reports whether the page had room for all rows
+// up to the cut until. Where the prefixes decide the order it does not read the rows, which are rarely in the processor's cache.
 func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direction int) bool {
 	pool, prefix, head := &it.shard.pool, prefixOf(it.layout, until.Values), it.shard.head(p)
 	for pos.Valid() && pool.Entry(pos).Prefix >= head {

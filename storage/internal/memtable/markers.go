@@ -13,8 +13,8 @@ type markers struct {
 	reversed bool
 	under    row.Deletion // ranges that do not supersede it are left out
 	ranges   *row.Ranges
-	// The search goes on in the slice with this number in reading order: at its start, or if inside is set at the
-	// position at. open is the deletion that the last marker found has opened.
+	// slice is the index, in reading order, of the slice in which the search continues. It continues at the position at if inside is set,
+	// and otherwise at the start of that slice. open is the deletion that the last marker found has opened.
 	slice  int
 	inside bool
 	at     row.Cut

@@ -42,8 +42,8 @@ func prefixDecides(t *schema.Table, clustering [][]byte) bool {
 // signBit converts a signed number into an unsigned one with the same order.
 const signBit = 1 << 63
 
-// valuePrefix is clusteringPrefix for a value in ascending order. It returns 0 for types whose order does not follow
-// from some leading bits.
+// valuePrefix returns the leading bits of a value as a number that sorts as the value does in ascending order. It returns 0 for types
+// whose order does not follow from some leading bits.
 func valuePrefix(k types.Kind, v []byte) uint64 {
 	if len(v) == 0 {
 		return 0

@@ -35,9 +35,11 @@ type shard struct {
 	// garbage is the size of row versions that were merged into others, in bytes.
 	garbage int64
 	// ranges holds the range tombstones of the partitions that have any.
-	ranges     []*row.Ranges
-	heads      []uint64  // of the same partitions, see head
-	rangeBytes int64     // at least their memory
+	ranges []*row.Ranges
+	// heads[i] belongs to the same partition as ranges[i]. It is the clustering prefix below which all rows are deleted.
+	heads []uint64
+	// rangeBytes is an upper estimate of the memory of ranges.
+	rangeBytes int64
 	stats      row.Stats // of everything ever written
 	operations int64     // number of changes written
 	folder     folder    // for writers only
@@ -194,7 +196,8 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 			body := row.Reader{B: c.Encoded}
 			s.values = body.Values(s.values[:0], len(l.Table.Clustering))
 			prefix := prefixOf(l, s.values)
-			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed)) // else the mutation may have the row twice
+			// A row whose prefix is not above the earlier ones may occur twice in the mutation, so it does not count as newest.
+			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed))
 			passed = max(passed, prefix)
 		case c.Static:
 			p.static, p.statics = s.putVersion(l, p, p.static, p.statics, c.Encoded, true)

@@ -16,7 +16,8 @@ import (
 // the last page is marked as deleted from the next one on. From a frozen table it returns everything that was written.
 func (m *Table) Source(r request.KeyRange) row.Source { return m.SourceIn(r, nil, nil) }
 
-// SourceIn is Source restricted to slices within each partition, as in Lookup. meter pays for its rows.
+// SourceIn returns the partitions of a range as Source does, but restricted to slices within each partition, as in Lookup. The memory of
+// its rows is charged to meter.
 func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice, meter *row.Meter) row.Source {
 	s := &tableSource{}
 	s.read.Range, s.read.Slices = r, slices
@@ -34,7 +35,7 @@ func (m *Table) Lookup(tok token.Token, key []byte, slices []row.Slice, reversed
 	return m.LookupIn(&request.Read{}, nil, tok, key, slices, reversed)
 }
 
-// LookupIn is Lookup with the scratch and the picker of a read. meter pays for its rows.
+// LookupIn returns a partition as Lookup does, using the Scratch and the Picker of the read r. The memory of its rows is charged to meter.
 func (m *Table) LookupIn(r *request.Read, meter *row.Meter, tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
 	s := m.shard(tok)
 	s.mu.RLock()

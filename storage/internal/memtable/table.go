@@ -27,8 +27,8 @@ type Table struct {
 	shift  uint // right shift that turns a token prefix into a shard number
 }
 
-// Each shard that has a row takes some KiB. So a table gets more than fewShards only if it fills each with bytesPerShard, or
-// the memory of many small tables would grow with the number of processors.
+// A shard takes a few KiB as soon as it has a row. So a table gets more than fewShards shards only if it is expected to fill each with
+// bytesPerShard. Otherwise the memory of many small tables would grow with the number of processors.
 const fewShards, bytesPerShard = 16, 256 << 10
 
 // New returns an empty table for little data.

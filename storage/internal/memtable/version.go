@@ -19,9 +19,9 @@ const (
 // smallVersion is the size in bytes up to which a version takes part in every merge, and has no landmarks.
 const smallVersion = 512
 
-// putVersion adds a version to the chain of a row, whose newest version is at prev (0 if none), and returns the new
-// chain. length counts the versions since the last merge, and its result. Until that is maxChain it does not read older
-// versions, because they are rarely in the processor's cache.
+// putVersion adds a version to the chain of a row, whose newest version is at prev (0 if none). length counts the versions since the last
+// merge, including the result of that merge. It returns the new newest version and the new length. It reads and merges older versions only
+// once length reaches maxChain, because they are rarely in the processor's cache.
 func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length uint32, encoded []byte, static bool) (slab.Ref, uint32) {
 	ref := s.writeVersion(l, prev, encoded, static)
 	if length < maxChain {
@@ -42,8 +42,8 @@ func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length ui
 	return s.mergeVersions(l, v, chain{ref, rest, static}), 1
 }
 
-// outdates reports whether a chain deletes the middle cell of the version at its end. Most of that is then likely to be
-// deleted too, and a merge spares readers from passing over it.
+// outdates reports whether the versions in a chain delete the middle cell of the next older version, c.end. Most of that older version is
+// then likely to be deleted too, and merging it saves readers from skipping over it.
 func (s *shard) outdates(l *row.Layout, v *view, c chain) bool {
 	b := v.chunks.At(c.end)
 	landmarks := versionLandmarks(b)
@@ -66,7 +66,8 @@ func (s *shard) mergeVersions(l *row.Layout, v view, c chain) slab.Ref {
 	}
 	s.buf = row.AppendBody(s.buf, merged)
 	ref := s.writeVersion(l, c.end, s.buf, c.static)
-	if cap(s.buf) > 64<<10 { // no limit counts these buffers
+	// Drop large buffers, because no memory limit accounts for them.
+	if cap(s.buf) > 64<<10 {
 		s.folder, s.buf = folder{}, nil
 	}
 	return ref

@@ -12,8 +12,8 @@ type Entry struct {
 	Prefix uint64
 	// Ref is set by the user. In an inner node it is the Ref of the lowest entry below.
 	Ref uint32
-	// Mark is also for the user, starts as 0 and does not affect the order. In an inner node it is the run of the
-	// child, in a header the run of the next leaf.
+	// Mark is also for the user. It starts as 0 and does not affect the order. In an inner node it holds the run of the child, and in a
+	// node's header it holds the run of the next leaf.
 	Mark uint32
 }
 
