@@ -280,7 +280,7 @@ func (d *decoder) body(c *cursor, flags byte, r *row.Row, cs *columns) {
 	cs.sort(r)
 }
 
-// sort brings a row from the order of the file into that of the columns' ids.
+// sort reorders a row's cells and column deletions from the order of the file into the order of the column ids.
 func (cs *columns) sort(r *row.Row) {
 	if !cs.sorted {
 		slices.SortStableFunc(r.Cells, func(a, b row.Cell) int { return int(a.Column) - int(b.Column) })

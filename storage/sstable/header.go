@@ -285,7 +285,7 @@ func keyParts(key []byte, n int) [][]byte {
 // partitioned compares keys in the order of an SSTable.
 type partitioned struct {
 	partitioner token.Partitioner // nil for LocalPartitioner
-	// local holds the types that order the keys with LocalPartitioner: the key's type, or those of its components.
+	// local holds the types that order the keys with LocalPartitioner: the key's type, or the types of its components.
 	local []*types.Type
 }
 

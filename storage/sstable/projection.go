@@ -92,7 +92,7 @@ func (r *Reader) match(t *schema.Table) (*Projection, error) {
 	return v, err
 }
 
-// columns matches the columns of a header with those of the table.
+// columns matches the columns of a header with the columns of the table.
 func (v *Projection) columns(header []HeaderColumn, kind schema.ColumnKind) (columns, error) {
 	cs := columns{sorted: true, list: make([]column, len(header))}
 	last := schema.ColumnID(0)

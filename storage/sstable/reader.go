@@ -60,7 +60,7 @@ type Reader struct {
 	flaw error
 }
 
-// partitionIndex finds partitions by key. Its entries contain the position of a partition and that of its block index.
+// partitionIndex finds partitions by key. Each entry contains the position of a partition and the position of its block index.
 type partitionIndex interface {
 	// find returns the entry of a key; ok is false if the table does not have it. A trie may return the entry of
 	// another key.

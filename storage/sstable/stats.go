@@ -155,7 +155,7 @@ func (s *Statistics) parseFile(b []byte, name string, v Version) error {
 	return nil
 }
 
-// checksum reads a CRC32 and compares it with that of parts.
+// checksum reads a CRC32 and compares it with the CRC32 of the bytes in parts.
 func (c *cursor) checksum(parts ...[]byte) {
 	h := crc32.NewIEEE()
 	for _, p := range parts {

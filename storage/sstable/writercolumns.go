@@ -30,7 +30,8 @@ type fileColumn struct {
 	deletion    int32
 }
 
-// newFileColumns returns the columns of a file. header is in the file's order; columns are those of the schema.
+// newFileColumns returns the columns of a file. header lists them in the file's order, and columns lists the matching columns of the
+// schema.
 func newFileColumns(t *schema.Table, header []HeaderColumn, columns []*schema.Column) fileColumns {
 	cs := fileColumns{list: make([]fileColumn, len(header))}
 	for id := range t.ByID {
@@ -79,7 +80,7 @@ func (cs *fileColumns) arrange(r *row.Row) (complexes bool, err error) {
 		start := i
 		for i++; i < len(r.Cells) && r.Cells[i].Column == id; i++ {
 		}
-		// Cells hidden by a drop can be anywhere among those of their column. They are skipped when the row is written.
+		// Cells that a column drop hides can be anywhere among the cells of their column. They are skipped when the row is written.
 		newest := r.Cells[start].Timestamp
 		for j := start + 1; j < i; j++ {
 			newest = max(newest, r.Cells[j].Timestamp)

@@ -17,7 +17,7 @@ import (
 // ErrLocked is returned by Lock if another process, or another user of an in-memory file system, holds the lock.
 var ErrLocked = errors.New("another process holds the lock")
 
-// FS is a file system. Names are slash-separated paths. Errors are those of package os, so a missing file satisfies
+// FS is a file system. Names are slash-separated paths. It returns the same errors as package os, so a missing file satisfies
 // errors.Is(err, fs.ErrNotExist). Methods are safe for concurrent use.
 type FS interface {
 	// Abs returns the absolute and clean form of a name that a user has spelt. It does not resolve symbolic links.
