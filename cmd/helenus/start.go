@@ -70,7 +70,7 @@ func nodeCommand(f *startFlags) *cobra.Command {
 			"--data-dir, and so is every honoured\nsetting of cassandra.yaml, HELENUS_READ_REQUEST_TIMEOUT for read_request_timeout. The variables of " +
 			"Cassandra's\ncontainer image count too: CASSANDRA_CLUSTER_NAME, _SEEDS, _DC, _RACK, _ENDPOINT_SNITCH, _NUM_TOKENS,\n_LISTEN_ADDRESS, " +
 			"_BROADCAST_ADDRESS, _RPC_ADDRESS, _BROADCAST_RPC_ADDRESS, and Bitnami's _USER and _PASSWORD.\nWithout CASSANDRA_RPC_ADDRESS or --listen-address a node serves clients of this machine alone.\n\n" +
-			"What is set more than once is taken from the first of: flags, HELENUS_ variables, CASSANDRA_ variables, the file.",
+			"The order of precedence is: flags, HELENUS_ variables, CASSANDRA_ variables, and last the file.",
 		Args: cobra.NoArgs,
 	}
 	fs := cmd.Flags()

@@ -111,7 +111,7 @@ func (s Setting) Help() string {
 	case s.LogsOnly():
 		return help + "; only logged"
 	case s.Rule == MinReplication:
-		return help + ", from below"
+		return help + "; these thresholds are minimums, so a lower factor violates them"
 	}
 	return help
 }
