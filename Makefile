@@ -271,7 +271,7 @@ docs: build ## write the pages that the program knows itself
 ci: ## what CI runs
 	.ci/run
 
-nightly: planted badweek fuzz simulate model indexes powercuts sweep ## hours of planted bugs, fuzzing and simulation
+nightly: test-long planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
 
 clean: ## remove what was built
 	rm -rf bin .cache integration/.cache
