@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// cursor reads participle's tokens for the hand-written rules, which need more than ordered choice. If a rule fails, it
-// leaves the cursor at the unexpected token and returns an error, so that participle knows how far it got.
+// cursor reads the tokens of the parser library participle for the hand-written rules, which participle's ordered choice cannot express. A
+// rule that fails leaves the cursor at the unexpected token and returns an error, so that participle knows how far the rule got.
 type cursor struct {
 	*lexer.PeekingLexer
 	// depth counts the nested hand-written rules for type hints and signs, which have no brackets.
@@ -56,8 +56,9 @@ func (c *cursor) expect(k Kind) error {
 	return nil
 }
 
-// unexpected is the error for an unexpected token. from is where ANTLR began to select a rule: the token itself or an
-// earlier one. want is the only kind that was allowed there, or kindEOF if there are several.
+// unexpected is the error for an unexpected token. The field from is the position at which Cassandra's ANTLR parser would have begun to
+// select a rule. That is the token itself or an earlier one. The field want is the only kind of token that was allowed, or kindEOF if
+// several were.
 type unexpected struct {
 	participle.ParseError
 	token lexer.Token
@@ -90,7 +91,7 @@ type refusal struct {
 type refusalClass uint8
 
 const (
-	// refusedText: the message is the complete answer, from an action in Cassandra's grammar.
+	// refusedText means that the message is the complete error text, which comes from an action in Cassandra's grammar.
 	refusedText refusalClass = iota
 	// refusedNumber: an integer in the syntax itself, not a value, is out of range. The message holds it.
 	refusedNumber
@@ -105,7 +106,7 @@ func (c *cursor) refusal(class refusalClass, message string) error {
 	return &refusal{participle.ParseError{Msg: message, Pos: c.Peek().Pos}, class}
 }
 
-// isRefusal reports whether err is a refusal. Then no alternative rules are tried.
+// isRefusal reports whether err is a *refusal, an error about the whole statement. After such an error, no alternative rules are tried.
 func isRefusal(err error) bool {
 	_, ok := err.(*refusal) //nolint:errorlint // the error is never wrapped, and this is a hot path
 	return ok
@@ -157,9 +158,9 @@ func nameText(t *lexer.Token) string {
 	return strings.ToLower(written(t))
 }
 
-// follows returns an error if the next token is not in set, which holds the tokens that can follow the rule that began
-// at start. At the end of such rules, Cassandra's parser looks one token ahead, so it reports "no viable alternative"
-// instead of an expected token.
+// follows returns an error unless the next token is in the given set. The set holds the tokens that can follow the rule that began at the
+// token start. At the end of such rules, Cassandra's parser looks one token ahead, so it reports "no viable alternative" instead of an
+// expected token.
 func (c *cursor) follows(start *lexer.Token, set *kindSet) error {
 	if k := c.kind(); k != kindEOF && k != kindBroken && !c.among(set) {
 		return c.noViableFrom(start)
@@ -204,8 +205,8 @@ func (c *cursor) marker() (*ast.Marker, error) {
 	return m, nil
 }
 
-// markerKeyspace checks the tokens after a ?. Cassandra's grammar accepts a dot and a call there, only to return a
-// special error. fields says whether the marker is a selector, which can have fields and elements.
+// markerKeyspace checks the tokens after a ? marker. Cassandra's grammar accepts a dot and a function call there, only to return a special
+// error. The flag fields says that the marker is a selector, which may be followed by fields and elements.
 func (c *cursor) markerKeyspace(t *lexer.Token, fields bool) error {
 	mark := c.MakeCheckpoint()
 	if !c.accept(kindDot) {

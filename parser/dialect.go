@@ -10,9 +10,9 @@ import (
 )
 
 // The rules of the dialect 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may consume a token in the
-// dialect 5.0. Each of them begins with one of addedWords, or with the rule six, which fails in that dialect.
+// dialect 5.0. Each of them begins either with one of addedWords, or with the rule named six, which fails in the dialect 5.0.
 
-// addedWords holds the Values of the tokens for the words that the dialect adds. They stay names.
+// addedWords holds the token values for the words that the dialect 6.0 adds. These words are not reserved, and can still be used as names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
 	"#INCLUDED_INDEXES #EXCLUDED_INDEXES #TRANSACTION #LET #THEN #END #COMMIT")
 
@@ -43,7 +43,7 @@ func (c *cursor) six() bool { return c.Peek().Pos.Column >= modeSix }
 // inTransaction reports whether the text is a transaction. It is false at the end of the text.
 func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransaction }
 
-// behindAny holds the keywords that can follow more rules in the dialect 6.0.
+// behindAny holds the keywords that, in the dialect 6.0, can follow rules which they cannot follow in the dialect 5.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
 
 // among reports whether the next token is in set, or begins a clause of the dialect 6.0.

@@ -107,7 +107,7 @@ type updateStatement struct {
 	If    *ifClause    `parser:"@@?"`
 }
 
-// ifClause tries conditions first, because exists can be a column name.
+// ifClause is the rule for the IF clause of a write. It tries conditions before IF EXISTS, because a column can be named "exists".
 type ifClause struct {
 	Conditions []condition `parser:"'IF' ( @@ ( 'AND' @@ )*"`
 	Exists     bool        `parser:"| @'EXISTS' )"`

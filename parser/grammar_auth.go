@@ -77,7 +77,8 @@ type dropUser struct {
 	Name     userName `parser:"@@"`
 }
 
-// grantStatement tries permissions first, because all can be the name of a role.
+// grantStatement is the rule for GRANT. It tries a list of permissions before a role, because the word ALL could also be the name of a
+// role.
 type grantStatement struct {
 	Permissions *grantPermissions `parser:"  @@"`
 	Role        *grantRole        `parser:"| @@"`
@@ -96,7 +97,8 @@ type grantRole struct {
 	To   roleName `parser:"'TO' @@"`
 }
 
-// revokeStatement tries permissions first, because all can be the name of a role.
+// revokeStatement is the rule for REVOKE. It tries a list of permissions before a role, because the word ALL could also be the name of a
+// role.
 type revokeStatement struct {
 	Permissions *revokePermissions `parser:"  @@"`
 	Role        *revokeRole        `parser:"| @@"`
@@ -127,7 +129,8 @@ type permission struct {
 	Others string `parser:"| @'EXECUTE' | @'UNMASK' | @'SELECT_MASKED' )"`
 }
 
-// resource tries a table last, because its name can be one of the other words.
+// resource is the rule for the object of a permission. It tries a table name last, because a table can be named like one of the keywords
+// of the other alternatives.
 type resource struct {
 	AllKeyspaces bool              `parser:"  'ALL' @'KEYSPACES'"`
 	Keyspace     *keyspaceName     `parser:"| 'KEYSPACE' @@"`

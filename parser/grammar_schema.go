@@ -64,7 +64,7 @@ type addedColumn struct {
 	Checks *checks  `parser:"@@?"`
 }
 
-// mask tries a function first, because default can be the name of one.
+// mask is the rule for a column's MASKED WITH clause. It tries a function call before DEFAULT, because a function can be named "default".
 type mask struct {
 	Func    *functionName `parser:"'MASKED' 'WITH' ( @@ '('"`
 	Args    []term        `parser:"( @@ ( ',' @@ )* )? ')'"`
@@ -108,7 +108,8 @@ type createIndex struct {
 	With        []property    `parser:"( 'WITH' @@ ( 'AND' @@ )* )?"`
 }
 
-// indexTarget tries values(c) first, because values can be a column name.
+// indexTarget is the rule for the target of CREATE INDEX. It tries the form values(c) before a plain column, because a column can be named
+// "values".
 type indexTarget struct {
 	Kind  string  `parser:"( ( @'VALUES' | @'KEYS' | @'ENTRIES' | @'FULL' ) '('"`
 	Inner *column `parser:"@@ ')'"`
@@ -327,7 +328,8 @@ type describeStatement struct {
 	Internals bool           `parser:"( 'WITH' @'INTERNALS' )?"`
 }
 
-// describedThing tries the keywords before a simple name, because most of them can be names too.
+// describedThing is the rule for the object of DESCRIBE. It tries the keywords before a simple name, because most of these keywords can be
+// names too.
 type describedThing struct {
 	Cluster    bool               `parser:"  @'CLUSTER'"`
 	Schema     *describedSchema   `parser:"| @@"`

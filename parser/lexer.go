@@ -28,7 +28,7 @@ const (
 type scanner struct {
 	text string
 	pos  int
-	// depth counts open brackets, angles the open < of types.
+	// depth counts the open brackets. angles counts the open angle brackets (<) of types.
 	depth, angles int
 	// last is the kind of the previous token.
 	last Kind
@@ -39,8 +39,8 @@ type scanner struct {
 	err   *lexError
 }
 
-// lexError says where and why the lexer stopped. Messages of the classes plain and bounds are complete; others get
-// their line and column. Errors of class bounds are not syntax errors.
+// lexError says where and why the lexer stopped. For the classes plain and bounds, the message is complete. For the other classes, the
+// line and column are added to it. Errors of the class bounds are not syntax errors.
 type lexError struct {
 	offset int
 	msg    string
@@ -67,7 +67,8 @@ func Lex(text string, toks []Token) ([]Token, error) {
 	return toks, nil
 }
 
-// lex is Lex with an error that the grammar can process, because a grammar error may come first.
+// lex splits text into tokens as Lex does, but returns a *lexError. The parser needs the error in that form, because it may have to report
+// a grammar error at an earlier token instead.
 func lex(text string, toks []Token) ([]Token, *lexError) {
 	s, err := newScanner(text)
 	if err != nil {
@@ -129,7 +130,7 @@ func (s *scanner) at(i int) byte {
 	return 0
 }
 
-// fail stops the scanner. The error is an ANTLR message: before, the character at offset, after.
+// fail stops the scanner with an error in ANTLR's wording. The message is the character at offset, placed between the two given strings.
 func (s *scanner) fail(offset int, before, after string) Kind {
 	char := "<EOF>"
 	if offset < len(s.text) {
@@ -156,7 +157,8 @@ func (s *scanner) noViable(offset int) Kind {
 	return s.fail(offset, "no viable alternative at character ", "")
 }
 
-// mismatch reports a wrong character. want is what ANTLR says it expected, "set null" for one of several.
+// mismatch reports a wrong character. The parameter want is the text that ANTLR gives for the expected character, which is "set null" if
+// several characters were allowed.
 func (s *scanner) mismatch(offset int, want string) Kind {
 	return s.fail(offset, "mismatched character ", " expecting "+want)
 }
@@ -285,7 +287,8 @@ func (s *scanner) token(start int) Kind {
 	return s.noViable(start)
 }
 
-// pair returns double if the next character is second, else single.
+// pair scans an operator of one or two characters. If the character after the first one equals the byte second, it returns the kind
+// double. Otherwise it returns the kind single.
 func (s *scanner) pair(start int, second byte, double, single Kind) Kind {
 	if s.at(start+1) == second {
 		s.pos = start + 2

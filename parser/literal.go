@@ -19,7 +19,7 @@ var literalKinds = [...]ast.LiteralKind{
 	ast.HexLiteral,
 }
 
-// shapeMarks holds the character that represents each of literalKinds in a shape.
+// shapeMarks holds, for each kind in literalKinds, the letter that stands for such a literal in the result of Shape.
 const shapeMarks = "SIFBDUH"
 
 // literal returns the value of a literal token.

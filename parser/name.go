@@ -71,7 +71,7 @@ func (n *roleName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "role names", false)
 }
 
-// parse parses the name. what describes it in the error for a marker.
+// parse parses the name. The parameter what describes the name in the error that is returned if a bind marker stands in its place.
 func (n *qualified) parse(lex *lexer.PeekingLexer, what string, dotted bool) (err error) {
 	c := cursor{PeekingLexer: lex}
 	if !isName(c.kind()) && c.kind() != kindMarker {
@@ -140,7 +140,7 @@ func (n *userName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "Quoted strings are are not supported for user names and USER is deprecated, please use ROLE")
 }
 
-// parse parses the name. refusal is the error for a quoted one.
+// parse parses the name. The parameter refusal is the error text for a quoted name.
 func (n *userName) parse(lex *lexer.PeekingLexer, refusal string) error {
 	c := cursor{PeekingLexer: lex}
 	switch c.kind() {

@@ -2,8 +2,8 @@ package parser
 
 import "strings"
 
-// number scans a token that begins with the digit at first. start is first, or the position of a minus sign before it.
-// The token can be an integer, a float, a duration, a hexadecimal number or a UUID.
+// number scans a token whose first digit is at the offset first. The parameter start is the offset at which the token begins: either that
+// digit, or a minus sign before it. The token can be an integer, a float, a duration, a hexadecimal number or a UUID.
 func (s *scanner) number(start, first int) Kind {
 	negative := first > start
 	if !negative {
@@ -38,7 +38,8 @@ func (s *scanner) number(start, first int) Kind {
 	return kindInteger
 }
 
-// floatLikeUUID tells whether the eight hexadecimal digits and the dash at first begin a float, as in 2293751e-2, and not a UUID.
+// floatLikeUUID is called for eight hexadecimal digits and a dash that begin at the given offset. It reports whether they begin a float,
+// as in 2293751e-2, and not a UUID.
 func (s *scanner) floatLikeUUID(first int) bool {
 	if digitRun(s.text[first:]) != 7 || s.at(first+7)|0x20 != 'e' {
 		return false
@@ -108,7 +109,7 @@ func (s *scanner) power(e int) int {
 	return end + digitRun(s.text[end:])
 }
 
-// loop reports an exponent without digits.
+// loop reports an exponent without digits, in the words that ANTLR uses for a loop that matched nothing.
 func (s *scanner) loop(offset int) Kind {
 	return s.fail(offset, "required (...)+ loop did not match anything at character ", "")
 }
@@ -186,8 +187,8 @@ func (s *scanner) uuid(start int) Kind {
 	return kindUUID
 }
 
-// isoPeriod scans an ISO 8601 duration after its P. stop is the end of the longest valid duration, bad the position
-// where an incomplete part begins, or -1.
+// isoPeriod scans an ISO 8601 duration after its letter P. The result stop is the end of the longest valid duration. The result bad is the
+// position where an incomplete part begins, or -1.
 func isoPeriod(text string, i int) (stop, bad int) {
 	if !strings.HasPrefix(text[i:], "T") {
 		if n := digitRun(text[i:]); n > 0 && strings.HasPrefix(text[i+n:], "W") {

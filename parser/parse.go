@@ -37,7 +37,7 @@ type Parsed struct {
 // Cassandra's position and wording, 0x2200 for too many markers and for a statement beyond the limits.
 func Parse(text string) (*Parsed, error) { return ParseIn(cql.Dialect5, text) }
 
-// ParseIn is Parse for a dialect.
+// ParseIn parses one statement as Parse does, but in the given CQL dialect.
 func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	toks, lexErr := lex(text, make([]Token, 0, min(len(text)/4, 1024)))
 	if lexErr != nil && lexErr.class == boundError {
@@ -160,7 +160,7 @@ func shaped(s ast.Statement) bool {
 	return ok
 }
 
-// fixedType reports whether a literal is part of the type.
+// fixedType reports whether a type contains a literal, such as a Java class name or the dimension of a vector.
 func fixedType(t *ast.TypeName) bool {
 	return t.Class != "" || t.Name == "vector" && !t.IsUser || slices.ContainsFunc(t.Params, fixedType)
 }

@@ -36,7 +36,8 @@ func (p *property) Parse(lex *lexer.PeekingLexer) (err error) {
 	return nil
 }
 
-// bareWord returns the value of a property that is a keyword: types in lower case, others as written.
+// bareWord returns the value of a property whose value is a keyword. The name of a type is returned in lower case, and any other keyword
+// is returned as written.
 func bareWord(t *lexer.Token) string {
 	if Kind(t.Type).class() == nativeWord {
 		return nameText(t)

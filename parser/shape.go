@@ -7,17 +7,18 @@ import (
 	"github.com/helenusdb/helenus/cql/ram"
 )
 
-// Shape appends the shape of a statement to dst, and its literals to lits. In the shape, each literal is replaced by $
-// and a letter for its kind, words are in lower case, comments and trailing semicolons are removed, and tokens are
-// separated by one blank; quoted names stay unchanged. Statements with the same shape have the same tree except for the
-// texts of literals. A literal's index in lits is its Slot in the tree. So plans can be cached by shape if
-// Parsed.Shaped is set. A shape is not valid CQL.
+// Shape appends the shape of a statement to dst, and its literals to lits. The shape is the statement's text in a normal form. Each
+// literal is replaced by $ and a letter for its kind, words are in lower case, comments and trailing semicolons are removed, and tokens
+// are separated by one blank. Quoted names stay unchanged. Statements with the same shape have the same tree except for the texts of
+// literals. A literal's index in lits is its Slot in the tree. So plans can be cached by shape if Parsed.Shaped is set. A shape is not
+// valid CQL.
 //
-// In a list of numbers with both integers and floats, as many languages print a vector, all but the first are $N. Each
-// has the same receiver, which must accept both kinds.
+// Many languages print a vector as a list that mixes integers and floats. In such a list, every number but the first becomes $N. All these
+// numbers have the same receiving type, which must accept both kinds.
 //
-// Shape does not allocate if dst and lits are large enough and no string has doubled quotes. It charges tab, which may
-// be nil, for the tokens of a long statement. Otherwise it returns the same errors as Lex; only Parse detects others.
+// Shape does not allocate if dst and lits are large enough and no string has doubled quotes. For a long statement, it charges the memory
+// of the tokens to the account tab, which may be nil. Apart from a refused charge, it returns the same errors as Lex. Only Parse detects
+// other errors.
 func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Literal, error) {
 	s, err := newScanner(text)
 	if err != nil {

@@ -6,11 +6,11 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// definition makes our lexer available to participle. The Type of a token is its Kind. The Value is its text or, for a
+// definition makes our lexer available to the parser library participle. The Type of a token is its Kind. The Value is its text or, for a
 // keyword, the word in upper case, which no name or literal can equal.
 //
-// The token's Pos holds data for the hand-written rules: Offset is its position in the text, Line the slot of a
-// literal, Filename the original spelling of a keyword, and Column the mode.
+// The token's Pos is reused to carry data for the hand-written rules. Offset is the token's position in the text. Line is the slot of a
+// literal. Filename is the original spelling of a keyword. Column is the parsing mode, which gives the dialect.
 type definition struct{}
 
 // Symbols implements lexer.Definition.
@@ -28,7 +28,7 @@ func (d definition) Lex(_ string, r io.Reader) (lexer.Lexer, error) {
 	return &stream{text: string(b), toks: toks}, err
 }
 
-// The modes of a text. 0 is the dialect 5.0.
+// These are the modes in which a text is parsed. The mode 0 means the dialect 5.0.
 const (
 	modeSix = iota + 1
 	modeTransaction

@@ -69,8 +69,9 @@ func (c *cursor) term() (ast.Expr, error) {
 	return left, err
 }
 
-// sumGoesOn reports whether the next token is a + or - that belongs to this term. In SET c = v + c it does not: a
-// column follows, not a call, and then a comma or WHERE. Cassandra's parser looks equally far ahead for every term.
+// sumGoesOn reports whether the next token is a + or - that belongs to this term. In SET c = v + c, the + does not belong to the term v.
+// That case is recognised by a column name (not a call) after the operator, followed by a comma or WHERE. Cassandra's parser looks equally
+// far ahead for every term.
 func (c *cursor) sumGoesOn() (bool, error) {
 	if c.kind() != kindPlus {
 		return c.kind() == kindMinus, nil

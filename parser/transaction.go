@@ -15,7 +15,8 @@ func beginsTransaction(text string, toks []Token) bool {
 	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
 }
 
-// transactionRoot is the text of a transaction. Its field is optional for the same reason as the field of root.
+// transactionRoot is the top rule for a transaction. Its field is optional, because participle then always returns the error that is
+// furthest into the text.
 type transactionRoot struct {
 	Statement *transactionStatement `parser:"( @@ ';'* )?"`
 }
@@ -73,7 +74,7 @@ func (o *offset) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// rowName is the name of a LET: no keyword, and without quotes.
+// rowName is the name of a LET. It must be neither a keyword nor quoted.
 type rowName struct{ name string }
 
 // Parse implements participle.Parseable.
@@ -133,7 +134,7 @@ func (r *references) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// comesBefore reports whether a token of kind k comes before the next one of kind end.
+// comesBefore reports whether a token of kind k occurs before the next token whose kind is the parameter end.
 func (c *cursor) comesBefore(k, end Kind) bool {
 	defer c.LoadCheckpoint(c.MakeCheckpoint())
 	for c.kind() != k && c.kind() != end && c.kind() != kindEOF {

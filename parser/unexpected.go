@@ -68,8 +68,9 @@ func (k Kind) expected() string {
 	return "'" + k.String() + "'"
 }
 
-// described converts an error of participle. Its message names the single expected token. But participle only considers
-// the last alternative. Where Cassandra's parser has several, described removes the expected token.
+// described converts an error of the parser library participle into an *unexpected. participle's message names a single expected token,
+// because participle considers only the last alternative of a rule. Where Cassandra's parser has several alternatives, the conversion
+// leaves out the expected token.
 func described(e *participle.UnexpectedTokenError, toks []Token) *unexpected {
 	u := &unexpected{participle.ParseError{Pos: e.Unexpected.Pos}, e.Unexpected, e.Unexpected.Pos.Offset, kindEOF}
 	at := tokenAt(toks, u.from)

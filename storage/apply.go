@@ -18,7 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// bloatCheck is the number of writes to a table in memory after which its indexes are checked for overwritten values.
+// bloatCheck applies to tables that are kept only in memory. After every bloatCheck writes, such a table's indexes are checked for entries
+// of overwritten values.
 const bloatCheck = 4096
 
 // scratch holds the buffers of one write. The engine pools them.
@@ -54,7 +55,7 @@ func (e *Engine) Check(ms []request.Mutation) error {
 	return e.checkViewKeys(ms)
 }
 
-// writeKind says whether a write may be refused for what it holds.
+// writeKind says whether a write may be refused because of its content, such as its size.
 type writeKind uint8
 
 const (
@@ -81,7 +82,7 @@ type viewCheck struct {
 	seen []*table.State
 }
 
-// viewed returns v if its table has views, else nil.
+// viewed returns the table state v if the table has materialized views, and nil otherwise.
 func viewed(v *table.State) *table.State {
 	if len(v.Layout.Table.Views) == 0 {
 		return nil
@@ -89,7 +90,8 @@ func viewed(v *table.State) *table.State {
 	return v
 }
 
-// apply writes ms as one record. If a table's state is not what views expects, nothing is written and changed is true.
+// apply writes the mutations as one commit log record. If a table's state is not the one that the viewCheck expects, apply writes nothing
+// and returns changed = true.
 func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (commit Commit, changed bool, err error) {
 	if !e.taking.Load() {
 		return Commit{}, false, e.notTaking()
@@ -139,7 +141,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
-		// The write has no log record. With the next sequence number, its memtable keeps no earlier record from being released.
+		// The write has no commit log record. Give it the log's next sequence number, so that its memtable does not keep any earlier
+		// record from being released.
 		seq, err = e.log.LastSequence()+1, nil
 		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
 	}

@@ -39,8 +39,8 @@ const (
 	maxBrake = 500 * time.Millisecond
 )
 
-// set takes the backlog of a table, or 0 once its compaction has caught up. name is for the log, and throughput is
-// compaction_throughput in bytes per second. One goroutine calls it.
+// set records the compaction backlog of a table, which is 0 once compaction has caught up. name is used in log messages, and throughput is
+// compaction_throughput in bytes per second. Only one goroutine may call set.
 func (p *backPressure) set(table schema.UUID, name string, backlog int, throughput int64) {
 	next := map[schema.UUID]*brake{}
 	if old := p.brakes.Load(); old != nil {
@@ -65,7 +65,7 @@ func (p *backPressure) set(table schema.UUID, name string, backlog int, throughp
 	}
 }
 
-// delay waits as long as the brakes demand for a write.
+// delay delays a write for as long as the rate limits (brakes) of its tables demand.
 func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutation) {
 	var wait time.Duration
 	for i := range ms {
@@ -83,7 +83,7 @@ func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutatio
 	}
 }
 
-// take gives a write of so many bytes its turn, and returns the time until then.
+// take reserves a time for a write of the given size, and returns how long the write must wait.
 func (b *brake) take(bytes int) time.Duration {
 	now := int64(time.Since(paceBase))
 	took := int64(float64(bytes) / float64(b.rate.Load()) * float64(time.Second))

@@ -65,7 +65,7 @@ func (e *Engine) newCompactions() *compaction.Manager {
 // Compactions returns the compaction manager, or nil for an engine in memory.
 func (e *Engine) Compactions() *compaction.Manager { return e.compactions }
 
-// Arrivals returns the part that knows what has reached each table since its last scheduled repair.
+// Arrivals returns the tracker that knows which data have reached each table since its last scheduled repair.
 func (e *Engine) Arrivals() *arrivals.Tracker { return e.arrivals }
 
 // startCompactions registers all tables with the compaction manager and starts it.

@@ -61,9 +61,9 @@ type leader struct {
 	host    schema.UUID
 	clock   int64
 	builder request.Builder
-	// made holds the shards of earlier rows in the batch, which are not in memory yet.
+	// made holds the counter shards that earlier rows of the batch have produced. These shards are not in a memtable yet.
 	made map[counterPlace]counterShard
-	// there holds the stored shards of the row being incremented, from memtables and SSTables.
+	// The map named there holds the counter shards that memtables and SSTables store for the row being incremented.
 	there map[schema.ColumnID]counterShard
 	row   row.Row
 	buf   []byte

@@ -34,7 +34,8 @@ func (e *Engine) losing(st *table.Store, l Loss) error {
 	return nil
 }
 
-// Damaged returns the tables that have an SSTable which is known to be damaged, themselves or in an index.
+// Damaged returns the tables that have an SSTable which is known to be damaged. A damaged SSTable of one of the table's indexes counts
+// too.
 func (e *Engine) Damaged() (out []*schema.Table) {
 	if e.compactions == nil {
 		return nil
@@ -68,7 +69,7 @@ func (e *Engine) Salvage(ctx context.Context, id schema.UUID) error {
 	indexes := st.Current().Indexes
 	for i, x := range indexes {
 		if entries := table.StoreOf(x).ID; hasTable(bad, entries) {
-			// The damaged SSTables stay until the entries are there again, so that a read fails rather than misses rows.
+			// The damaged SSTables stay live until the index has been rebuilt, so that a read fails rather than misses rows.
 			if err := errors.Join(e.tables.NoteBuilt(indexes[i:i+1], false), e.fillIndex(ctx, id, x.Definition.Name, true)); err != nil {
 				return err
 			}

@@ -155,8 +155,9 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 }
 
-// applyPending passes the collected view updates of a base partition to the router, if they take more than the given number of bytes. If
-// they are too large to share a record with the base change, it also writes them at once.
+// applyPending passes the collected view updates of a base partition to the ViewRouter, if their size in bytes exceeds the parameter
+// above. If the updates are too large to share a commit log record with the change of the base table, applyPending also writes them at
+// once.
 func (d *deriver) applyPending(base token.Token, above int) error {
 	if d.bytes <= above || len(d.changes) == 0 {
 		return nil

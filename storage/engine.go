@@ -104,8 +104,9 @@ type Engine struct {
 	bases [256]sync.Mutex
 	// change serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
 	change sync.Mutex
-	// before has the latest schema, which during Replay is that of the previous run; nil if that is not known.
-	// generation is that of the next one. waiting holds the tables that have data here and no store.
+	// before records the latest schema. During Replay that is the schema of the node's previous run, or nil if it is unknown. generation
+	// is the generation number for the next schema. waiting holds the tables that have data on this node but no store, because the schema
+	// lacks them.
 	before     *manifest.Run
 	generation uint64
 	waiting    map[schema.UUID]bool
@@ -310,14 +311,14 @@ func (e *Engine) Close() error {
 	return errors.Join(errs...)
 }
 
-// Indexer returns the builder of the indexes that are not classic.
+// Indexer returns the builder of storage-attached and SASI indexes.
 func (e *Engine) Indexer() *indexing.Indexer { return e.indexer }
 
 // HasFiles reports whether the engine keeps SSTables. An engine in memory can neither send nor receive them.
 func (e *Engine) HasFiles() bool { return e.dir != "" }
 
-// Transfers returns the part that imports, sends and receives SSTables.
+// Transfers returns the service that imports, sends and receives SSTables.
 func (e *Engine) Transfers() *transfer.Service { return e.transfers }
 
-// Snapshots returns the part that keeps snapshots and incremental backups.
+// Snapshots returns the keeper of the engine's snapshots and incremental backups.
 func (e *Engine) Snapshots() *snapshot.Keeper { return e.snapshots }

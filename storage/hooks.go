@@ -22,8 +22,8 @@ type Hooks struct {
 	Discard func(table *schema.Table, files []*table.File, dropped bool) error
 	// SaveDropped is called by Replay before it deletes the files of a dropped table that Discard has not seen.
 	SaveDropped folder.Saver
-	// Bringing is called before a table takes in SSTables from an import or a restore. Anything it writes becomes
-	// durable first.
+	// Bringing is called before SSTables from an import or a restore are added to a table. The engine syncs the commit log after the hook
+	// returns, so the hook's own writes are durable before the SSTables are added.
 	Bringing func(table *schema.Table)
 	// Admit returns an error if a table must not import the data that an operator has put in place before a start. Such data is SSTables
 	// in the table's folder, or archived commit log segments.
@@ -55,7 +55,7 @@ func (e *Engine) flushedHook(f *table.File) {
 	}
 }
 
-// discardTimeout limits the flush before Discard.
+// discardTimeout is the longest time that the engine waits for a table's flush before it calls the Discard hook.
 const discardTimeout = time.Minute
 
 // beforeDiscard calls the hooks that precede the loss of the stores' data. A flush that lacks room is only logged, because
@@ -99,7 +99,7 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 	return failed
 }
 
-// bringing calls the Bringing hook, and makes what it has written durable.
+// bringing calls the Bringing hook, and then syncs the commit log so that the hook's writes are durable.
 func (e *Engine) bringing(t *schema.Table) error {
 	if h := e.hooks.Load().Bringing; h != nil {
 		h(t)

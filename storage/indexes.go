@@ -23,12 +23,13 @@ func (e *Engine) IndexTables(id schema.UUID) []*schema.Table {
 	return lists.Append(nil, st.Current().IndexStores(), (*table.Store).Schema)
 }
 
-// BuildIndex fills a new classic index from the table's data and returns when reads can use it. The Indexer builds the others.
+// BuildIndex fills a new classic (not storage-attached) secondary index from the table's data, and returns when reads can use the index.
+// Storage-attached and SASI indexes are built by the Indexer instead.
 func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string) error {
 	return e.fillIndex(ctx, table, name, false)
 }
 
-// fillIndex implements BuildIndex. With again it also fills an index that is built.
+// fillIndex implements BuildIndex. If the flag again is set, it fills the index even if the index is already built.
 func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, again bool) error {
 	st := e.tables.Get(id)
 	if st == nil {

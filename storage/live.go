@@ -85,9 +85,9 @@ func (e *Engine) Relabel(table schema.UUID, tables ...manifest.Written) error {
 	return e.tables.Relabel(st, tables)
 }
 
-// MarkRepaired marks data as repaired, which means that all replicas have it. It covers the given ranges of the SSTables that were live at
-// the time at, which must come from time.Now. An SSTable that also has other ranges is split. SSTables that compaction has written since
-// then stay unrepaired, because they may have newer data.
+// MarkRepaired marks data as repaired, which means that all replicas have it. It covers the given token ranges of the SSTables that were
+// live at the given time. That time must come from time.Now. An SSTable that also has data of other ranges is split. SSTables that
+// compaction has written since that time stay unrepaired, because they may have newer data.
 func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.Ranges, at time.Time) error {
 	live, err := e.Live(id)
 	if err != nil {

@@ -9,10 +9,10 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// A log that damage has cut short looks like one that a power cut has torn. Checksums cannot tell the two apart, so the
-// commit log and the manifest vouch for each other's ends.
+// A log that damage has cut short looks the same as a log whose end was torn by a power cut. Checksums cannot tell the two cases apart. So
+// the commit log and the manifest each hold evidence of how far the other must reach.
 
-// The manifest notes the end of the commit log once in a sync period, but at most every minNotePeriod.
+// The manifest records the last sequence number of the commit log once per sync period, but no more often than every minNotePeriod.
 const minNotePeriod, defaultNotePeriod = time.Second, 10 * time.Second
 
 // noteLogEnd periodically syncs the commit log and records its last sequence number in the manifest. A start refuses a commit log that

@@ -24,14 +24,14 @@ func (e *Engine) Pressed() bool {
 	return e.throttle.pressure.Load() != nil || e.throttle.backlogs.brakes.Load() != nil
 }
 
-// kick wakes the maintenance loop and the cleaner.
+// kick wakes the maintenance loop, and the cleaner goroutine that deletes unneeded log segments and SSTables.
 func (e *Engine) kick() {
 	wake.Up(e.throttle.wake)
 	wake.Up(e.wakeCleaner)
 }
 
-// relieved is called when a memtable has been freed. It wakes the cleaner, and wakes the maintenance loop only if writes are being
-// throttled.
+// relieved is called when a memtable has been freed. It wakes the cleaner goroutine, which deletes unneeded log segments and SSTables. It
+// wakes the maintenance loop only if writes are being throttled.
 func (e *Engine) relieved() {
 	if wake.Up(e.wakeCleaner); e.throttle.pressure.Load() != nil {
 		wake.Up(e.throttle.wake)
@@ -58,7 +58,7 @@ func (e *Engine) runMaintenance() {
 	}
 }
 
-// runCleaner is the cleaner's loop.
+// runCleaner runs the cleaner, the goroutine that deletes commit log segments and SSTables that are no longer needed.
 func (e *Engine) runCleaner() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -83,10 +83,11 @@ func (e *Engine) runCleaner() {
 	}
 }
 
-// recheck is the interval of checks while something is wrong.
+// recheck is the interval at which the maintenance loop repeats its checks while a problem lasts.
 const recheck = 100 * time.Millisecond
 
-// check does everything that is due and returns the time until the next check, 0 if only an event requires one.
+// check runs one iteration of the maintenance loop. It returns the time until the next iteration, or 0 if the loop may sleep until it is
+// woken.
 func (e *Engine) check(now time.Time) (next time.Duration) {
 	soon := func(d time.Duration) {
 		if next == 0 || d < next {
@@ -236,8 +237,8 @@ const (
 // data_disk_usage_percentage_fail_threshold.
 var errDiskFull = overloaded("Write request failed because disk usage exceeds failure threshold")
 
-// checkDisk returns errDiskFull if the volume of the data or of the log is full. was says whether it was full at the
-// last check, used is the size of the memtables.
+// checkDisk returns errDiskFull if the volume of the data or of the commit log is full. The first parameter says whether the disk was full
+// at the previous check. The second is the size of the memtables in bytes.
 func (e *Engine) checkDisk(was bool, used int64) error {
 	left := int64(math.MaxInt64)
 	segment := int64(e.opts.SegmentSize) // the log allocates its next segment in advance

@@ -77,7 +77,8 @@ func (e *Engine) Latencies(id schema.UUID) (table.Latencies, error) {
 	return st.Metrics.Latencies(), nil
 }
 
-// HeldBy estimates what an engine holds of a table. A row counts again each time it was overwritten, until a compaction.
+// HeldBy estimates how much data of a table the engine stores. An overwritten row is counted once for each version, until a compaction
+// merges the versions.
 func HeldBy(e *Engine, table schema.UUID) request.Held {
 	st := e.tables.Get(table)
 	if st == nil {

@@ -87,7 +87,7 @@ type Options struct {
 	// Archive, unless nil, copies a log segment, given by its path and file name. One goroutine calls it, and the
 	// segment stays until it returns nil. It must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error
-	// CDC configures change data capture; nil turns it off. Its folder "" means cdc_raw within the engine's folder.
+	// CDC configures change data capture; nil turns it off. If its folder is empty, the folder cdc_raw within the engine's folder is used.
 	CDC *cdc.Options
 	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. If the
 	// commit log has no room, these writes are durable only after Sync or a flush.
@@ -163,7 +163,8 @@ func (o Options) withDefaults() Options {
 // invariants or faults gives its SSTables almost no memory and descriptors. Other programs ignore it.
 const TinyBudgetVariable = "HELENUS_TINY_BUDGET"
 
-// The sizes of withTinyBudget. An eighth of tinySSTableMemory is left for filters, summaries, offsets and checksums.
+// These are the sizes that withTinyBudget sets for tests. An eighth of tinySSTableMemory is left for filters, summaries, offsets and
+// checksums.
 const (
 	tinyCache         = 256 << 10
 	tinySSTableMemory = 12 << 10
@@ -241,7 +242,7 @@ func (o *Options) latest() time.Time {
 	return o.now()
 }
 
-// overridesFullDisk reports whether a write is accepted in spite of an error, as Options.Essential says.
+// overridesFullDisk reports whether a write is accepted although the disk is full, because it goes to the table Options.Essential.
 func (o *Options) overridesFullDisk(err error, ms []request.Mutation) bool {
 	return errors.Is(err, errDiskFull) && len(ms) == 1 && ms[0].Table.ID == o.Essential
 }

@@ -30,7 +30,7 @@ func (e *Engine) Answer(ctx context.Context, dst []byte, r *request.Read) ([]byt
 	return dst, unknownTable(r.Table)
 }
 
-// Split returns how to read the range of r in pieces, or nil if that does not pay.
+// Split returns a plan for reading the range of r in pieces on several cores, or nil if splitting would not speed up the read.
 func (e *Engine) Split(r *request.Read) *request.Split {
 	if st := e.tables.Serving(r.Table); st != nil {
 		return e.reader.Split(r, st)

@@ -51,7 +51,7 @@ type replay struct {
 
 	// buffers holds the segment buffers; the last is being filled.
 	buffers []*segmentMemory
-	// synced is the last segment that recapture has synced.
+	// synced names the last commit log segment that the method recapture has synced.
 	synced string
 
 	unknown, truncated int

@@ -47,7 +47,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		e.noteSchema(s, dropped)
 	}
 	viewed := s.Views().Len() > 0
-	e.viewed.Store(viewed || e.viewed.Load()) // writes meet the old views until they are replaced
+	// Keep the flag set while the old views exist, because writes still update them until they are replaced.
+	e.viewed.Store(viewed || e.viewed.Load())
 	indexes := e.tables.Replace(next, e.listed, s.ByID, changed)
 	e.viewed.Store(viewed)
 	e.listed = s.ByID
@@ -84,13 +85,14 @@ func (e *Engine) SetGeneration(generation uint64) {
 	e.generation = generation
 }
 
-// isDropped reports whether a table that s lacks is known to be dropped. The caller holds change, or is Replay.
+// isDropped reports whether a table that the schema s lacks is known to be dropped. The caller must hold the lock e.change, unless it is
+// Replay.
 func (e *Engine) isDropped(table schema.UUID, s *schema.Snapshot) bool {
 	return e.dir == "" || e.before.IsDropped(table, e.generation, s.Epoch)
 }
 
-// noteSchema records s before any write uses it. The record still names the tables that s drops, so that a start
-// finishes their removal. The caller holds change, or is Replay.
+// noteSchema records the schema s in the run journal before any write uses it. The record still names the tables that s drops, so that a
+// start finishes their removal. The caller must hold the lock e.change, unless it is Replay.
 func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	if e.dir == "" {
 		return

@@ -108,8 +108,8 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 	return err
 }
 
-// openTables opens the live SSTables of all stores and deletes the files of dead ones. There are no concurrent reads or
-// writes. emptied says that the operator has emptied the commit log.
+// openTables opens the live SSTables of all stores, and deletes the files of SSTables that are no longer live. No reads or writes run
+// during the call. The flag emptied says that the operator has emptied the commit log.
 func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) error {
 	if err := e.voidReplacedIndexes(); err != nil {
 		return err
@@ -193,8 +193,8 @@ func (e *Engine) noteCleared(st *table.Store, emptied bool) (bool, error) {
 	return true, e.losing(st, Loss{Ranges: wholeRing})
 }
 
-// Guides to restores and upgrades have the operator empty the commit log. After a drain that loses nothing. Otherwise
-// the writes that were not flushed are gone, and the engine says so.
+// Instructions for restores and upgrades often tell the operator to empty the commit log. After a drain, emptying the log loses nothing.
+// Otherwise the writes that were not flushed are gone, and the engine reports the loss.
 
 // openLog lets the commit log go on after an operator has emptied it, or has restored the data without it. It reports
 // whether a log that had records is empty now.

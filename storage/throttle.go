@@ -27,9 +27,9 @@ type writeThrottle struct {
 
 // pressure says how writes are throttled; nil means not at all. It is replaced, never changed.
 type pressure struct {
-	// refuse, if set, is the error of every write.
+	// refuse, if set, is the error with which every write is refused.
 	refuse error
-	// relieved, if set, makes writers wait until it is closed, when memory is free again.
+	// relieved, if set, is a channel on which writers must wait. It is closed when memory is free again.
 	relieved chan struct{}
 	// rate, if set, is the number of mutation bytes accepted per second.
 	rate float64
@@ -38,9 +38,9 @@ type pressure struct {
 // maxStall is how long a write waits for memory before it fails.
 const maxStall = 10 * time.Second
 
-// Writes are throttled when more than the fraction slowFrom of the memtable space is used: from fastRate bytes per
-// second down to slowRate when all of it is used. Somewhere in between, memory fills as fast as flushes free it. A
-// write sleeps for at least minSleep, which is about the shortest sleep possible, and at most maxSleep.
+// Writes are throttled when more than the fraction slowFrom of the memtable space is used. The allowed rate starts at fastRate bytes per
+// second, and falls to slowRate when all of the space is used. At some rate in between, memory fills as fast as flushes free it. A
+// throttled write sleeps for at least minSleep, which is about the shortest sleep possible, and for at most maxSleep.
 const (
 	slowFrom = 0.75
 	fastRate = 400 << 20
@@ -49,7 +49,8 @@ const (
 	maxSleep = 100 * time.Millisecond
 )
 
-// paceBase is the time from which writeThrottle.turn is measured. Measuring from it makes turn follow the monotonic clock.
+// paceBase is the time from which writeThrottle.turn is measured. Measuring from a fixed time.Time makes that field follow the monotonic
+// clock.
 var paceBase = time.Now()
 
 // pace delays a write of the given size so that all writes together stay below rate.

@@ -21,9 +21,10 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// A schema can be older than the data: the metadata log was put back, or begun anew on a node that lacked its end. So a
-// table that the schema lacks is deleted only if its DROP is known. Otherwise it waits. Its SSTables stay live in the
-// manifest, and its mutations move from the commit log to a journal. Both are back when the schema has the table.
+// A schema can be older than the data. That happens if the metadata log was restored from a backup, or was begun anew on a node that
+// lacked its last records. So a table that the schema lacks is deleted only if its DROP is known. Otherwise the table waits: its SSTables
+// stay live in the manifest, and its mutations move from the commit log to a journal. The SSTables and the mutations are used again when a
+// later schema has the table.
 
 // waitingName is the format of the name of a journal that keeps the replayed mutations of a table whose schema is not known yet. The
 // journal's records have the same format as the records of the commit log.
@@ -40,7 +41,7 @@ func waitingPath(dir string, table schema.UUID) string {
 	return path.Join(dir, fmt.Sprintf(waitingName, table[:]))
 }
 
-// strays takes the replayed mutations of tables that the schema lacks.
+// strays collects the replayed mutations of tables that the schema lacks, and saves them in journals.
 type strays struct {
 	root      *folder.Root
 	isDropped func(schema.UUID) bool
@@ -50,8 +51,8 @@ type strays struct {
 // stray collects the replayed mutations of one table that the schema lacks.
 type stray struct {
 	dropped bool
-	// done is the sequence number up to which the table's mutations were already flushed or truncated before the replay. last is the
-	// sequence number of the latest replayed mutation after done, or 0 if there is none.
+	// The field done is the sequence number up to which the table's mutations were already flushed or truncated before the replay. The
+	// field last is the sequence number of the latest replayed mutation beyond that point, or 0 if there is none.
 	done, last uint64
 	batch      []byte
 	count      uint64 // of the mutations in batch
@@ -123,7 +124,8 @@ func (s *strays) close() {
 	}
 }
 
-// findWaitingWrites applies the journals of tables that the schema has by now. It notes the others as waiting.
+// findWaitingWrites looks at the journals that hold the mutations of tables which an earlier schema lacked. It applies a journal if the
+// schema now has its table, and otherwise records the journal in stats as waiting.
 func (e *Engine) findWaitingWrites(stats *Stats) error {
 	names, err := e.opts.FS.List(e.dir)
 	for i, name := range names {
@@ -145,7 +147,7 @@ func (e *Engine) findWaitingWrites(stats *Stats) error {
 	return err
 }
 
-// openWaiting opens the SSTables of a table that has waited, before its store is in use. Its indexes are built again.
+// openWaiting opens the SSTables of a table that earlier schemas lacked, before its store is in use. The table's indexes are built again.
 func (e *Engine) openWaiting(st *table.Store) error {
 	st.BeginRebuild()
 	opening := e.tables.NewOpening()
@@ -167,7 +169,7 @@ func (e *Engine) admit(arrived []*table.Store) {
 	}
 }
 
-// applyWaiting writes the mutations that have waited for a table, and removes their journal.
+// applyWaiting applies the mutations that were saved in a journal while the schema lacked their table, and removes the journal.
 func (e *Engine) applyWaiting(st *table.Store) error {
 	name, t := waitingPath(e.dir, st.ID), st.Schema()
 	records, err := commitlog.ReadJournal(e.opts.FS, name)

@@ -156,7 +156,7 @@ const (
 	ContainsKey
 	Like
 	IsNotNull
-	// Only the dialect 6.0 has the others. Between has its bounds in Values.
+	// The operators from here on exist only in the dialect 6.0. A relation with Between keeps its bounds in Values.
 	Between
 	NotIN
 	NotContains
@@ -195,7 +195,7 @@ type Condition struct {
 // AssignOp is the kind of an assignment.
 type AssignOp uint8
 
-// The kinds of assignments. AssignAdd is c = c + v and c += v, AssignSub c = c - v and c -= v, AssignPrepend c = v + c.
+// These are the kinds of assignments. AssignAdd is c = c + v or c += v. AssignSub is c = c - v or c -= v. AssignPrepend is c = v + c.
 const (
 	AssignSet AssignOp = iota
 	AssignAdd
@@ -269,7 +269,7 @@ type Order struct {
 
 // Select is SELECT. Items is empty for *.
 type Select struct {
-	// Explain and Analyze are the words before it.
+	// Explain and Analyze say whether the keywords EXPLAIN and ANALYZE precede the SELECT.
 	Explain, Analyze  bool
 	JSON, Distinct    bool
 	Items             []SelectItem
@@ -372,7 +372,7 @@ const (
 // Rename is a TO b.
 type Rename struct{ From, To string }
 
-// AlterTable is ALTER TABLE. IfExists belongs to the table, ColumnIf to IF [NOT] EXISTS after ADD, DROP, RENAME or
+// AlterTable is ALTER TABLE. IfExists is the IF EXISTS before the table's name. ColumnIf is the IF [NOT] EXISTS after ADD, DROP, RENAME or
 // ALTER.
 type AlterTable struct {
 	Table     Name
@@ -477,15 +477,15 @@ type DropIndex struct {
 // Use is USE.
 type Use struct{ Keyspace string }
 
-// Describe is DESCRIBE. Full means FULL SCHEMA, Only ONLY KEYSPACE, Internals WITH INTERNALS.
+// Describe is DESCRIBE. The flags Full, Only and Internals stand for FULL SCHEMA, ONLY KEYSPACE and WITH INTERNALS.
 type Describe struct {
 	Kind                  cql.DescribeKind
 	Full, Only, Internals bool
 	Target                Name
 }
 
-// Other is a valid statement that the server does not support: one about triggers.
-// What names it, such as "CREATE TRIGGER". Text is the statement as written.
+// Other is a valid statement that the server does not support, namely a statement about triggers. The field What names its kind, such as
+// "CREATE TRIGGER". Text is the statement as written.
 type Other struct {
 	What string
 	Text string

@@ -18,8 +18,8 @@ type CopyTable struct {
 	With                      []Property
 }
 
-// Note is COMMENT ON or, with Label, SECURITY LABEL ON. On is KEYSPACE, TABLE, COLUMN, TYPE or FIELD. A keyspace is in
-// Of.Keyspace. Part is the column or field. Text is nil for NULL.
+// Note is COMMENT ON or, if Label is set, SECURITY LABEL ON. The field On holds the kind of object: KEYSPACE, TABLE, COLUMN, TYPE or
+// FIELD. If the object is a keyspace, its name is in Of.Keyspace. Part names the column or field. Text is nil for NULL.
 type Note struct {
 	Label    bool
 	Provider string

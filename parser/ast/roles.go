@@ -17,7 +17,7 @@ const (
 type Role struct {
 	Verb Verb
 	Name string
-	// If means IF NOT EXISTS with CREATE, otherwise IF EXISTS.
+	// If is set for IF NOT EXISTS in a CREATE statement, and for IF EXISTS in an ALTER or DROP statement.
 	If      bool
 	Options RoleOptions // empty for DROP
 }
@@ -28,8 +28,8 @@ type RoleOptions struct {
 	Superuser, Login         *bool
 	// Options says that OPTIONS is given. None of Cassandra's role managers accepts its content.
 	Options bool
-	// Datacenters restricts the data centers where the role can log in, CIDRs the networks from which it can. Empty but
-	// not nil means ALL.
+	// Datacenters restricts the data centers in which the role can log in. CIDRs restricts the networks from which it can log in. A list
+	// that is empty but not nil means ALL.
 	Datacenters, CIDRs []string
 }
 
@@ -72,7 +72,7 @@ type Resource struct {
 	Args []*TypeName
 }
 
-// ListRoles is LIST ROLES or LIST USERS. If Of is nil, it lists all visible roles.
+// ListRoles is LIST ROLES or LIST USERS. If the field Of is nil, the statement lists all visible roles.
 type ListRoles struct {
 	Users       bool
 	Of          *string

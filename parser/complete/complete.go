@@ -27,8 +27,8 @@ type Completer struct {
 	Files bool
 }
 
-// Complete returns the partial word at the cursor, and the choices that may replace it. before and after are the texts before and after
-// the cursor.
+// Complete returns the partial word at the cursor, and the choices that may replace it. The two strings are the text before the cursor and
+// the text after it.
 func (c *Completer) Complete(ctx context.Context, before, after string) (word string, choices []string) {
 	tokens, transaction := statementOf(script.Tokens(before), len(before))
 	if n := len(tokens) - 1; n >= 0 && tokens[n].End == len(before) && tokens[n].Kind != script.Mark {
@@ -77,8 +77,8 @@ func statementOf(tokens []script.Token, end int) (last []script.Token, transacti
 	return tokens[from:], transaction
 }
 
-// place is the position in a statement at which a word is to be completed. tokens are the statement's tokens before that word, and text is
-// their text. all also includes the tokens after the cursor.
+// place is the position in a statement at which a word is to be completed. The field tokens holds the statement's tokens before that word,
+// and the field text is their text. The field all also includes the tokens after the cursor.
 type place struct {
 	*Completer
 	tokens, all []script.Token

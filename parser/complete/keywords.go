@@ -81,8 +81,8 @@ func allKeywords() (words []string) {
 	return words
 }
 
-// accepted returns the words with which the statement can go on. Where a name may stand, the parser accepts most keywords as names. There,
-// a keyword is returned only if it allows a continuation that an ordinary name does not.
+// accepted returns those of the given words with which the statement can continue. At a position that allows a name, the parser accepts
+// most keywords as names. So at such a position, a keyword is returned only if it allows a continuation that an ordinary name does not.
 func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })
@@ -104,7 +104,7 @@ func viable(text string) bool {
 	return err == nil || strings.HasPrefix(err.Error(), "line 0:-1 ")
 }
 
-// wantsType reports whether a column or field is being defined, and has its name.
+// wantsType reports whether a type is expected next, because the cursor follows the name in the definition of a column or field.
 func (p *place) wantsType() bool {
 	n := len(p.tokens)
 	return p.begins("CREATE", "ALTER") && (p.has("TABLE") || p.has("TYPE")) && !p.has("WITH") && !p.follows("(") &&

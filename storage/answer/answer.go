@@ -141,7 +141,7 @@ type decoder struct {
 	refusal error
 }
 
-// headBytes is the length of what comes before the partitions.
+// headBytes is the size of an encoded answer's header: the More byte and the number of partitions.
 const headBytes = 5
 
 // begin reads the head of an answer.

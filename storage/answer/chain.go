@@ -12,7 +12,7 @@ type Chain struct {
 	rd         *request.Read
 	out        []byte
 	partitions int
-	// rows and bytes are how much more the joined answer may hold.
+	// rows and bytes are the number of rows and the number of bytes that may still be added to the joined answer.
 	rows, bytes int
 	// added is the number of ranges whose answers were added.
 	added int

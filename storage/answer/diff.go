@@ -8,10 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Diff returns the mutations that repair a replica: they turn its answer theirs into merged, the merge with the answers
-// of other replicas. columns are those that the read asked for, nil for all, because answers have no values of other
-// columns.
-// Source: org.apache.cassandra.service.reads.repair.RowIteratorMergeListener.
+// Diff returns the mutations that repair a replica. The parameter theirs is the replica's answer, and merged is the merge of all replicas'
+// answers. The mutations hold the data that merged has and theirs lacks. Diff needs the columns that the read asked for (nil means all),
+// because answers carry no values of other columns. Source: org.apache.cassandra.service.reads.repair.RowIteratorMergeListener.
 func Diff(l *row.Layout, merged, theirs *Answer, columns []schema.ColumnID, reversed bool) []request.Mutation {
 	var out []request.Mutation
 	d := differ{l: l, columns: columns, reversed: reversed}
@@ -32,7 +31,7 @@ func Diff(l *row.Layout, merged, theirs *Answer, columns []schema.ColumnID, reve
 	return out
 }
 
-// differ collects the mutations, partition by partition.
+// differ collects the mutations that repair a replica, partition by partition.
 type differ struct {
 	l        *row.Layout
 	columns  []schema.ColumnID

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Surplus returns mutations that delete the data which ours has and theirs lacks in any version. Only data with a timestamp below
-// before(token) or above after is deleted. The mutations delete nothing that theirs has. before returns 0 for a partition that must be
-// left alone.
+// Surplus returns mutations that delete the data which the answer ours contains and the answer theirs does not contain in any version.
+// Only data with a timestamp below before(token), or above the timestamp after, is deleted. The mutations delete nothing that the answer
+// theirs contains. The function before returns 0 for a partition that must be left alone.
 func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
 	next := 0
 	for i := range ours.Partitions {

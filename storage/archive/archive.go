@@ -52,7 +52,7 @@ type Archiver struct {
 	bg   *background.Group
 
 	upTo atomic.Uint64
-	// turn, of capacity 1, is full while segments are archived. It guards the rest.
+	// turn is a semaphore of capacity 1 that is held while segments are archived. It guards the fields below.
 	turn chan struct{}
 	last uint64 // id of the last archived segment
 	// cutAt is the sequence number of the last empty record that was appended to close a segment. since is the time when writes in the
@@ -87,7 +87,7 @@ func New(log *commitlog.Log, bg *background.Group, o Options) *Archiver {
 // UpTo returns the last sequence number that was archived.
 func (a *Archiver) UpTo() uint64 { return a.upTo.Load() }
 
-// Run archives segments until the engine closes. It begins with what the previous run has left.
+// Run archives segments until the engine closes. It begins with the segments that were not yet archived when the node last stopped.
 func (a *Archiver) Run() {
 	for all := true; ; all = false {
 		next := archiveEvery

@@ -156,7 +156,7 @@ func (r *restore) segment(ctx context.Context, name string) error {
 	return err
 }
 
-// record applies a record's mutations from before the point in time.
+// record applies the mutations of a commit log record, except those that are later than the restore's point in time.
 func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
 	ms, err := request.DecodeMutations(rec.Body, r.to.Table)
 	if err != nil {

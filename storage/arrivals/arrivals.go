@@ -64,8 +64,9 @@ func New(tables *table.Set, p token.Partitioner) *Tracker {
 	return &Tracker{tables: tables, partitioner: p, records: map[schema.UUID]*record{}}
 }
 
-// Begin starts a round of repair for a range of a table, and returns the baseline of the last one. ok is false if there
-// is none. What arrives from now on counts for the next round. A memtable that is older than stale may be flushed first.
+// Begin starts a round of repair for a range of a table, and returns the range's baseline from the previous round. ok is false if there is
+// no baseline. Data that arrive from now on are left to the next round. Begin may first flush a memtable whose age exceeds the duration
+// stale.
 func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, round schema.UUID, stale time.Duration) (last Baseline, ok bool) {
 	st := t.tables.Get(id)
 	if st == nil || st.Dir == "" {
@@ -108,8 +109,8 @@ func holdsBack(st *table.Store, stale time.Duration) bool {
 	return size > worthFlushing
 }
 
-// Finish records that a round has made all replicas of its range equal. full is when the round began if it has compared
-// all data, else zero.
+// Finish records that a repair round has made all replicas of its range equal. If the round has compared all data, full is the round's
+// start time. Otherwise full is zero.
 func (t *Tracker) Finish(id, round schema.UUID, full time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -158,7 +159,7 @@ func (t *Tracker) observeLocked(st *table.Store) *record {
 	return rec
 }
 
-// misses reports whether a known SSTable is not among the live ones, although no compaction replaces it.
+// misses reports whether an SSTable that the record knows has disappeared from the live SSTables without being replaced by a compaction.
 func (rec *record) misses(live []compaction.Live) bool {
 	missing := 0
 	for _, mustLive := range rec.known {

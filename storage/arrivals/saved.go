@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// fileName is the file in the engine's folder that carries the baselines over a stop, as sealed JSON. Without it, or if
-// it is damaged, the next round compares all data.
+// fileName names the file in the engine's folder that preserves the repair baselines across a restart. The file holds JSON with a
+// checksum. If it is missing or damaged, the next repair round compares all data.
 const fileName = "arrivals.json"
 
 // saved is the entry of a table in the file.

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/index"
 )
 
-// cursor yields the candidates of one source in order. Their bytes stay valid.
+// cursor yields, in order, the candidate rows that an index finds in one memtable or SSTable. The bytes of a candidate stay valid after
+// the cursor moves on.
 type cursor interface {
 	next() (p position, ok bool)
 }

@@ -20,13 +20,14 @@ type directory struct {
 	// Rows maps row ids to positions. Sum is the checksum of the rows' prints, the 32-bit hashes of their primary keys.
 	Rows []part
 	Sum  uint32
-	// Indexes has the parts of each index, by its signature.
+	// Indexes maps the signature of each index to the pieces in which that index is stored.
 	Indexes map[string][]part
 	// Pages is nil in the files of earlier versions.
 	Pages *pageSums `json:",omitempty"`
 }
 
-// part is a piece of an index or of the row map, for the ids from First to before End. Parts come in the order of their ids.
+// part is a piece of an index, or of the map from row ids to primary keys. It covers the row ids in [First, End). Parts are ordered by
+// their row ids.
 type part struct {
 	First, End uint32
 	Count      int // of entries
@@ -34,13 +35,14 @@ type part struct {
 	// Guide is set in a part of terms, and Tokens in a part of the row map. Parts that older versions wrote have neither.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`
-	// The remaining fields are set only in a part of vectors. Flat says that a graph was tried and would not help.
+	// The remaining fields are set only in a part of a vector index. Flat says that a search graph was tried for these vectors and would
+	// not speed up searches.
 	Vectors *shape      `json:",omitempty"`
 	Graph   *graphBlobs `json:",omitempty"`
 	Flat    bool        `json:",omitempty"`
 }
 
-// blob is an offset and a length.
+// blob locates a run of bytes in the index file by its offset and its length.
 type blob [2]int64
 
 // File holds the indexes of one SSTable. It is safe for concurrent use. It is open until the last of its holders calls Release. The
@@ -56,7 +58,7 @@ type File struct {
 	holders      atomic.Int64
 }
 
-// Hold adds a holder. It reports false if the last one has released the file.
+// Hold takes a reference to the file, which keeps it open until Release. It returns false if the last reference has already been released.
 func (f *File) Hold() bool {
 	for n := f.holders.Load(); n > 0; n = f.holders.Load() {
 		if f.holders.CompareAndSwap(n, n+1) {
@@ -77,7 +79,7 @@ func (f *File) Pin() {
 // Shared reports whether the file has more than one holder. f may be nil.
 func (f *File) Shared() bool { return f != nil && f.holders.Load() > 1 }
 
-// Release ends a hold. f may be nil.
+// Release drops one reference to the file. f may be nil.
 func (f *File) Release() {
 	if f != nil && f.holders.Add(-1) == 0 {
 		_ = f.in.Close() // only read
@@ -86,11 +88,11 @@ func (f *File) Release() {
 	}
 }
 
-// window returns a window on the file.
+// window returns a reader of the file's pages for the access pattern u.
 func (f *File) window(u use) window { return window{pages: &f.pages, use: u} }
 
-// guard runs work, which reads the file, and turns a panic into an error. Reads panic on a checksum mismatch, a disk error or a truncated
-// file. That must fail the work and not the process.
+// guard calls the function work, which reads the file, and turns a panic into an error. Reads panic on a checksum mismatch, a disk error
+// or a truncated file. Such a failure must not end the process.
 func (f *File) guard(work func()) (err error) {
 	if f.holders.Load() <= 0 {
 		return ErrDropped
@@ -144,14 +146,14 @@ func (f *File) HasOnly(indexes []*Index) bool {
 	return f == nil || len(f.Indexes) == len(signatures)
 }
 
-// Segment describes a part of an index.
+// Segment describes a piece of an index that covers a range of an SSTable's rows.
 type Segment struct {
 	// First and Last are row ids.
 	First, Last    int64
 	Entries, Bytes int64
 }
 
-// Segments describes an index, and returns the bytes that all indexes share.
+// Segments returns the segments of an index in this file, and the size in bytes of the data that all indexes of the file share.
 func (f *File) Segments(x *Index) (list []Segment, shared int64) {
 	list = lists.Append(nil, f.Indexes[x.signature], func(p part) Segment { return Segment{int64(p.First), int64(p.End) - 1, int64(p.Count), p.size()} })
 	return list, lists.Sum(f.Rows, func(p part) int64 { return p.size() })

@@ -36,7 +36,8 @@ func (b *Build) WriteGraphs(to io.Writer) (err error) {
 	return w.finish(d)
 }
 
-// link gives a graph to p, which is a copy of old. It returns p, or the parts into which it has split it.
+// link builds the search graph for the vectors of the index part p, which is a copy of the part old. It returns p, or the smaller parts
+// into which it had to split p.
 func (w *writer) link(p part, old *part) (parts []part, err error) {
 	r := new(vectorReader)
 	r.open(w.Old, old, building)
@@ -80,7 +81,7 @@ func (w *writer) linkInMemory(p part, r *vectorReader) (parts []part, err error)
 	return parts, nil
 }
 
-// withGraph writes the graph of a part. g is nil if none would help.
+// withGraph writes the search graph g of a part of a vector index. g is nil if a graph would not speed up searches.
 func (w *writer) withGraph(p part, g *vector.Graph) part {
 	if p.Flat = g == nil; p.Flat {
 		return p

@@ -27,12 +27,12 @@ const (
 	guideShare = 40
 )
 
-// excludes reports whether the part has no term in a span. g may be nil.
+// excludes reports whether the guide's first and last term show that its index part has no term in the given span. g may be nil.
 func (g *guide) excludes(in span) bool {
 	return g != nil && (in.endsBefore(g.Low) || bytes.Compare(in.low, g.High) > 0)
 }
 
-// guideWriter takes the terms of a part in order.
+// guideWriter builds a guide, the search tree over the terms of an index part. It must be given the terms in order.
 type guideWriter struct {
 	guide
 	entries []byte

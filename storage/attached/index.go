@@ -27,9 +27,9 @@ type Index struct {
 
 // kind is the data structure of an index: terms or vectors. request.Filter.IndexOf decides which operators an index serves.
 type kind interface {
-	// newMemory returns the structure for a memtable.
+	// newMemory returns an empty in-memory index of this kind, for a memtable.
 	newMemory() memory
-	// newWriter returns what writes the structure for an SSTable.
+	// newWriter returns a writer for an on-disk index of this kind, for an SSTable.
 	newWriter(w *writer) partWriter
 }
 
@@ -40,7 +40,8 @@ type memory interface {
 	size() (entries int, bytes int64)
 }
 
-// partWriter takes the rows of an SSTable in order, and writes them in parts.
+// partWriter writes one index of an SSTable. It is given the SSTable's rows in order, and writes the index in pieces (parts) that each
+// cover a range of rows.
 type partWriter interface {
 	add(id uint32, r *written)
 	// held returns the bytes that flush would free.
@@ -49,7 +50,8 @@ type partWriter interface {
 	finish() []part
 }
 
-// Of returns the indexes of a table. Vectors are only indexed in regular columns; others are compared one by one.
+// Of returns the storage-attached and SASI indexes of a table. Vectors are indexed only in regular columns. A search on any other vector
+// column compares the vectors one by one.
 func Of(t *schema.Table) (list []*Index) {
 	for _, def := range t.Indexes {
 		c := def.Column
@@ -83,7 +85,8 @@ func Find(list []*Index, name string) *Index {
 	return nil
 }
 
-// match returns the index of a list for a read's definition, or nil. A read may have an older or newer schema than the engine.
+// match returns the index in list that corresponds to the definition def, or nil. def comes from a read, whose schema may be older or
+// newer than the engine's.
 func match(list []*Index, def *schema.Index) *Index {
 	if x := Find(list, def.Name); x != nil && (x.Def == def || x.signature == signatureOf(def)) {
 		return x
@@ -104,7 +107,8 @@ type written struct {
 	terms []byte
 }
 
-// takes reports whether an index has entries for such a row.
+// takes reports whether the index has entries for rows like r. An index of partitions takes only the rows that represent a whole
+// partition, and any other index takes only regular rows.
 func (x *Index) takes(r *written) bool { return x.ofPartition() == (r.Clustering == nil) }
 
 // cells returns the values of the indexed column as cells.

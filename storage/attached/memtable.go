@@ -49,8 +49,8 @@ func (m *Memtable) change(f func([]*filling) []*filling) {
 	m.list.Store(new(f(slices.Clone(m.all()))))
 }
 
-// Define sets the indexes. Nobody writes meanwhile. empty says that the memtable has no rows; otherwise new indexes wait
-// for Fill.
+// Define sets the memtable's indexes. No write may run during the call. If empty is set, the memtable has no rows, so new indexes are
+// complete at once. Otherwise searches cannot use a new index until Fill has built it.
 func (m *Memtable) Define(indexes []*Index, empty bool) {
 	if len(indexes) == 0 && m.all() == nil {
 		return
@@ -71,7 +71,7 @@ func (f *filling) isSame(x *Index) bool {
 	return f.signature == x.signature && f.Def.Column.ID == x.Def.Column.ID
 }
 
-// of returns an index that has all rows, or nil.
+// of returns the memtable's instance of the index x if that instance covers all rows, and nil otherwise.
 func (m *Memtable) of(x *Index) *filling {
 	for _, f := range m.all() {
 		if f.isSame(x) && f.whole.Load() {
@@ -94,7 +94,8 @@ func (m *Memtable) Bloated(x *Index) bool {
 	return n > 2*f.filled+staleSlack
 }
 
-// Fill builds an index anew from the rows of the memtable, which open returns. Searches use the former one meanwhile.
+// Fill rebuilds an index from the memtable's rows, which it gets by calling open. Until Fill is done, searches use the previous version of
+// the index.
 func (m *Memtable) Fill(x *Index, open func() row.Source) error {
 	m.fills.Lock()
 	defer m.fills.Unlock()
@@ -131,7 +132,7 @@ type Scratch struct {
 	row     row.Row
 }
 
-// Add indexes a mutation that the memtable has.
+// Add adds a mutation to the indexes. The mutation must already be in the memtable.
 func (m *Memtable) Add(mutation *request.Mutation, s *Scratch) error {
 	list := m.all()
 	if len(list) == 0 {

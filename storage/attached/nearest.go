@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxHits is the most hits that a search takes from one source. If it needs more, nearly all hits are stale, and a scan is cheaper.
+	// maxHits is the most hits that a vector search takes from one memtable or file. If the search needs more, nearly all hits are for
+	// overwritten vectors, and a scan is cheaper.
 	maxHits = 1 << 15
 	// tieRows is how many extra rows are read while their scores tie with the last wanted row. Scores within the relative distance
 	// tieMargin count as tied. The statement then orders these rows by Cassandra's own arithmetic.
@@ -28,9 +29,9 @@ type hit struct {
 	score float32
 }
 
-// ranking yields the vectors of one memtable or part, the best first.
+// ranking yields the vectors of one memtable, or of one part of an index file, starting with the vector most similar to the query.
 type ranking struct {
-	// best returns the limit best vectors, and whether those are all.
+	// best returns up to limit of the most similar vectors, and reports whether there are no others.
 	best  func(limit int) (hits []vector.Hit, all bool)
 	entry func(at uint32) index.Entry
 	file  *File // nil for a memtable
@@ -40,7 +41,8 @@ type ranking struct {
 	all   bool
 }
 
-// vectorIndex returns the index for the read's Nearest, or nil if not all sources have one.
+// vectorIndex returns the vector index that serves the read's Nearest clause. It returns nil unless every memtable and SSTable of the
+// search has that index.
 func (s *Search) vectorIndex() *Index {
 	def := s.read.Table.AttachedOn(s.read.Nearest.Column, schema.TargetSimple)
 	if def == nil || s.err != nil || !s.usable || s.read.After != nil {
@@ -159,7 +161,8 @@ func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 			if r.limit >= maxHits {
 				return h, false
 			}
-			// The earlier hits come again, and the caller skips them. A wider beam may have found better ones.
+			// A search with a higher limit returns the earlier hits again, and the caller skips them. The list is read from its start
+			// because the wider search may have found better hits.
 			r.limit = max(4*r.limit, 2*wanted+4)
 			s.guardIn(r.file, func() { r.hits, r.all = r.best(r.limit) })
 		}

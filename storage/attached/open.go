@@ -49,8 +49,8 @@ type anyFile struct{}
 // Unchanged implements vfs.Witness.
 func (anyFile) Unchanged() error { return nil }
 
-// Open reads the directory of a file. The caller holds the result. A file of an earlier
-// version has only one checksum, so Open reads all of it.
+// Open opens an index file and reads its directory. The caller must release the result. A file that an older version wrote has only one
+// checksum, so Open reads the whole of such a file.
 func Open(fsys vfs.FS, dir, name string, o Options) (*File, error) {
 	in, err := o.Handles.Open(fsys, dir, name, anyFile{})
 	if err != nil {
@@ -153,7 +153,7 @@ func readFull(in vfs.File, b []byte, at int64) error {
 	return err
 }
 
-// sumPages checks a whole file against the checksum in its last four bytes. With keep it returns the checksums of its pages.
+// sumPages checks a whole file against the checksum in its last four bytes. If keep is set, it also returns the checksum of each page.
 func sumPages(in vfs.File, size int64, keep bool) ([]uint32, error) {
 	if size < footerSize {
 		return nil, errDamaged

@@ -26,8 +26,8 @@ const (
 	sumsPerPage, sumsPerBlob = pageBytes / 4, 16 * sumsPerPage
 )
 
-// pageSums says where the checksums of a file's pages are. A damaged checksum fails its page, so checksums need none of
-// their own.
+// pageSums says where the checksums of a file's pages are stored. The checksums need no checksum of their own, because a damaged one makes
+// the check of its page fail.
 type pageSums struct {
 	// Length is the number of bytes that the pages cover. It leaves out the last blob of checksums, and the directory.
 	Length int64
@@ -50,7 +50,7 @@ type pages struct {
 	taken []uint32
 }
 
-// stretch is some checked bytes of a file.
+// stretch is a run of bytes from a file that have passed their checksums.
 type stretch struct {
 	base int64
 	b    []byte
@@ -68,8 +68,8 @@ func (s *stretch) from(at int64) []byte {
 type use uint8
 
 const (
-	// searching puts the pages into the cache, because a search comes back to them. Of those that it reads ahead, it only
-	// adds what the cache wants.
+	// searching caches the pages that it needs, because a search comes back to them. A page that was only read ahead is cached only if the
+	// cache would admit it.
 	searching use = iota
 	// scanning is for vectors and graphs. It reads and caches a whole sheet of pages if the cache would admit it, and otherwise reads
 	// single pages.
@@ -80,12 +80,13 @@ const (
 	building
 )
 
-// window reads a file at any position. It remembers its last page, and reads ahead once it has missed pages in a row. What
-// it returns is valid until its next call. It is for one goroutine.
+// window reads a file at any position. It remembers the last page, and reads ahead after consecutive pages were missing from the cache.
+// The bytes that it returns are valid until its next call. A window is for one goroutine.
 type window struct {
 	*pages
 	use use
-	// last is a page of the cache or the pages in run. joined has bytes that cross from one page to the next.
+	// last is the data that was accessed last: a cached page, or the pages in the buffer run. joined is a copy of bytes that cross a page
+	// boundary.
 	last, joined stretch
 	run          []byte
 	// next is the page after the last read from the disk, and ahead the number of pages in that read.
@@ -100,7 +101,7 @@ func (w *window) open(p *pages, u use) {
 	*w = window{pages: p, use: u, run: w.run[:0], joined: stretch{b: w.joined.b[:0]}}
 }
 
-// bytes returns n or more bytes from a position. It panics if they are damaged, so it belongs under File.guard.
+// bytes returns at least n bytes from the offset at. It panics if they are damaged, so call it only within File.guard.
 func (w *window) bytes(at int64, n int) []byte {
 	if b := w.last.from(at); len(b) >= n {
 		return b
@@ -179,7 +180,8 @@ func (w *window) piece(at, until int64) ([]byte, error) {
 	return w.last.from(at), nil
 }
 
-// sheet returns a sheet from the cache, or nil. With mayRead it reads a missing one that the cache wants.
+// sheet returns the n-th sheet (a run of sheetPages pages) from the cache, or nil. If mayRead is set, it reads a missing sheet from the
+// disk, provided that the cache would admit it.
 func (w *window) sheet(n int64, mayRead bool) ([]byte, error) {
 	if b := w.cache.Page(w.id, firstSheet+n); b != nil || !mayRead || !w.cache.Wants(w.id, firstSheet+n, sheetBytes) {
 		return b, nil
@@ -192,7 +194,8 @@ func (w *window) sheet(n int64, mayRead bool) ([]byte, error) {
 	return b, nil
 }
 
-// load reads and checks the needed pages from first on, and more if the window moves through the file in order.
+// load reads and checks the given number of pages, starting at the page number first. It also reads ahead if the window is moving through
+// the file in order.
 func (w *window) load(first, needed int64) error {
 	inOrder := w.ahead > 0 && first == w.next && w.use != sampling
 	if w.ahead *= 2; !inOrder {
@@ -234,7 +237,7 @@ func (w *window) offerRun() {
 // alignedBytes returns memory whose address suits all numbers.
 func alignedBytes(n int) []byte { return make([]byte, n, (n+15)&^15) }
 
-// readPages fills p with the pages from one on, and checks them.
+// readPages fills p with consecutive pages, starting at the given page number, and verifies their checksums.
 func (w *window) readPages(p []byte, page int64) error {
 	if err := w.readAt(p, page*pageBytes); err != nil {
 		return err

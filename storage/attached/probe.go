@@ -12,9 +12,10 @@ import (
 type probe struct {
 	index *Index
 	spans []span
-	// ranged says that the one span comes from bounds on a single value, so further bounds narrow it.
+	// ranged says that the probe has a single span, which comes from inequalities on a single value. Further inequalities can narrow that
+	// span.
 	ranged bool
-	// count estimates the entries.
+	// count is the estimated number of index entries that the probe finds.
 	count int
 }
 

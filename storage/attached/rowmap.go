@@ -17,7 +17,7 @@ import (
 //	prints   one for each row
 const (
 	blockRows = 16
-	// rowPartBytes is the size at which a part ends.
+	// rowPartBytes is the size in bytes at which the writer ends one part of the row map and begins the next.
 	rowPartBytes = 1 << 20
 	// sampleRows is the number of rows for which tokenSamples has one token.
 	sampleRows = 16 * blockRows
@@ -94,7 +94,7 @@ func (f *File) rowCount() uint32 {
 	return f.Rows[len(f.Rows)-1].End
 }
 
-// seek returns the place of a row in its part.
+// seek selects the part of the row map that contains the row id, and returns the row's position within that part.
 func (m *rowMap) seek(id uint32) uint32 {
 	if m.part == nil || id < m.part.First || id >= m.part.End {
 		parts := m.file.Rows
@@ -103,8 +103,8 @@ func (m *rowMap) seek(id uint32) uint32 {
 	return id - m.part.First
 }
 
-// printsFrom returns the print of a row and of any number of rows after it. If that takes a read, it reads those up to
-// before the row end too.
+// printsFrom returns the prints (32-bit hashes of primary keys) of the row id and of any number of following rows. If it has to read from
+// the disk, the read covers the prints of the rows in [id, end).
 func (m *rowMap) printsFrom(id, end uint32) []uint32 {
 	i := m.seek(id)
 	at, left := m.part.Blobs[2][0]+4*int64(i), m.part.End-id
@@ -159,8 +159,8 @@ func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after ui
 	return before, before + min(sampleRows, p.End-before)
 }
 
-// search returns the first id for which reached is true. It is true for all later ones. It must be false for the rows whose
-// tokens have a lower prefix than the given one, and true for those with a higher one.
+// search returns the first row id for which the predicate reached is true. Once true, the predicate must be true for all later rows. It
+// must be false for rows whose token prefix is below the given prefix, and true for rows whose token prefix is above it.
 func (m *rowMap) search(prefix uint64, reached func(index.Entry) bool) uint32 {
 	low, high := uint32(0), m.file.rowCount()
 	if high > 0 && m.file.Rows[0].Tokens != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// ErrDropped fails a search whose index was dropped under it.
+// ErrDropped is returned by a search whose index was dropped while the search was running.
 var ErrDropped = errors.New("the index was dropped")
 
 // Sources holds the indexes of a table at one moment.
@@ -27,14 +27,14 @@ type Sources struct {
 	Files []*File
 }
 
-// Release ends the holds on the files.
+// Release drops the references to the index files.
 func (s *Sources) Release() {
 	for _, f := range s.Files {
 		f.Release()
 	}
 }
 
-// Have reports whether all sources have an index.
+// Have reports whether every memtable and every SSTable in s has the index x.
 func (s *Sources) Have(x *Index) bool {
 	return !slices.ContainsFunc(s.Memtables, func(m *Memtable) bool { return !m.Has(x) }) &&
 		!slices.ContainsFunc(s.Files, func(f *File) bool { return !f.Has(x) })
@@ -56,7 +56,7 @@ type Search struct {
 	read    *request.Read
 	span    request.KeyRange
 	start   index.Entry
-	// windows has the row ids of each file that are in the span.
+	// windows holds, for each index file, the range of row ids that the read covers.
 	windows [][2]uint32
 	usable  bool
 	// driver is the probe that yields the candidates, or nil if no probe is worth its cost. others holds the remaining probes, sorted by
@@ -78,7 +78,8 @@ type Search struct {
 	vectorBytes int
 }
 
-// NewSearch plans a read of a range or of one partition. It takes over the holds of sources. The caller must call Close.
+// NewSearch plans the index search for a read of a range or of one partition. It takes over the references to the index files in sources.
+// The caller must call Close.
 func NewSearch(sources Sources, r *request.Read) *Search {
 	s := &Search{sources: sources, read: r, span: r.Range, paid: r.Memory.Tab()}
 	if r.Keys != nil {
@@ -103,7 +104,7 @@ func NewSearch(sources Sources, r *request.Read) *Search {
 	for _, p := range probes {
 		s.count(p)
 	}
-	// A partition may have any number of rows, so an index of rows is taken first.
+	// Prefer an index that finds rows to an index that finds partitions, because a partition may have any number of rows.
 	slices.SortStableFunc(probes, func(a, b *probe) int { return cmp.Compare(a.weight(), b.weight()) })
 	if len(probes) > 0 && s.err == nil {
 		s.driver = probes[0]
@@ -164,7 +165,7 @@ func (s *Search) windowRows() (n int) {
 	return lists.Sum(s.windows, func(w [2]uint32) int { return int(w[1] - w[0]) })
 }
 
-// count estimates the entries of a probe in the memtables, and in the parts that the windows touch.
+// count estimates how many index entries the lookup p finds in the memtables, and in those parts of the index files that the read covers.
 func (s *Search) count(p *probe) {
 	p.count += lists.Sum(s.sources.Memtables, func(m *Memtable) int { return s.termMemory(m, p).count(p.spans) })
 	for i, f := range s.sources.Files {
@@ -188,7 +189,7 @@ func (s *Search) termMemory(m *Memtable, p *probe) *termMemory {
 	return &termMemory{termKind: termKind{p.index}}
 }
 
-// rows estimates the rows among which the driver's entries were counted.
+// rows estimates the total number of rows among which the entries of s.driver, the lookup that yields the candidates, were counted.
 func (s *Search) rows() (n int) {
 	for _, m := range s.sources.Memtables {
 		entries, _ := s.termMemory(m, s.driver).size()
@@ -244,7 +245,8 @@ func (s *Search) use(x *Index) {
 	}
 }
 
-// sift adds the sieve of a probe. The more rows are tested, the larger it must be to let few pass by chance.
+// sift builds a Bloom filter (sieve) of the rows that the lookup p finds, and adds it to the search. The more rows will be tested, the
+// larger the filter must be to keep false positives few.
 func (s *Search) sift(p *probe, tested int) {
 	into := newSieve(max(p.count, tested/64))
 	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {

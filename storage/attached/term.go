@@ -19,13 +19,13 @@ import (
 // never has a smaller term. Different values may share one, because each candidate is tested again.
 
 const (
-	// maxTerm is the most bytes of a term. A longer one keeps keptBytes and gets a checksum of the whole.
+	// maxTerm is the maximum length of a term in bytes. A longer term is cut to keptBytes, followed by a checksum of the whole term.
 	maxTerm   = 64
 	keptBytes = maxTerm - 4
 	// gram is the length in bytes of the n-grams in an index for substring search. A text longer than maxGrammed has too many n-grams. It
 	// gets the empty term instead, and is a candidate for every search.
 	gram, maxGrammed = 4, 4 << 10
-	// maxDigits is how many digits of a decimal or varint count.
+	// maxDigits is the number of leading digits of a decimal or varint that go into its term.
 	maxDigits = 18
 )
 
@@ -59,7 +59,7 @@ func appendTerm(dst []byte, t *types.Type, v []byte) (out []byte, exact bool) {
 	return shorten(dst, n), len(v) < maxTerm
 }
 
-// shorten bounds the term that begins at start.
+// shorten limits the term b[start:] to maxTerm bytes.
 func shorten(b []byte, start int) []byte {
 	if len(b)-start < maxTerm {
 		return b
@@ -67,7 +67,7 @@ func shorten(b []byte, start int) []byte {
 	return binary.BigEndian.AppendUint32(b[:start+keptBytes], crc32.Checksum(b[start:], castagnoli))
 }
 
-// appendFloat orders as Java does: -0 before 0, and each NaN last.
+// appendFloat appends the term of a floating-point number. The terms sort as in Java: -0 comes before 0, and every NaN comes last.
 func appendFloat(dst, v []byte) []byte {
 	n := len(dst)
 	switch dst = append(dst, v...); {
@@ -220,7 +220,7 @@ func (k termKind) eachOfValue(r *written, v []byte, yield func([]byte)) {
 	}
 }
 
-// span holds the terms from low to before high. A nil high has no limit.
+// span is the range of terms [low, high). If high is nil, the range has no upper limit.
 type span struct{ low, high []byte }
 
 // after returns the least term that is greater than term.

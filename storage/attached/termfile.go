@@ -28,7 +28,7 @@ const (
 	listedRows = 256
 	// maxHead is an upper bound on the encoded size of a term, without the ids of its rows.
 	maxHead = maxTerm + 32
-	// batchRows is the number of prints that are asked for at once.
+	// batchRows is the number of rows whose prints (32-bit hashes of primary keys) are fetched at once.
 	batchRows = 32
 )
 
@@ -145,7 +145,7 @@ type termReader struct {
 	at, end int64
 	buf     [maxTerm]byte
 	n       int // bytes of the term
-	// before is the number of entries before the term, and count its own.
+	// before is the number of index entries that precede the current term, and count is the number of entries of that term.
 	before, count int
 	// ids locates the term's row ids in the file. If the term has a single row, its id is in only instead.
 	ids  blob
@@ -191,7 +191,8 @@ func (r *termReader) next() bool {
 	return true
 }
 
-// begin goes to the term at an offset in the part. Unless that begins a block, buf must hold the term already.
+// begin moves the reader to the term at an offset in the index part. Terms are prefix-compressed, so r.buf must already hold the term
+// unless it is the first of its block.
 func (r *termReader) begin(offset, before uint32) bool {
 	r.at, r.before, r.count = r.Blobs[0][0]+int64(offset), int(before), 0
 	return r.next()
@@ -268,7 +269,8 @@ func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.
 func (r *termReader) rows(spans []span) *roaring.Bitmap {
 	var sets []*roaring.Bitmap
 	var few []uint32
-	// dense is a plain bitset. It takes over from few once sorting the ids would take longer than clearing and scanning it.
+	// dense is a plain bitset. It replaces the slice few once sorting the ids in that slice would take longer than clearing and scanning
+	// the bitset.
 	var dense []uint64
 	r.each(spans, func(id uint32) {
 		if dense == nil && len(few) < int(r.End-r.First)>>9 {
@@ -307,7 +309,7 @@ type fileCursor struct {
 	ids   roaring.IntPeekable
 	batch []uint32
 	buf   [batchRows]uint32
-	// prints has those of the rows in buf, if sifted says that they were read.
+	// prints holds the primary key hashes of the rows in buf. It is valid only if sifted is set.
 	prints [batchRows]uint32
 	sifted bool
 	filled int // of buf
@@ -372,7 +374,8 @@ func (p *part) mayHave(spans []span) bool {
 	return slices.ContainsFunc(spans, func(in span) bool { return !p.Guide.excludes(in) })
 }
 
-// addPrints adds the prints of the rows that a probe finds among some ids of a file.
+// addPrints adds to a Bloom filter (sieve) the primary key hashes of the rows that the lookup p finds among the file's row ids in [first,
+// end).
 func (r *termReader) addPrints(f *File, p *probe, first, end uint32, into *sieve) {
 	rows, parts := f.rowMap(), f.Indexes[p.index.signature]
 	var ids, prints [batchRows]uint32

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/slab"
 )
 
-// shardBits is how many bits of the token choose the shard. So writers rarely meet, and a search sorts a shard at a time.
+// shardBits is the number of token bits that choose the shard of a memtable's index. With shards, writers rarely contend for a lock, and a
+// search has to sort only one shard at a time.
 const shardBits = 3
 
 // termMemory is the term index of a memtable.
@@ -85,7 +86,8 @@ func (m *termMemory) size() (entries int, bytes int64) {
 	return entries, bytes
 }
 
-// walk calls yield with the entries of a shard in a span, until it returns false. from is a position within the first term.
+// walk calls yield for each of a shard's entries in a span of terms, until yield returns false. The parameter from is the position at
+// which to start among the entries of the first term.
 func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(ref slab.Ref) bool) {
 	if in.endsBefore(in.low) {
 		return
@@ -167,7 +169,8 @@ func (c *memoryCursor) next() (p position, ok bool) {
 	}
 }
 
-// gather fills found. The entries of one term are in order already, so they are taken a page at a time.
+// gather loads the cursor's next entries into its list found. The entries of a single term are already in order, so they are loaded one
+// page at a time.
 func (c *memoryCursor) gather() {
 	s, start := &c.shards[c.shard], c.search.start.Token.Prefix
 	point := len(c.spans) == 1 && c.spans[0].isPoint()

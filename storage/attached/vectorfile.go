@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vector"
 )
 
-// vectorReader reads the vectors and the graph of one part at a time, under the guard of its file. It implements
+// vectorReader reads the vectors and the search graph of an index file, one part at a time. Use it only within File.guard. It implements
 // vector.Source, and is for one goroutine.
 type vectorReader struct {
 	file *File
@@ -53,7 +53,7 @@ func (r *vectorReader) point(p *pages, u use) {
 	r.rows.file, r.rows.part = r.file, nil
 }
 
-// release puts the reader back, without what would keep a file or its pages alive.
+// release returns the reader to its pool, after clearing the references that would keep a file or its pages alive.
 func (r *vectorReader) release() {
 	r.file, r.part, r.loaded = nil, nil, false
 	r.point(nil, searching)
@@ -132,7 +132,7 @@ type gap struct {
 	err         error
 }
 
-// gapBytes bounds a gap of several items. A disk reads that much as fast as one page.
+// gapBytes is the largest read that fetches several uncached items together. A disk reads that many bytes as fast as one page.
 const gapBytes = 4 * pageBytes
 
 // Items implements vector.Source.

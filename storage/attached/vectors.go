@@ -22,7 +22,7 @@ type graphBlobs struct {
 	NoTwins bool `json:",omitempty"`
 }
 
-// shape is what a file must know of a part with vectors.
+// shape is the description of a vector index part that is stored in the index file's directory.
 type shape struct {
 	Metric vector.Metric
 	Dim    int

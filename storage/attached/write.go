@@ -39,7 +39,7 @@ const stepRows = 1024
 
 const writeBuffer = 64 << 10
 
-// writer appends blobs to a file. Its first error stays.
+// writer appends blobs (runs of bytes) to an index file. It remembers the first error that occurs.
 type writer struct {
 	*Build
 	out *bufio.Writer
@@ -120,7 +120,8 @@ func (w *writer) finish(d *directory) error {
 	return cmp.Or(err, w.out.Flush())
 }
 
-// ErrRenumbered says that Build.Old has other row ids, as after a column was dropped. The build must do without it.
+// ErrRenumbered says that the previous index file, Build.Old, gives the rows different ids, as happens after a column was dropped. The
+// build must be repeated without that file.
 var ErrRenumbered = errors.New("the rows have other numbers than in the former index file")
 
 // Write writes the index file. It builds no new graphs for vectors, because that takes much longer than the rest. WriteGraphs adds them

@@ -42,8 +42,8 @@ const (
 	maxSegment     = 8 << 20
 	// maxPending is the number of unwritten bytes from which writers wait.
 	maxPending = 4 << 20
-	// decidedReserve is how many bytes writes that are already decided may add beyond Options.Space. It is far more than the writes that
-	// are under way when the log becomes full.
+	// decidedReserve is the number of bytes by which the log may exceed Options.Space for writes that the cluster has already decided on.
+	// It is far more than the size of the writes that are under way when the log becomes full.
 	decidedReserve = 256 << 20
 )
 
@@ -175,7 +175,7 @@ func (l *Log) Start(end uint64) error {
 	return l.roll()
 }
 
-// Admit returns why no change may be added now. It waits if the disk is behind.
+// Admit returns an error if no change may be added now. It waits if too many changes have not been written to the disk yet.
 func (l *Log) Admit() error { return l.admit(l.opts.Space) }
 
 // AdmitDecided returns why a change that the cluster has already decided on cannot be added now. Unlike Admit, it lets the log exceed
@@ -194,7 +194,8 @@ func (l *Log) admit(space int64) error {
 	return nil
 }
 
-// Add adds a result of Encode. place appends its record to the commit log and returns the position.
+// Add adds the changes in body, which is a result of Encode. It calls the function place, which must append the corresponding record to
+// the commit log and return the record's position.
 func (l *Log) Add(body []byte, place func() (uint64, error)) error {
 	l.adding.Lock()
 	defer l.adding.Unlock()

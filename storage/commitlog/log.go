@@ -34,7 +34,7 @@ const (
 	DefaultWindow = time.Second
 	// writeDelay is the longest time that a periodic append stays in the buffer if nobody calls Flush.
 	writeDelay = 100 * time.Millisecond
-	// A buffer of writeBytes is written at once. At maxBuffered bytes, appends wait.
+	// The buffer is written as soon as it holds writeBytes bytes. Appends wait while it holds maxBuffered bytes.
 	writeBytes  = 256 << 10
 	maxBuffered = 16 << 20
 	// fillStep is the largest step, in bytes, in which a segment is filled with zeros ahead of the records.
@@ -141,7 +141,7 @@ type Log struct {
 	// The following fields belong to the syncer goroutine. taken is the sequence number after the last record that it has seen. crowd
 	// estimates the number of concurrent writers: the records made durable by the last sync plus those that arrived meanwhile.
 	taken, crowd uint64
-	// hasty is the number of coming syncs that will not wait for more writers, if there are few writers.
+	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
 	hasty int
 	// sealed is the id of the newest segment whose header has a seal, which says that all earlier segments are on disk.
 	sealed uint64
@@ -162,7 +162,7 @@ type file struct {
 	filled  int // end of the zeros after them
 }
 
-// syncPoint completes with a sync; err is then its result.
+// syncPoint lets writers wait for one sync of the log. When that sync has ended, err holds its result.
 type syncPoint struct {
 	done chan struct{}
 	err  error
@@ -170,7 +170,7 @@ type syncPoint struct {
 
 func newSyncPoint() *syncPoint { return &syncPoint{done: make(chan struct{})} }
 
-// Commit tells when an append is durable.
+// Commit lets the caller of an append wait until the record is durable.
 type Commit struct{ point *syncPoint }
 
 // Wait returns when the append is as durable as the mode promises, or with the error that prevents it.

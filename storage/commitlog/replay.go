@@ -73,7 +73,7 @@ func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (S
 	return stats, nil
 }
 
-// advice says how to start with a log that does not fit the other files.
+// advice returns instructions for the operator on how to start a node whose commit log does not match its other files.
 func (l *Log) advice() string {
 	return "If the log is damaged, or it or the data were put back from a copy, move all files out of " + l.dir + ": that gives up the writes which were not flushed"
 }
@@ -184,7 +184,7 @@ func (l *Log) header(id uint64) (first uint64, ok bool, err error) {
 	return first, ok, nil
 }
 
-// begin returns a segment's header, or what there is of it.
+// begin returns the bytes of a segment's header. It returns fewer bytes if the file is shorter than a header.
 func (l *Log) begin(id uint64) ([]byte, error) {
 	f, err := l.fs.Open(path.Join(l.dir, segmentName(id)))
 	if err != nil {
@@ -210,8 +210,8 @@ type replayer struct {
 	next   uint64 // expected sequence number; 0 before the first segment
 }
 
-// segment replays one segment. there is false if this segment and all later ones must be deleted. That happens when a power failure has
-// lost the beginning of this segment, or records before it.
+// segment replays one segment. The result named there is false if this segment and all later ones must be deleted. That happens when a
+// power failure has lost the beginning of this segment, or records before it.
 func (r *replayer) segment(id uint64) (there bool, err error) {
 	name := segmentName(id)
 	f, err := r.log.fs.Open(path.Join(r.log.dir, name))
@@ -272,7 +272,8 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	return true, nil
 }
 
-// synced reports whether a segment is known to have been on disk at pos, where there is no valid record.
+// synced is called for an offset pos at which a segment has no valid record. It reports whether the segment is known to have been synced
+// beyond that offset, which means that the segment is damaged.
 func (r *replayer) synced(b []byte, id uint64, pos int) bool {
 	if id < r.log.sealed {
 		return true

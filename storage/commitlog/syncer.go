@@ -43,8 +43,8 @@ func (l *Log) runBatch() {
 	}
 }
 
-// If waiting for fewer than fewWriters writers took longer than a sync, the next hastySyncs syncs do not wait when there are so few
-// writers.
+// Waiting for more writers before a sync does not always pay off. If such a wait for fewer than fewWriters writers took longer than a
+// sync, the next hastySyncs syncs skip the wait, as long as the writers stay that few.
 const (
 	fewWriters = 8
 	hastySyncs = 100
@@ -95,7 +95,7 @@ func (l *Log) awaitWork() bool {
 	}
 }
 
-// awaitWindow sleeps until the window after last is over, a sync is requested, or the log closes.
+// awaitWindow sleeps until the group commit window that began at the time last is over, a sync is requested, or the log closes.
 func (l *Log) awaitWindow(last time.Time) {
 	timer := time.NewTimer(l.opts.Window - time.Since(last))
 	defer timer.Stop()
@@ -382,7 +382,8 @@ func (l *Log) sync() error {
 	return nil
 }
 
-// seal seals a segment if necessary. All earlier segments are on disk.
+// seal marks in a segment's header that all earlier segments are on disk, unless the segment already has that mark. The caller must have
+// synced the earlier segments.
 func (l *Log) seal(f *file) error {
 	if f.segment <= l.sealed {
 		return nil

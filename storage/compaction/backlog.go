@@ -79,7 +79,7 @@ func (m *Manager) backlogLocked(st *member) int {
 		st.backlog.known = false
 		return 0
 	}
-	// A store stays due while it waits for a slot, but not once its strategies have found nothing to do.
+	// A store stays in m.due while it waits for a free task slot. It leaves m.due once its strategies have found nothing to compact.
 	working := m.due[t.ID] || st.background > 0
 	v, strategies := m.inventoryLocked(st), m.strategiesLocked(st)
 	return st.backlog.update(lists.Sum(strategies.groups(v), func(g group) int { return g.strategy.Backlog(g.inventory) }), working)

@@ -127,8 +127,8 @@ func inside(t *Table, ranges []token.Range) bool {
 	})
 }
 
-// keptOf uses the index of an SSTable to report whether all of its partitions are in the ranges, or none. The first and last key are not
-// enough: with many tokens per node, an SSTable spans the ranges of other nodes even if it has no data in them.
+// keptOf uses the index of an SSTable to report whether all of its partitions are in the ranges, and whether none is. The first and last
+// key are not enough: with many tokens per node, an SSTable spans the ranges of other nodes even if it has no data in them.
 func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	p, err := token.ByClass(l.Reader.Statistics().Partitioner)
 	// token.Ranges cannot express whether they contain the minimum token.
@@ -139,7 +139,8 @@ func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	return err == nil && share == 1, err == nil && share == 0
 }
 
-// inParallel calls f for each number below n, in order, on at most workers goroutines. It returns when all calls have.
+// inParallel calls f for each number below n, in order, on at most the given number of worker goroutines. It returns when all calls have
+// returned.
 func inParallel(n, workers int, f func(i int)) {
 	next := make(chan int)
 	var wait sync.WaitGroup

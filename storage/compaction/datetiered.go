@@ -19,7 +19,8 @@ type dateTiered struct {
 // target is a time window: all timestamps that, divided by size, give position.
 type target struct{ size, position, limit int64 }
 
-// older returns the window before t. Where enough windows of this size form the next larger one, it returns that.
+// older returns the time window before t. At a point where enough windows of t's size add up to a window of the next larger size, it
+// returns that larger window.
 func (t target) older(base int64) target {
 	if t.position%base > 0 || t.size*base > t.limit {
 		return target{t.size, t.position - 1, t.limit}

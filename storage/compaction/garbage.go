@@ -6,9 +6,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// garbage is a source that drops the data which SSTables outside of the task make obsolete. Their deletions always count. If cells is set,
-// their newer versions of cells count too. Identical data is kept, because two SSTables that are rewritten at the same time could
-// otherwise both drop it. Source: org.apache.cassandra.db.compaction.CompactionIterator.GarbageSkipper.
+// garbage is a row source that drops data which is made obsolete by SSTables outside of the task. Deletions in those SSTables always make
+// data obsolete. If the field cells is set, so do newer versions of cells. Identical data is kept, because two SSTables that are rewritten
+// at the same time could otherwise both drop it. Source: org.apache.cassandra.db.compaction.CompactionIterator.GarbageSkipper.
 type garbage struct {
 	src    row.Source
 	layout *row.Layout
@@ -173,7 +173,7 @@ func (g *garbageRows) step(order int) *row.Unfiltered {
 	return out
 }
 
-// hold copies what out shares with its source, which is about to advance.
+// hold copies the memory that the item out shares with the iterator it came from, because that iterator is about to advance.
 func (g *garbageRows) hold(out *row.Unfiltered) {
 	if out.Row != nil {
 		out.Row = out.Row.Clone()
@@ -202,8 +202,8 @@ func (g *garbageRows) compare(a, b *row.Unfiltered) int {
 	return row.CompareCuts(t, a.Marker.Cut, b.Marker.Cut)
 }
 
-// row returns what remains of the row x after dropping the data that by and over make obsolete, or nil if nothing remains. by is the same
-// row in the other SSTables, or nil. over is their deletion that covers the row.
+// row returns what remains of the row x after its obsolete data is dropped, or nil if nothing remains. The parameter by is the same row in
+// the SSTables outside of the task, or nil. The parameter over is the deletion in those SSTables that covers the row.
 func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	if over.IsLive() && by == nil {
 		return x
@@ -237,7 +237,8 @@ func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	return out
 }
 
-// complexOf returns the deletion that covers a multi-cell column: either over or the column's deletion in the row by, whichever is newer.
+// complexOf returns the deletion that covers a multi-cell column. That is the newer of two deletions: the parameter over, and the column's
+// own deletion in the given row.
 func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Deletion {
 	if by != nil {
 		for _, c := range by.Complex {
@@ -249,7 +250,7 @@ func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Delet
 	return over
 }
 
-// replaced reports whether by has a different cell for the same column and path that wins over c.
+// replaced reports whether the given row has a different cell for the same column and path that wins over the cell c.
 func replaced(by *row.Row, c *row.Cell) bool {
 	if by == nil {
 		return false

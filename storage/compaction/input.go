@@ -23,7 +23,7 @@ type input struct {
 // positioned is a scan that reports how many uncompressed bytes it has read.
 type positioned interface{ Position() int64 }
 
-// All inputs of a task together read ahead aheadBytes, but each at least minAhead and at most maxAhead.
+// The inputs of a task share a read-ahead of aheadBytes. Each input gets at least minAhead and at most maxAhead bytes of it.
 const (
 	aheadBytes = 8 << 20
 	maxAhead   = 256 << 10

@@ -22,8 +22,7 @@ type Job struct {
 	kind   Kind
 	store  Store
 	tables []string
-	// total is the size of the current step's inputs on disk, and completed is how much of that has been read. past is the input size of
-	// the finished steps, and planned is the input size of all steps. All are in bytes.
+	// started is the time at which the job started.
 	started time.Time
 	// These four fields count bytes of input SSTables on disk. total is the input of the current step, and completed is the part of it
 	// that is done. past is the input of the steps that have ended, and planned is the input of all steps.

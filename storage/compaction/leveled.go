@@ -133,7 +133,7 @@ func (s *leveled) leveledTask(v *Inventory, picked []*Table, level int) *Task {
 	return t
 }
 
-// tierL0 merges level 0 SSTables by size if there are more than least. The result stays in level 0.
+// tierL0 returns a task that merges SSTables of level 0 by size, if their number exceeds the parameter least. The output stays in level 0.
 func (s *leveled) tierL0(v *Inventory, l *levels, least int) *Task {
 	if len(l[0]) <= least {
 		return nil
@@ -270,8 +270,8 @@ func (s *leveled) smallest(tables []*Table) (worth []*Table) {
 	return worth
 }
 
-// nextLevel returns the output level of picked: the next level if all are from the same one, otherwise the highest of
-// them. A small amount of data from level 0 stays there.
+// nextLevel returns the level for the output of the picked SSTables. If they are all from one level, that is the next level. Otherwise it
+// is the highest of their levels. A small amount of data from level 0 stays in level 0.
 func (s *leveled) nextLevel(l *levels, picked []*Table) int {
 	low, high, set := maxLevels, 0, setOf(picked)
 	for n, tables := range l {
@@ -288,9 +288,9 @@ func (s *leveled) nextLevel(l *levels, picked []*Table) int {
 	return high
 }
 
-// feed adds an SSTable of the highest level to picked if that level was not compacted for long, and one lies within the
-// tokens being compacted. Otherwise a level that has become too small would never shrink further.
-// Source: LeveledManifest.getOverlappingStarvedSSTables.
+// feed adds an SSTable of the highest level to the picked SSTables, if that level has not been compacted for a long time and has an
+// SSTable within the tokens being compacted. Otherwise a level that has become too small would never shrink further. Source:
+// LeveledManifest.getOverlappingStarvedSSTables.
 func (s *leveled) feed(v *Inventory, l *levels, to int, picked []*Table) []*Table {
 	for n := 1; n < maxLevels; n++ {
 		s.rounds[n]++

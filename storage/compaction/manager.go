@@ -37,7 +37,8 @@ type Options struct {
 	Bootstrapping func() bool
 	// PurgeLimit can keep tombstones for longer than gc_grace_seconds.
 	PurgeLimit PurgeLimit
-	// LongestTTL returns the longest TTL that a table's values have had. Without it expired data wait as tombstones do.
+	// LongestTTL returns the longest TTL that a table's values have had. If LongestTTL is nil, expired data are kept for as long as
+	// tombstones are.
 	LongestTTL func(table schema.UUID) int32
 	// Obsolete, unless nil, returns a predicate for the rows of a table that need not be kept. It returns nil if all rows must be kept.
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
@@ -188,7 +189,7 @@ func (m *Manager) Remove(table schema.UUID) {
 	defer m.mu.Unlock()
 	delete(m.stores, table)
 	delete(m.damaged, table)
-	// The loop must end the slowing of the table's writes, if there is any.
+	// Wake the manager's loop, so that it stops slowing the table's writes if they were being slowed.
 	wake.Up(m.wake)
 	m.stopJobsLocked(table, fmt.Errorf("%w: the table was dropped", ErrStopped))
 }

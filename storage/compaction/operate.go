@@ -215,9 +215,9 @@ func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want
 	})
 }
 
-// Anticompact marks the data that some SSTables have in the ranges as repaired, at a time in Unix milliseconds. whole maps the id of each
-// SSTable to whether all its data is in the ranges. An SSTable that also has other data is split. Source:
-// CompactionManager.performAnticompaction.
+// Anticompact marks the data that some SSTables have in the ranges as repaired, at a time in Unix milliseconds. The map named whole has
+// the id of each of these SSTables, and says whether all of its data is in the ranges. An SSTable that also has other data is split.
+// Source: CompactionManager.performAnticompaction.
 func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[string]bool, ranges []token.Range, at int64) error {
 	return m.operate(ctx, table, false, 0, func(v *Inventory, _ *Strategies) (tasks []*Task) {
 		for _, t := range v.free() {

@@ -21,7 +21,7 @@ type output struct {
 	store Store
 	task  *Task
 	opts  sstable.WriterOptions
-	// needs is what the data of all inputs together needs of the SSTable format.
+	// needs says which features of the SSTable format the data of the inputs require.
 	needs sstable.Needs
 
 	w    *sstable.Writer
@@ -79,7 +79,8 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 	return o
 }
 
-// encodingOf returns the minimums over all inputs of the values that times are encoded relative to.
+// encodingOf returns the base values to which the output's timestamps and other times are encoded as differences. Each is the minimum over
+// all inputs.
 func encodingOf(inputs []Live) sstable.EncodingStats {
 	var e sstable.EncodingStats
 	for i, in := range inputs {

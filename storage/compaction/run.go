@@ -140,7 +140,7 @@ func (m *Manager) open(s Store, t *Task) (inputs []Live, expired []*Table, relea
 	return inputs, stillExpired(moment, t, m.grace(s.Schema())), moment.Keep(inputs), nil
 }
 
-// find returns the inputs as live SSTables of a moment. It fails if one is missing or unreadable.
+// find looks up the task's inputs among the live SSTables in a state of the store. It fails if an input is missing or unreadable.
 func find(moment Moment, inputs []*Table) ([]Live, error) {
 	byID := map[string]Live{}
 	for _, l := range moment.Tables() {
@@ -254,7 +254,8 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	bounds := newPurgeBounds(s, tables)
 	defer bounds.close()
 	var src row.Source = metered{mt}
-	// These bounds are separate, because what is read from other SSTables must stay valid as long as the partition.
+	// Use a second purgeBounds here, because the data read from SSTables outside of the task must stay valid for as long as the current
+	// partition does.
 	others := newPurgeBounds(s, tables)
 	defer others.close()
 	if t.Provide != ProvideNone {

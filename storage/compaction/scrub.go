@@ -121,8 +121,8 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	defer src.Close()
 	var order merge.CheckedRows
 	damaged = map[int64]bool{}
-	// last is the token of the last intact partition, and sound is the different token before it. A damaged partition may share the token
-	// last, so a lost range begins at sound.
+	// The variable last is the token of the last intact partition, and the variable sound is the nearest different token before it. A
+	// damaged partition may have the same token as the last intact one, so a lost range begins at the earlier token.
 	var sound, last token.Token
 	seen := 0 // damaged partitions before the last sound one
 	for p := src.Next(); p != nil; p = src.Next() {

@@ -81,9 +81,10 @@ next:
 	return out
 }
 
-// interesting chooses a bucket to compact, and returns at most most of its SSTables. Among the buckets with at least least SSTables, it
-// chooses the one whose SSTables are smallest. It returns nil if no bucket has enough. Source:
-// SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not count.
+// interesting chooses a bucket to compact, and returns its SSTables. The parameter least is the minimum number of SSTables that a bucket
+// must have, and the parameter most is the maximum number to return. Among the eligible buckets, the one with the smallest SSTables is
+// chosen. The result is nil if no bucket is eligible. Source: SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an
+// SSTable is read does not count.
 func (o *options) interesting(buckets []*bucket, least, most int) []*Table {
 	var best []*Table
 	var bestAverage int64
@@ -103,7 +104,8 @@ func (s *sizeTiered) Backlog(v *Inventory) int {
 	return depth(s.o.mergeable(v.free(), s.o.minThreshold))
 }
 
-// mergeable returns the SSTables of all buckets that are large enough to compact. least is the smallest such number of SSTables.
+// mergeable returns the SSTables of all buckets that are large enough to compact. The parameter least is the minimum number of SSTables in
+// such a bucket.
 func (o *options) mergeable(tables []*Table, least int) (out []*Table) {
 	for _, b := range o.buckets(tables) {
 		if len(b.tables) >= least {

@@ -131,8 +131,8 @@ type Inventory struct {
 	HoldBelow int64
 	// Lapse says which expired data can be purged in addition to the tombstones from before GCBefore.
 	Lapse merge.Lapse
-	// Tables are the live SSTables of one repair state. The field All holds every live SSTable of the store; these
-	// restrict what can be purged.
+	// Tables holds the live SSTables of one repair state. The field All holds every live SSTable of the store, because any of them can
+	// keep a tombstone from being purged.
 	Tables, All []*Table
 	// Running holds the ids of SSTables in running tasks.
 	Running map[string]bool

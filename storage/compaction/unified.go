@@ -242,7 +242,8 @@ func (s *unified) oldest(level, overlap int, sets [][]*Table) []*Table {
 func (s *unified) shards(density float64) int {
 	base := s.o.baseShards
 	if least := s.o.shardMinSize; least > 0 && density/float64(least) < float64(base) {
-		// Fewer shards than base: choose a number whose boundaries are also boundaries of base shards.
+		// There are fewer shards than base_shard_count. Choose their number so that each boundary between them is also a boundary between
+		// base shards.
 		n := int64(math.Max(1, density/float64(least)))
 		power := int64(1) << (63 - leadingZeros(n))
 		return int(min(power, base&-base))

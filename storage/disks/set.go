@@ -18,7 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Set is the file system with the merged directories. Other paths pass through.
+// Set is a file system that presents several data directories as one. Paths outside of these directories go unchanged to the underlying
+// file system.
 type Set struct {
 	vfs.FS
 	dirs []string
@@ -61,7 +62,8 @@ func (s *Set) Of(name string) int {
 	})
 }
 
-// GiveUp stops using a directory other than the first: its files are missing from now on. It reports whether that is new.
+// GiveUp stops using the i-th data directory, which must not be the first. Its files count as missing from now on. GiveUp reports whether
+// the directory was still in use.
 func (s *Set) GiveUp(i int) bool { return !s.lost[i].Swap(true) }
 
 // Dirs returns the directories in use.
@@ -121,8 +123,8 @@ func (s *Set) find(name string) (string, error) {
 	})
 }
 
-// absent reports whether an error for the real path at means only that the file is not in that directory. That is also so if the directory
-// was given up, possibly because of this very error.
+// absent reports whether an error for a real path means only that the file is not in that path's data directory. A file also counts as
+// absent if the directory was given up, possibly because of this very error.
 func (s *Set) absent(at string, err error) bool {
 	i := s.Of(at)
 	return errors.Is(err, fs.ErrNotExist) || i > 0 && s.lost[i].Load()

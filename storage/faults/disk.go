@@ -17,7 +17,8 @@ const block = 4096
 
 const opSync = "sync"
 
-// Disk wraps the file system of the operating system. Syncs do not reach the real disk, whose power stays on.
+// Disk wraps the operating system's file system with the machine's simulated faults. Syncs are not passed on to the real disk, because
+// power cuts are only simulated.
 func (m *Machine) Disk(real vfs.FS) vfs.FS {
 	if m.system.IgnoresCase {
 		return anyCase{&disk{real, m}}
@@ -207,7 +208,8 @@ type file struct {
 	node *inode
 }
 
-// grow takes the room for a file to reach a size. If the disk lacks that, it takes all room and returns the size that fits.
+// grow reserves the disk space that the file needs to reach a size. If the disk has too little space, grow reserves all of it and returns
+// the size that fits.
 func (f *file) grow(size int64) (fits int64, err error) {
 	if f.m.condition != Full {
 		return size, nil

@@ -34,7 +34,7 @@ const (
 // FileSystem says what the file system lacks. It is taken from the first order alone.
 type FileSystem struct{ IgnoresCase, NoLinks bool }
 
-// Order is the state of the machine from now on.
+// Order is a command from the parent process. It describes the faults that the simulated machine has from now on.
 type Order struct {
 	// Clock is how far the wall clock is ahead of the true time.
 	Clock  time.Duration
@@ -63,7 +63,8 @@ type Remains struct {
 	Modified time.Time
 }
 
-// Apply changes the files as the power cut did. Call it after the process has ended, which must not read them.
+// Apply changes the real files to what the simulated power cut has left of them. Call it only after the node's process has ended, because
+// that process must not see the changes.
 func (a Answer) Apply() error {
 	var err error
 	for name, r := range a.Left {

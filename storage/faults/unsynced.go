@@ -83,7 +83,8 @@ func (u *unsynced) note(parts ...renaming) {
 	u.folders[dir] = append(u.folders[dir], parts)
 }
 
-// move runs an operation that gives a file another name, or none for "". With keep, the old name stays too.
+// move calls the function do, which renames a file, and records the change of names. An empty new name means that the file is removed. If
+// keep is set, the file also keeps its old name.
 func (u *unsynced) move(from, to string, keep bool, do func() error) error {
 	n, err := u.find(from)
 	var replaced *inode

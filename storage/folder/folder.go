@@ -63,8 +63,8 @@ func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
 	return f.Reserve(sstable.Descriptor{Version: f.root.VersionFor(needs), Format: "big"}), nil
 }
 
-// Reserve returns a copy of the descriptor like with an unused generation number, and records it in the manifest as being written. It
-// skips numbers whose files a user has put into the folder.
+// Reserve returns a copy of the given descriptor with an unused generation number, and records in the manifest that this SSTable is being
+// written. It skips numbers whose files a user has put into the folder.
 func (f *Folder) Reserve(like sstable.Descriptor) sstable.Descriptor {
 	for {
 		like.ID = strconv.FormatUint(f.nextGeneration(), 10)
@@ -147,7 +147,8 @@ func (f *Folder) RemoveUnused(list []manifest.Written) (err error) {
 const damagedDir = "damaged"
 
 // SetAside keeps a damaged SSTable for the operator by hard-linking its files into damagedDir. The links take no room until the SSTable is
-// deleted. follows is added to the log message. The SSTable of an index is only logged, because it is built again.
+// deleted. The text in the parameter follows is added to the log message. A damaged SSTable of an index is only logged, because the index
+// is built again.
 func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 	if f.OfIndex {
 		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))

@@ -123,9 +123,9 @@ func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 	return ed
 }
 
-// isBroughtBack reports whether an operator has put an SSTable into the folder under the name of one that the manifest lists as removed.
-// Such a file is newer than the last write of the manifest. After a step of the clock the removed file may look newer too. It is
-// recognised by retired, the modification time that it had when it was removed.
+// isBroughtBack reports whether an operator has put an SSTable into the folder under the name of an SSTable that the manifest lists as
+// removed. The operator's file is newer than the last write of the manifest. After a step of the clock, the removed file may look newer
+// too. The parameter retired, the file's modification time when it was removed, tells the two apart.
 func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
@@ -146,10 +146,10 @@ func (f *Folder) isForeign(d sstable.Descriptor) bool {
 }
 
 // dropReplaced handles live SSTables whose files are missing because the operator put others in their place. It removes them from the
-// manifest and from live. Without a sign that this was intended it returns an error, because rows would be lost.
+// manifest and from the map live. If nothing shows that the operator intended this, it returns an error, because rows would be lost.
 //
-// here lists the SSTables in the folder. spared lists the removed SSTables whose files sweep has kept. They are no sign of intent, since a
-// crash leaves them too. After success they count as the operator's files.
+// The parameter here lists the SSTables in the folder. The parameter spared lists the removed SSTables whose files the method sweep has
+// kept. Those files do not show intent, since a crash leaves them too. If dropReplaced succeeds, they count as the operator's files.
 func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, spared []sstable.Descriptor,
 	meant bool, stats *Findings) error {
 	var gone []sstable.Descriptor

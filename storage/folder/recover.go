@@ -28,8 +28,8 @@ type Findings struct {
 	Doubtful []string
 }
 
-// Recover cleans the folder of t at a start, and returns its live SSTables. If meant is set, missing SSTables are expected, and are
-// dropped from the manifest instead of causing an error.
+// Recover cleans the folder of t at startup, and returns its live SSTables. If the flag meant is set, the operator has removed SSTables on
+// purpose, so missing SSTables are dropped from the manifest instead of causing an error.
 func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[sstable.Descriptor]manifest.Written, error) {
 	live := f.root.Manifest.Entry(f.ID).Live
 	here, spared, err := f.sweep(!meant, stats)
@@ -68,11 +68,11 @@ func (f *Folder) CheckEdits(advice string) error {
 	return nil
 }
 
-// sweep deletes the files of removed and half-written SSTables in the folder. It returns the remaining SSTables in here. These are live or
-// belong to the operator.
+// sweep deletes the files of removed and half-written SSTables in the folder. Its first result holds the remaining SSTables, which are
+// live or belong to the operator.
 //
-// If spare is set and live SSTables are missing, sweep keeps the removed SSTables that are complete, and returns them in spared. An
-// operator may have restored them from a snapshot with their old file times.
+// If spare is set and live SSTables are missing, sweep keeps the removed SSTables that are complete, and returns them as its second
+// result. An operator may have restored them from a snapshot with their old file times.
 func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor]bool, spared []sstable.Descriptor, err error) {
 	names, err := f.root.FS.List(f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {

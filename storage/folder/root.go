@@ -81,8 +81,9 @@ func (r *Root) Commit(ed manifest.Edit) {
 	}
 }
 
-// Conclusions returns the edit that a start would make because of files that are newer than the manifest. An offline tool must include it
-// in its own first edit. That edit makes the manifest newer than the files, so the next start could no longer notice them.
+// Conclusions returns the manifest edit that the next startup would make because some files are newer than the manifest. An offline tool
+// must include these changes in its own first edit. The tool's edit makes the manifest newer than the files, so the next startup could no
+// longer notice them.
 func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	touched := false
 	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {

@@ -22,14 +22,14 @@ const Name = "helenus.format"
 // maxMark is the maximum size of the file in bytes.
 const maxMark = 4 << 10
 
-// Mark is the content of the file.
+// Mark is the content of a folder's helenus.format file.
 type Mark struct {
 	Version Version
 	Node    string // "" in the data folder
 }
 
-// ReadMark reads the file of a folder; it returns nil if there is none. The error is a NewerError if this program does
-// not know the version.
+// ReadMark reads the helenus.format file of a folder. It returns nil if there is no such file. The error is a NewerError if this program
+// does not know the version.
 func ReadMark(fsys vfs.FS, dir string) (*Mark, error) {
 	name := path.Join(dir, Name)
 	info, err := fsys.Stat(name)
@@ -137,7 +137,7 @@ func (f *Folder) StepUp(v Version) error {
 	return nil
 }
 
-// Join registers an open file, which StepUp then marks, until Leave.
+// Join registers an open file that stores its format version. Until Leave is called, StepUp records each new version in that file.
 func (f *Folder) Join(c Carrier) error {
 	if f == nil {
 		return nil

@@ -36,7 +36,7 @@ const (
 // Edit is an atomic change of the manifest. Each method appends one operation.
 type Edit []byte
 
-// Truncated voids the log records of a table up to seq.
+// Truncated records that a table's commit log records up to the sequence number seq are truncated, so that a replay skips them.
 func (e Edit) Truncated(table schema.UUID, seq uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opTruncated), table[:]...), seq)
 }

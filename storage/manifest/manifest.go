@@ -121,7 +121,7 @@ func (m *Manifest) replace() error {
 	full := m.encode()
 	if m.journal != nil {
 		m.folder.Leave(m.journal)
-		// An error does not matter, because full replaces the journal's content.
+		// An error of Close does not matter, because the whole state is about to replace the journal's content.
 		_ = m.journal.Close()
 		m.journal = nil
 	}
@@ -180,7 +180,7 @@ func (m *Manifest) IsLive(table schema.UUID, d sstable.Descriptor) (live bool) {
 	return live
 }
 
-// lastTruncation returns the last truncation. durable is false while the file is behind the memory.
+// lastTruncation returns the last truncation. durable is false while the manifest has edits that are not in its file yet.
 func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	m.writing.Lock()
 	defer m.writing.Unlock()

@@ -39,7 +39,7 @@ const (
 // shortRun is the largest number of tables for which every record lists all tables. That many ids fit into one disk page.
 const shortRun = 250
 
-// Run is what a start has to know of the previous run.
+// Run is what a starting node has to know about its previous run, from the previous start to the stop or crash.
 type Run struct {
 	// Generation and Epoch name the schema that the data were written with. Epochs of different generations cannot be
 	// compared.
@@ -73,7 +73,7 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	return run, err
 }
 
-// encode returns the journal record for r. before is the run in the previous record, or nil.
+// encode returns the journal record for r. The parameter before is the Run in the previous record, or nil.
 func (r *Run) encode(before *Run) []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, r.Generation), r.Epoch)
 	var since idSet
@@ -81,7 +81,7 @@ func (r *Run) encode(before *Run) []byte {
 	case r.Flushed:
 		b = append(b, runFlushed)
 	case before == nil || r.Tables.Len() <= shortRun,
-		// A runChanged would make older releases conclude that the removed tables were dropped.
+		// A record of the kind runChanged would make older releases conclude that the removed tables were dropped.
 		r.Generation != before.Generation || r.Epoch < before.Epoch:
 		b = append(b, runWhole)
 	default:
@@ -94,8 +94,8 @@ func (r *Run) encode(before *Run) []byte {
 	return b
 }
 
-// decodeRun decodes a journal record. before is the run in the previous record, or nil. It returns nil if b is not a valid record at this
-// position.
+// decodeRun decodes a journal record. The parameter before is the Run in the previous record, or nil. The result is nil if b is not a
+// valid record at this position.
 func decodeRun(b []byte, before *Run) *Run {
 	in := row.Reader{B: b}
 	r := &Run{Generation: in.Uvarint(), Epoch: in.Uvarint()}
@@ -157,8 +157,8 @@ func (r *Run) Dropped(generation uint64, s *schema.Snapshot) (ids []schema.UUID)
 	return ids
 }
 
-// IsDropped reports whether a table that a schema lacks is known to be dropped: the run had it, and that schema is a
-// later one. r may be nil.
+// IsDropped reports whether a table that is missing from the schema with the given generation and epoch is known to be dropped. That is so
+// if the run r had the table, and the given schema has the same generation as the run's schema and at least its epoch. r may be nil.
 func (r *Run) IsDropped(table schema.UUID, generation, epoch uint64) bool {
 	return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch
 }
@@ -214,8 +214,8 @@ func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	return j.rewrite()
 }
 
-// write appends a record for the current run, or rewrites the journal if it cannot append. before is the run in the previous record, or
-// nil.
+// write appends a record for the current run, or rewrites the journal if it cannot append. The parameter before is the Run in the previous
+// record, or nil.
 func (j *RunJournal) write(before *Run) error {
 	if j.append(j.run.encode(before)) {
 		return nil

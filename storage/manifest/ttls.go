@@ -14,15 +14,15 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ttlFileName is a file in the engine's folder with the longest TTL of each table that has expiring values, as
-// sealed JSON.
+// ttlFileName names the file in the engine's folder that holds the longest TTL of each table with expiring values. The file is JSON with a
+// checksum line.
 const ttlFileName = "longest-ttl.json"
 
 // TTLs keeps the longest TTL of each table, because flushes and compactions drop the overwritten values that would show it.
 type TTLs struct {
 	fs   vfs.FS
 	name string
-	// missing and damaged say how open has found the file.
+	// missing and damaged say whether Open found the file missing or damaged.
 	missing, damaged bool
 
 	mu    sync.Mutex // guards saved and the file
@@ -51,8 +51,8 @@ func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
 	return f.damaged && hasSSTables || f.missing && expiring
 }
 
-// Recover records an unlimited TTL for the tables in lost, whose records are gone. names lists the ones among them that have expiring
-// values, for the warning.
+// Recover records an unlimited TTL for the tables in the list lost, whose records are gone. The parameter names lists those tables among
+// them that have expiring values, and is used in the warning.
 func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

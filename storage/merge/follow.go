@@ -5,9 +5,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Follow concatenates the rows and markers of head, which ends at a position, and those returned by rest, which begin
-// there. rest is called at the end of head, or when a range deletion is closed exactly at the position: if rest opens
-// the same deletion again, the two are joined.
+// Follow concatenates two runs of rows and markers. The iterator head ends at the given position, and the iterator that the function rest
+// returns begins there. Follow calls rest when head ends, or when head closes a range deletion exactly at the position. If the second
+// iterator opens the same deletion again, the two deletions are joined.
 func Follow(t *schema.Table, head row.Unfiltereds, at row.Cut, rest func() (row.Unfiltereds, error)) row.Unfiltereds {
 	return &followed{t: t, of: head, at: at, rest: rest}
 }

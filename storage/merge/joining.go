@@ -16,9 +16,9 @@ type Waiting interface {
 	Done() bool
 }
 
-// Joining merges the sources in list with the sources in waiting, which are not open yet. It opens each waiting source when the merge
-// reaches its first token, and closes a source that has ended to make room for it. So a scan of thousands of SSTables reads only a few at
-// a time.
+// Joining merges the open sources in list with the sources in waiting, which are not open yet. It opens each waiting source when the merge
+// reaches that source's first token, and closes a source that has ended to make room for the new one. So a scan of thousands of SSTables
+// reads only a few at a time.
 func Joining(l *row.Layout, list []row.Source, waiting Waiting) row.Source {
 	if waiting.Done() {
 		return Sources(l, list)

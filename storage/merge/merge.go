@@ -38,8 +38,8 @@ type sources struct {
 	waiting Waiting
 }
 
-// head is the next partition of a source with its token prefix. At the end of the source it is nil, with the greatest
-// prefix.
+// head holds the next partition of a source, and that partition's token prefix. At the end of the source, the partition is nil and the
+// prefix has the greatest possible value.
 type head struct {
 	prefix uint64
 	part   *row.Partition
@@ -97,7 +97,8 @@ func (s *sources) Next() *row.Partition {
 	return &s.part
 }
 
-// first adds source i to spent if its partition equals those in spent, or replaces them if it comes before.
+// first compares the next partition of source i with the lowest partition found so far, whose sources are listed in s.spent. If the
+// partitions are equal, i is added to that list. If the partition of source i is lower, i replaces the list.
 func (s *sources) first(i int) {
 	if len(s.spent) > 0 {
 		a, b := s.heads[i].part, s.heads[s.spent[0]].part

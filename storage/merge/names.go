@@ -23,7 +23,7 @@ import (
 type Names struct {
 	l   *row.Layout
 	now int64
-	// regular and static are the requested columns; all says that regular has all of the table's.
+	// regular and static are the requested columns. The flag all says that every regular column of the table is requested.
 	regular, static []*schema.Column
 	all             bool
 	names           []name
@@ -131,8 +131,8 @@ func wanted(list []*schema.Column, ids []schema.ColumnID) []*schema.Column {
 // Slices returns the slices to look up in the next source, at least one. They are valid until the next Reduce.
 func (n *Names) Slices() []row.Slice { return n.slices }
 
-// Reduce reports whether sources with timestamps up to newest can still change the result. It removes the rows that
-// they cannot change from Slices.
+// Reduce reports whether a source whose timestamps are at most newest can still change the result. Rows that such a source cannot change
+// are no longer returned by Slices.
 func (n *Names) Reduce(newest int64) bool {
 	if n.found && !n.deletion.IsLive() && n.deletion.Deletes(newest) {
 		return false
@@ -167,8 +167,7 @@ func (n *Names) complete(x *name, newest int64) bool {
 	if !r.Deletion.IsLive() && r.Deletion.Deletes(newest) {
 		return true
 	}
-	// A live marker proves that the row exists. An expired one does not prove that it does not, because columns that
-	// were not requested may be live.
+	// A live row marker proves that the row exists. An expired marker proves nothing, because columns that were not requested may be live.
 	if r.Liveness.Timestamp <= newest || !n.all && !r.Liveness.IsLive(n.now) {
 		return false
 	}
@@ -248,7 +247,8 @@ func (n *Names) cover(i int, open row.Deletion) {
 	}
 }
 
-// join merges other into r, which may be nil, a row of a source, or one of the buffers.
+// join merges the row other into the row r, and returns the result. r may be nil, a row that belongs to a source, or one of the two
+// buffers.
 func (n *Names) join(bufs *[2]row.Row, r, other *row.Row) *row.Row {
 	if r == nil {
 		return other
@@ -261,9 +261,8 @@ func (n *Names) join(bufs *[2]row.Row, r, other *row.Row) *row.Row {
 	return dst
 }
 
-// Partition returns the merged partition, or nil if no source has it. It is the same as Partitions returns for all
-// lookups, except that data older than a complete row may be missing. With reversed set, rows and markers come in
-// reverse order.
+// Partition returns the merged partition, or nil if no source has it. The result equals what the function Partitions would return for all
+// lookups, except that data older than a complete row may be missing. If reversed is set, rows and markers come in reverse order.
 func (n *Names) Partition(reversed bool) *row.Partition {
 	if !n.found {
 		return nil

@@ -96,7 +96,8 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 	dst.Deletion, dst.Static, dst.Rows = m.deletion, static, m
 }
 
-// join merges other into r, which may be nil, a row of a source, or one of the buffers.
+// join merges the row other into the row r, and returns the result. r may be nil, a row that belongs to a source, or one of the two
+// buffers.
 func (m *merger) join(buf *[2]row.Row, r, other *row.Row, cover row.Deletion) *row.Row {
 	if r == nil {
 		return other

@@ -16,9 +16,10 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Only what was deleted or has expired before
 	// it can be purged.
 	GCBefore int64
-	// HoldBelow delays the purge of tombstones whose timestamp is below it: they are kept until GCBefore has passed their timestamp too.
-	// So a replica that has missed a purged tombstone can recognise the deleted row as old by its timestamp, even if a fast clock wrote
-	// it. For a table that other nodes have too, HoldBelow is the result of Timeless. With 0 no purge is delayed.
+	// HoldBelow delays the purge of tombstones whose timestamp is below it. Such a tombstone is kept until GCBefore has passed its
+	// timestamp too. A replica that has missed a purged tombstone can then recognise the deleted row as old by its timestamp, even if a
+	// fast clock wrote the row. For a table that other nodes have too, HoldBelow is the result of the function Timeless. If it is 0, no
+	// purge is delayed.
 	HoldBelow int64
 	// Lapse lets expired data be purged even if it expired after GCBefore.
 	Lapse Lapse
@@ -48,7 +49,7 @@ func Timeless(t *schema.Table) int64 {
 	return 1 << 53
 }
 
-// Holds reports whether HoldBelow may keep a tombstone whose timestamp lies between least and most.
+// Holds reports whether HoldBelow may delay the purge of a tombstone whose timestamp lies in the given range.
 func (p *Purger) Holds(least, most int64) bool {
 	return p.HoldBelow > 0 && least < p.HoldBelow && most/1e6 >= p.GCBefore
 }
@@ -64,8 +65,8 @@ type Lapse struct {
 	TTL int32
 }
 
-// LapseOf returns the Lapse of a table at a time in Unix seconds. Only tables with a default TTL or with time windows have
-// one. longest is the longest TTL that its values have had.
+// LapseOf returns a table's rule for purging expired data by age alone, at a time in Unix seconds. Only tables with a default TTL or with
+// time window compaction get such a rule. The parameter longest is the longest TTL that the table's values have had.
 func LapseOf(t *schema.Table, now int64, longest int32) Lapse {
 	o := &t.Options
 	if t.View != nil || o.DefaultTTL == 0 && !strings.HasSuffix(o.Compaction["class"], "TimeWindowCompactionStrategy") {
@@ -136,8 +137,8 @@ func (s *purge) Close() { s.src.Close() }
 type purgedRows struct {
 	p    Purger
 	part *row.Partition
-	// If bounded is set, only timestamps lower than the field below may be purged. asked says that Purger.Overlap was called for this
-	// partition.
+	// If bounded is set, only data whose timestamp is less than purgedRows.below may be purged. asked says that Purger.Overlap was called
+	// for this partition.
 	below          int64
 	bounded, asked bool
 	ignoreGrace    bool
@@ -155,8 +156,8 @@ func (r *purgedRows) begin(p *row.Partition) {
 	r.ignoreGrace = r.p.IgnoreGrace != nil && r.p.IgnoreGrace(p.Key)
 }
 
-// old reports whether to purge something with a timestamp that was deleted or expired at local, in seconds.
-// ttl is 0 for a deletion.
+// old reports whether a tombstone or an expired value may be purged. The parameter local is the time of its deletion or expiry in Unix
+// seconds, and ttl is 0 for a tombstone.
 func (r *purgedRows) old(timestamp, local int64, ttl int32) bool {
 	lapsed := r.p.Lapse.TTL > 0 && ttl >= r.p.Lapse.TTL && local < r.p.Lapse.Before
 	young := local >= r.p.GCBefore || local != row.LongAgo && r.p.Holds(timestamp, timestamp)

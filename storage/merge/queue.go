@@ -10,7 +10,7 @@ type queue struct {
 	list  []queued
 }
 
-// queued is the next item of source from.
+// queued is the next row or marker of one source. The field from is the index of that source.
 type queued struct {
 	item *row.Unfiltered
 	from int
@@ -33,7 +33,7 @@ func (q *queue) push(item *row.Unfiltered, from int) {
 	q.list[lo] = queued{item, from, same}
 }
 
-// front returns the first item with all that are equal to it, or nothing at the end.
+// front returns the first item of the queue and all items that are equal to it. It returns nothing if the queue is empty.
 func (q *queue) front() []queued {
 	n := min(1, len(q.list))
 	for n < len(q.list) && q.list[n].same {

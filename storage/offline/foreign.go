@@ -13,10 +13,10 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ReadFolders reads the SSTables of one table in the given folders, without an engine and without a schema, and calls f
-// with each row that is live at now, in Unix seconds. values maps the names of the simple columns and sets, and the names in
-// keys, to values; keys names the partition key columns and then the clustering columns. A row is valid only during the
-// call. Tables that a transaction log marks as void are skipped.
+// ReadFolders reads the SSTables of one table in the given folders, without an engine and without a schema. It calls f with each row that
+// is live at the time now, in Unix seconds. The parameter keys names the partition key columns, followed by the clustering columns. f gets
+// the row as a map from column names to values, which covers these key columns, the simple columns and the sets. A row is valid only
+// during the call. SSTables that a transaction log marks as void are skipped.
 func ReadFolders(ctx context.Context, fsys vfs.FS, dirs, keys []string, now int64, f func(values map[string][]byte) error) error {
 	var readers []*sstable.Reader
 	defer func() {

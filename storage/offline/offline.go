@@ -94,7 +94,7 @@ func (o *Folder) Open(d sstable.Descriptor) (*sstable.Reader, error) {
 	return sstable.Open(o.fs, o.Dir, d, sstable.OpenOptions{Table: o.Table})
 }
 
-// commit edits the manifest. The first edit also records Root.Conclusions.
+// commit edits the manifest. The first edit also includes the changes that the next startup would have made (see Root.Conclusions).
 func (o *Folder) commit(ed manifest.Edit) error {
 	if o.changed {
 		return o.manifest.Commit(ed)
@@ -107,7 +107,7 @@ func (o *Folder) commit(ed manifest.Edit) error {
 	return o.manifest.Commit(append(first, ed...))
 }
 
-// Exchange replaces SSTables and deletes their files. An added one that is live gets the new level and repair time.
+// Exchange replaces SSTables and deletes their files. If an added SSTable is already live, it only gets the new level and repair time.
 func (o *Folder) Exchange(added []manifest.Written, removed ...sstable.Descriptor) error {
 	var ed manifest.Edit
 	f := o.root.Folder(o.Table.ID, o.Dir, false)
@@ -148,8 +148,8 @@ func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 	return errors.Join(m.Write(o.fs, dir), o.fs.SyncDir(path.Dir(dir)), o.fs.SyncDir(o.Dir))
 }
 
-// Scrub rewrites an SSTable without its damaged partitions and returns their number. With intact set it fails instead of
-// losing any.
+// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. If the flag intact is set, Scrub
+// fails instead of dropping any partition.
 func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lost int, err error) {
 	_, err = o.rewrite(ctx, w, math.MaxInt64, func(p *sstable.Projection) (row.Source, error) {
 		damaged, err := compaction.FindDamage(row.NewLayout(o.Table), p, func(int64) error { return ctx.Err() })
@@ -223,7 +223,7 @@ func (o *Folder) writeParts(ctx context.Context, old manifest.Written, size int6
 	return parts, source.Err()
 }
 
-// reserve returns an unused name, whose files a start deletes unless they have become live.
+// reserve returns an unused name for a new SSTable. The next startup deletes the files with that name, unless the SSTable has become live.
 func (o *Folder) reserve(v sstable.Version) (sstable.Descriptor, error) {
 	for {
 		d := sstable.Descriptor{Version: v, ID: strconv.FormatUint(o.manifest.NextGeneration(o.Table.ID), 10), Format: "big"}

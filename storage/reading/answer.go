@@ -98,7 +98,8 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	return append(dst, b...), err
 }
 
-// answering is the memory of one call of Answer. It copies the read, which other goroutines may be sending.
+// answering holds the buffers for one call of Answer. It includes a copy of the read, because other goroutines may be sending the
+// original.
 type answering struct {
 	read    request.Read
 	scratch row.Scratch

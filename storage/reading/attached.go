@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// attachedRead is a read that an index of package attached may serve.
+// attachedRead is a read that a storage-attached or SASI index may serve.
 type attachedRead struct {
 	ctx    context.Context
 	reader *Reader
@@ -111,7 +111,8 @@ type tooManyIndexes struct{ error }
 // Reason returns the failure reason that is sent to clients and other nodes.
 func (tooManyIndexes) Reason() cql.FailureReason { return cql.ReasonTooManyIndexes }
 
-// guard checks the number of SSTables that a search of a range asks. Source: org.apache.cassandra.index.sai.plan.QueryController.
+// guard checks the number of SSTables that a search of a range consults against the guardrail sai_sstable_indexes_per_query. Source:
+// org.apache.cassandra.index.sai.plan.QueryController.
 func (a *attachedRead) guard(sstables int) error {
 	o, r := &a.reader.opts, a.read
 	warn, fail := o.Guardrails.Indexes(sstables)
@@ -163,7 +164,7 @@ func (a *attachedRead) end() {
 	a.search.Close()
 }
 
-// searched implements candidates for a search of attached indexes.
+// searched implements the interface candidates with a search in storage-attached indexes.
 type searched struct {
 	*attachedRead
 	sources attached.Sources
@@ -172,7 +173,8 @@ type searched struct {
 	err   error
 	// last is the last candidate that was handed out.
 	last index.Entry
-	// rest is nil until the search meets a damaged index file. It then finds the other candidates by testing all rows.
+	// rest is nil until the search meets a damaged index file. From then on, this iterator finds the remaining candidates by testing all
+	// rows.
 	rest row.Iterator
 	// inPartition says that the iterator rest may have more rows in its current partition. ended says that rest has no more partitions.
 	inPartition, ended bool
@@ -198,7 +200,7 @@ func (s *searched) page(dst []index.Entry) (_ []index.Entry, err error) {
 	return dst, err
 }
 
-// pageOfRest appends the next matches after last.
+// pageOfRest appends the next page of matches from the fallback scan s.rest, starting after the candidate s.last.
 func (s *searched) pageOfRest(dst []index.Entry) ([]index.Entry, error) {
 	for len(dst) < entryPage && !s.ended {
 		if s.ended = !s.inPartition && !s.rest.NextPartition(); s.ended {

@@ -16,8 +16,8 @@ import (
 // partition.
 const maxCachedPartition = 128 << 10
 
-// cached returns a partition's content in SSTables from the row cache, or nil if they do not have it. If it is not
-// cached and the read begins at the first row, cached adds it. ok is false if the cache cannot serve the read.
+// cached returns, from the row cache, the data that the SSTables hold of a partition. It returns nil if no SSTable has the partition. If
+// the partition is not in the cache and the read begins at its first row, it is added. ok is false if the cache cannot serve the read.
 func (s *lookups) cached(tok token.Token, key []byte, slices []row.Slice) (p *row.Partition, ok bool) {
 	v, c := s.state, s.store.RowCache()
 	if c == nil || v.CachedRows == 0 || s.read.Keys == nil || s.read.BypassCache || s.read.Picker != nil || len(v.SSTables) == 0 {
@@ -95,9 +95,8 @@ func behindCut(t *schema.Table, slices []row.Slice, at row.Cut) []row.Slice {
 	return out
 }
 
-// current checks a cache entry and returns it, or nil if it belongs to another key or is out of date. An entry is valid
-// if the SSTables that may hold the partition are the ones that it was read from. If so, it is marked as valid for the
-// current set of SSTables.
+// current checks a row cache entry and returns it, or nil if it belongs to another key or is out of date. An entry is valid if it was read
+// from exactly those SSTables that may hold the partition now. A valid entry is marked as checked for the current set of SSTables.
 func (s *lookups) current(e rowcache.Entry, page int64, key []byte) rowcache.Entry {
 	v := s.state
 	if !e.Of(key) {

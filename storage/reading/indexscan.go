@@ -28,8 +28,8 @@ type indexScan struct {
 	read   *request.Read
 	store  *table.Store
 	from   candidates
-	// classic is set if the candidates come from a classic index and the read is not reversed. The scan reports to it which row each entry
-	// led to, so that it can remove stale entries.
+	// classic is set if the candidates come from a classic (not storage-attached) index and the read is not reversed. The scan reports to
+	// this classicRead which row each index entry led to, so that stale entries can be removed.
 	classic *classicRead
 	span    request.KeyRange
 
@@ -37,7 +37,8 @@ type indexScan struct {
 	i       int
 	done    bool // there are no more pages
 
-	// The current partition. With an index of rows, part holds only some of its rows at a time.
+	// These fields describe the current partition. If the index finds single rows, the iterator s.part covers only some of the partition's
+	// rows at a time.
 	tok    token.Token
 	key    []byte
 	static *row.Row
@@ -47,7 +48,7 @@ type indexScan struct {
 	keys   [1][]byte
 	slices []row.Slice
 	memory row.Scratch
-	// group holds the entries that part was opened for, and that were not yet compared with their rows.
+	// group holds the index entries whose rows the iterator s.part reads, as far as they have not yet been compared with those rows.
 	group []index.Entry
 }
 
@@ -190,7 +191,7 @@ func (s *indexScan) check(r *row.Row) {
 	}
 }
 
-// closePart closes the current part and keeps its error.
+// closePart closes the iterator over the current batch of rows, and keeps its error.
 func (s *indexScan) closePart() {
 	if s.part != nil {
 		s.err = cmp.Or(s.err, s.part.Err())

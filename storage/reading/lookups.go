@@ -274,7 +274,8 @@ func (s *lookups) Close() {
 	}
 }
 
-// Whole returns the partitions with the keys of r, including what tombstones hide. The caller holds v.
+// Whole returns the partitions with the keys of r, including the data that tombstones hide. The caller must hold a reference to the table
+// state v.
 func (rd *Reader) Whole(r *request.Read, st *table.Store, v *table.State) row.Source {
 	s := rd.lookups(r, st, v)
 	s.whole = true

@@ -178,7 +178,8 @@ func (f failed) Err() error { return f.err }
 // Close implements row.Source.
 func (failed) Close() {}
 
-// lookedUp replaces each partition of heads by a lookup, which can read backwards.
+// lookedUp is a source that takes only the keys from the scan in its field heads, and reads each partition by a lookup. Unlike a scan, a
+// lookup can read rows in reverse order.
 type lookedUp struct {
 	heads row.Source
 	by    *lookups

@@ -52,7 +52,7 @@ func (s *scanned) row(x *row.Row) int64 {
 	return dead
 }
 
-// marker returns the number of tombstones that a bound of range deletions counts as.
+// marker returns how many tombstones a range tombstone marker counts as.
 func (s *scanned) marker(m *row.Marker) int64 {
 	grace := s.r.Now - int64(s.r.Table.Options.GCGraceSeconds)
 	if !m.Opened.IsLive() && m.Opened.Local >= grace || !m.Closed.IsLive() && m.Closed.Local >= grace {
@@ -61,9 +61,9 @@ func (s *scanned) marker(m *row.Marker) int64 {
 	return 0
 }
 
-// lifeOf reports whether a row is live at now. dead is the number of its dead cells, or 1 if the row is deleted and has
-// no cells. Deletions before grace are not counted: Cassandra purges them, and here they may wait for a repair.
-// Both times are in seconds.
+// lifeOf reports whether a row is live at the time now. The result dead is the number of the row's dead cells, or 1 if the row is deleted
+// and has no cells. Deletions from before the time grace are not counted: Cassandra would have purged them, while here they may still be
+// waiting for a repair. Both times are in seconds.
 func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	live = x.IsLive(now)
 	any := false

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Matcher says how a term of a text is compared with a term of a query. The zero value requires them to be equal.
+// Matcher says how a term of a stored text is compared with a term of a query. The zero value requires the two terms to be equal.
 type Matcher byte
 
 // The flags of a Matcher.
@@ -69,7 +69,8 @@ func (m Matcher) matches(term, wanted []byte) bool {
 	return bytes.Equal(term, wanted)
 }
 
-// SplitLike returns the text of a LIKE pattern, and what may come around it.
+// SplitLike splits a LIKE pattern into its literal text and a Matcher, which says whether other characters may precede or follow that
+// text.
 func SplitLike(pattern []byte) (text []byte, how Matcher) {
 	text, after := bytes.CutSuffix(pattern, []byte("%"))
 	text, before := bytes.CutPrefix(text, []byte("%"))

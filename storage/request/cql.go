@@ -205,7 +205,8 @@ func (p *cqlPrinter) bound(t *schema.Table, b KeyBound, operator string) {
 	p.add(") ", operator, " ", p.token(b.Token))
 }
 
-// slices adds the restriction of the rows: all rows if each slice is a single one, else the first and the last bound.
+// slices prints the restrictions on the clustering columns. If each slice is a single row, it lists all these rows. Otherwise it prints
+// the first and the last bound.
 func (p *cqlPrinter) slices(t *schema.Table, all []row.Slice) {
 	if len(all) == 0 || p.rows(t, all) {
 		return

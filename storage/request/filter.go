@@ -91,7 +91,7 @@ func (f *Filter) matchValue(v []byte) bool {
 // fewValues is the length up to which a list is searched from its start.
 const fewValues = 8
 
-// sort prepares a long IN or NOT IN for many rows.
+// sort sorts a long list of IN or NOT IN values, so that many rows can be matched against it quickly.
 func (f *Filter) sort() {
 	if (f.Op == OpIN || f.Op == OpNotIN) && len(f.Values) > fewValues {
 		f.Values, f.sorted = slices.DeleteFunc(slices.Clone(f.Values), func(v []byte) bool { return v == nil }), true

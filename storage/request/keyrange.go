@@ -27,7 +27,7 @@ func (r *KeyRange) Behind(tok token.Token, key []byte) bool {
 	return c > 0 || c == 0 && !b.Inclusive
 }
 
-// Skips reports whether a partition lies between the ranges of Within.
+// Skips reports whether a partition lies in a gap between the ranges of r.Within, so that the read leaves it out.
 func (r *Read) Skips(tok token.Token, key []byte) bool {
 	i := sort.Search(len(r.Within), func(i int) bool { return !r.Within[i].Behind(tok, key) })
 	return r.Within != nil && (i == len(r.Within) || r.Within[i].Before(tok, key))

@@ -6,8 +6,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Resuming drops the partition in whose middle r continues if no live row follows there. Otherwise its static row alone
-// would look like a partition without rows.
+// Resuming wraps the iterator of a read that resumes in the middle of a partition. It drops that partition if no live row is left in it.
+// Otherwise the static row alone would look like a partition without rows.
 func Resuming(it row.Iterator, r *Read) row.Iterator {
 	if r.After == nil || r.After.Clustering == nil {
 		return it
@@ -52,7 +52,7 @@ func (it *resuming) NextRow() *row.Row {
 type filtered struct {
 	row.Iterator
 	read *Read
-	// ofPartition terms are checked once per partition, ofRow terms for each row.
+	// The filter terms in ofPartition are checked once per partition. The terms in ofRow are checked for each row.
 	ofPartition, ofRow []Filter
 	key                []byte
 	static             *row.Row

@@ -36,8 +36,8 @@ func (n *Notes) Open() Notebook {
 	return Notebook{n, n.turn}
 }
 
-// Add adds a note, unless Take was already called: a replica that nobody waited for may finish late.
-// A read that is repeated adds its note once.
+// Add adds a note for the client. It does nothing once Take has been called, because a replica that nobody waited for may finish late. If
+// a read is repeated, its note is added only once.
 func (b Notebook) Add(text string) {
 	b.write(func(n *Notes) {
 		if !slices.Contains(n.texts, text) {
@@ -46,7 +46,7 @@ func (b Notebook) Add(text string) {
 	})
 }
 
-// Used notes an index.
+// Used records that the read has used the named index.
 func (b Notebook) Used(name string) {
 	b.write(func(n *Notes) {
 		if !slices.Contains(n.cost.Indexes, name) {
@@ -58,7 +58,7 @@ func (b Notebook) Used(name string) {
 // Candidates counts rows or partitions that an index has found.
 func (b Notebook) Candidates(count int) { b.write(func(n *Notes) { n.cost.Candidates += count }) }
 
-// Cost returns what was noted so far. It must come before Take.
+// Cost returns the index work that has been recorded for the read so far. Call it before Take.
 func (b Notebook) Cost() (c Cost) {
 	b.write(func(n *Notes) { c = n.cost })
 	return c

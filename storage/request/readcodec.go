@@ -123,7 +123,7 @@ func AppendRead(dst []byte, r *Read) []byte {
 	return dst
 }
 
-// HasParts reports whether a read has Within or MaxBytes, which earlier versions do not know.
+// HasParts reports whether a read sets the field Within or MaxBytes. Nodes that run older versions do not know these fields.
 func (r *Read) HasParts() bool { return r.Within != nil || r.MaxBytes > 0 }
 
 // Clone returns a deep copy, for callers that keep the read after the call. It shares the table and the notes.
@@ -152,9 +152,9 @@ func appendBound(dst []byte, b *KeyBound) []byte {
 	return dst
 }
 
-// DecodeRead decodes a read, which must fill b. The result shares b's memory. lookup finds tables; if it does not know
-// the read's, the result has a nil Table and nothing else. The error is row.ErrEncoding, also if the table lacks a
-// column or index of the read.
+// DecodeRead decodes a read, whose encoding must take up all of b. The result shares b's memory. The function lookup finds tables by id.
+// If it does not know the read's table, the result is an empty read with a nil Table. The error is row.ErrEncoding, also if the table
+// lacks a column or index of the read.
 func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error) {
 	if len(b) < 16 {
 		return nil, row.ErrEncoding

@@ -101,8 +101,8 @@ func putChecked(r *row.Row) {
 	}
 }
 
-// SplitMutations calls f for each mutation in a record, with their number, its offset, the prefix of its token, and its
-// bytes for DecodeMutation. It returns the first error of f, or row.ErrEncoding if the record is malformed.
+// SplitMutations calls f for each mutation in a record. f gets the number of mutations in the record, the mutation's offset, the prefix of
+// its token, and its bytes for DecodeMutation. SplitMutations returns the first error of f, or row.ErrEncoding if the record is malformed.
 func SplitMutations(b []byte, f func(count, at int, prefix uint64, one []byte) error) error {
 	r := row.Reader{B: b}
 	n := r.Uvarint()

@@ -18,8 +18,8 @@ func Prefix(t *schema.Table, values [][]byte) (out []Filter) {
 	return out
 }
 
-// Relations returns WHERE clauses that together select the rows between two cuts, in stored order. Each has a range of
-// only one column, because a relation on a tuple does not follow the stored order if some columns descend.
+// Relations returns WHERE clauses that together select the rows between two positions of a partition, in stored order. Each clause has an
+// inequality on only one column, because a relation on a tuple does not follow the stored order if some columns descend.
 func Relations(t *schema.Table, start, end row.Cut) (out [][]Filter) {
 	bound := func(list []Filter, c row.Cut, i int, start bool) []Filter {
 		if i >= len(c.Values) {

@@ -56,8 +56,8 @@ type Read struct {
 	// Keys lists the partitions to read, in the desired order and without duplicates; nil means that Range is used.
 	Keys  [][]byte
 	Range KeyRange
-	// Within, if set, lists the only parts of Range to read. They are disjoint and in order, and After is nil. The storage
-	// engine takes it only for a search by an index: see Searches.
+	// Within, if set, restricts the read to these subranges of Range. They must be disjoint and in order, and the field After must be nil.
+	// The storage engine accepts Within only for a search by an index: see Searches.
 	Within []KeyRange
 	// MaxBytes is the size at which an answer may end; 0 means the usual size.
 	MaxBytes int
@@ -79,10 +79,10 @@ type Read struct {
 	Index *schema.Index
 	// Term is the value to look up in Index. For an index on entries it is the map key and value, encoded by IndexTerm.
 	Term []byte
-	// After continues after the last position of an earlier page.
+	// After, if set, is the position at which the previous page ended. The read continues after that position.
 	After *Position
-	// Now decides what has expired, in Unix seconds. A read that runs as a transaction replaces it by the transaction's time,
-	// unless FixedNow says that the client has named it. AppendRead does not encode FixedNow.
+	// Now decides what has expired, in Unix seconds. A read that runs as a transaction uses the transaction's time instead, unless
+	// FixedNow says that the client has chosen the time. AppendRead does not encode FixedNow.
 	Now      int64
 	FixedNow bool
 	// RowLimit and PartitionLimit are the numbers of live rows, in total and per partition, after which the reader will
@@ -96,7 +96,8 @@ type Read struct {
 	BypassCache bool
 	// AllTombstones lifts the limits on tombstones. A replica of an earlier version ignores it.
 	AllTombstones bool
-	// ForRepair lifts the limits on tombstones, and Only restricts the answer. AppendRead encodes neither.
+	// ForRepair lifts the limits on tombstones. The field Only restricts the answer to repaired or to unrepaired data. AppendRead encodes
+	// neither field.
 	ForRepair bool
 	Only      RepairState
 	// Since, if positive, lets an answer leave out the SSTables whose timestamps are all lower. The reader then drops the older
@@ -104,16 +105,17 @@ type Read struct {
 	Since int64
 	// AsIs lets a replica answer although it has lost rows. AppendRead does not encode it.
 	AsIs bool
-	// Scratch, unless nil, holds the read's iterators. Neither AppendRead nor Clone takes it along.
+	// Scratch, unless nil, provides reusable memory for the read's iterators. AppendRead does not encode it, and Clone does not copy it.
 	Scratch *row.Scratch
 	// Memory is the account to which the rows that the read holds are charged. AppendRead does not encode it.
 	Memory ram.Account
-	// Tally is set if the read is one piece of a Split. The read continues counting rows and tombstones from it, and leaves the warning
-	// about tombstones to Split.End.
+	// Tally is set if the read is one piece of a scan that is split for several cores. The read adds its rows and tombstones to the counts
+	// in Tally, and leaves the warning about tombstones to Split.End.
 	Tally *Tally
 }
 
-// Nearest asks for the Limit rows whose vectors are most similar to Query. They come in the usual order, and more may come.
+// Nearest asks for the rows whose vectors are most similar to Query. Limit is the number of rows wanted. The rows are returned in the
+// usual order, not by similarity, and the result may have additional rows.
 type Nearest struct {
 	Column *schema.Column
 	Query  []byte
@@ -175,7 +177,7 @@ const (
 	OpContainsKey // a key of a map
 	OpMapEntry    // the map has Value at key Key
 	OpTerm        // Value is a term into which a storage-attached index has split the text
-	// The others come from the dialect 6.0. Earlier versions refuse a read that has one.
+	// The operators from here on belong to the CQL dialect of Cassandra 6.0. Older versions refuse a read that uses one of them.
 	OpNotIN
 	OpNotContains
 	OpNotContainsKey

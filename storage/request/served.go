@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// IndexOf returns a non-classic index that can find the rows which match a filter, or nil. It also accepts filters that a statement may
-// use only with ALLOW FILTERING.
+// IndexOf returns a storage-attached or SASI index that can find the rows which match the filter, or nil. It also accepts filters that a
+// statement may use only with ALLOW FILTERING.
 func (f *Filter) IndexOf(t *schema.Table) *schema.Index {
 	for _, x := range t.Indexes {
 		if !x.IsClassic() && x.Column.ID == f.Column.ID && f.isServedBy(t, x) {
@@ -49,7 +49,7 @@ func (f *Filter) isServedBy(t *schema.Table, x *schema.Index) bool {
 	return false
 }
 
-// HasGrams reports whether an index finds a text by any part of it.
+// HasGrams reports whether an index stores n-grams, so that it can find a text by any substring.
 func HasGrams(x *schema.Index) bool {
 	return x.SASI != nil && x.SASI.Mode == schema.ModeContains && x.Column.Type.IsString()
 }

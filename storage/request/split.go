@@ -8,12 +8,12 @@ type Split struct {
 	MaxTombstones int64
 	// Measured says that the table's metrics sample this scan.
 	Measured bool
-	// End takes the sum of the pieces that were used, and the scan's error. It warns about tombstones and records
-	// the metrics.
+	// End must be called with the summed counts of the pieces that were used, and with the scan's error. It warns about tombstones and
+	// records the metrics.
 	End func(*Tally, error)
 }
 
-// Tally counts what pieces of a scan have read, so that tombstone limits apply to the whole.
+// Tally counts what the pieces of a split scan have read, so that the tombstone limits apply to the scan as a whole.
 type Tally struct {
 	Live, Tombstones int64
 	// Key is the last partition, if there are tombstones.
@@ -24,7 +24,7 @@ type Tally struct {
 	MeasuredLive, MeasuredTombstones int64
 }
 
-// Add adds the piece that follows.
+// Add adds the counts of the scan's next piece.
 func (t *Tally) Add(next *Tally) {
 	t.Live += next.Live
 	t.Tombstones += next.Tombstones
@@ -35,5 +35,5 @@ func (t *Tally) Add(next *Tally) {
 	}
 }
 
-// Held is an estimate of what a replica holds of a table.
+// Held is an estimate of how much data of a table a replica stores.
 type Held struct{ Partitions, Rows, Bytes int64 }

@@ -26,8 +26,9 @@ type Transaction struct {
 	// iterators. timestamp, in microseconds, is for all writes and for the positions of list elements. Each attempt calls
 	// Decide again, on any goroutine, and only the last call counts.
 	Decide func(rows []row.Iterator, timestamp int64) ([]Mutation, error)
-	// Now decides what has expired, in Unix seconds. The runner sets it before each call of Decide, which must use it for its own
-	// TTLs too. The times in Reads do not count. With FixedNow the runner leaves it as it is, because the client has named it.
+	// Now decides what has expired, in Unix seconds. The code that runs the transaction sets Now before each call of Decide, and Decide
+	// must use it for its own TTLs too. The times in Reads are ignored. If FixedNow is set, the client has chosen the time, so Now is left
+	// unchanged.
 	Now      int64
 	FixedNow bool
 	// Explicit is set for BEGIN TRANSACTION, and not for the other statements on transactional tables.

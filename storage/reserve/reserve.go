@@ -19,13 +19,14 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file that holds the room.
+// Name is the name of the empty file to which the reserved disk space is allocated.
 const Name = "room.reserve"
 
 const (
 	// Size is the whole reserve, in bytes.
 	Size = 2 << 20
-	// slack is given up besides the bytes of a write, because a file system allocates whole blocks and some for itself.
+	// slack is the number of bytes that the reserve frees in addition to the size of a write. A file system allocates whole blocks, and
+	// needs some blocks for its own metadata.
 	slack = 32 << 10
 	// refillEvery is how often an incomplete reserve takes the room that has become free.
 	refillEvery = 2 * time.Second
@@ -62,7 +63,8 @@ func New(fsys vfs.FS, dir string) *FS {
 	return &FS{FS: fsys, dir: path.Clean(dir), held: Size}
 }
 
-// Lend lets files use the reserve until end is called. share gets their names relative to the folder.
+// Lend lets files use the reserved disk space until the returned function is called. The function share gets a file's name relative to the
+// folder, and returns how much of the reserve that file may use.
 func (r *FS) Lend(share func(name string) Share) (end func()) {
 	l := &loan{share}
 	r.mu.Lock()
@@ -77,7 +79,7 @@ func (r *FS) Lend(share func(name string) Share) (end func()) {
 	}
 }
 
-// Fill sets the room aside, or as much as is free. It takes the rest later.
+// Fill reserves the disk space, or as much of it as is free. The remainder is reserved later, when it becomes free.
 func (r *FS) Fill() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -120,7 +122,7 @@ func (r *FS) fillLaterLocked() {
 	}
 }
 
-// Close ends the refills. The room stays for the next start.
+// Close stops refilling the reserve. The disk space stays reserved for the next start.
 func (r *FS) Close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -158,7 +160,7 @@ func (r *FS) give(name string, bytes int) bool {
 	if f.Truncate(0) != nil {
 		return false
 	}
-	// The file may have held less, or another writer has taken room just now. The file takes what is left at once,
+	// The reserve file may have held less space than assumed, or another writer has just taken some. Reserve the remaining space at once,
 	// because other writers would use it all.
 	for keep > 0 && f.Reserve(keep) != nil {
 		_ = f.Truncate(0)               // at worst the write fails again
@@ -170,7 +172,8 @@ func (r *FS) give(name string, bytes int) bool {
 	return true
 }
 
-// withRoom runs an operation on a file, and again with room from the reserve while the disk is full.
+// withRoom runs an operation on a file. While the operation fails because the disk is full, withRoom frees space from the reserve and runs
+// it again.
 func (r *FS) withRoom(name string, bytes int, op func() error) error {
 	for {
 		if err := op(); err == nil || !vfs.IsFull(err) || !r.give(name, bytes) {

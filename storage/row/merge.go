@@ -64,7 +64,8 @@ func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	}
 }
 
-// mergeComplex merges two sorted lists of column deletions, and drops those that active makes redundant.
+// mergeComplex merges two sorted lists of column deletions. It drops those that the enclosing deletion, the parameter active, makes
+// redundant.
 func mergeComplex(dst, a, b []ComplexDeletion, active Deletion) []ComplexDeletion {
 	i, j := 0, 0
 	for i < len(a) || j < len(b) {
@@ -88,8 +89,8 @@ func mergeComplex(dst, a, b []ComplexDeletion, active Deletion) []ComplexDeletio
 	return dst
 }
 
-// Shadow applies an enclosing partition or range deletion to the row, in place. If it supersedes the row's deletion it
-// replaces that. Deleted data is dropped.
+// Shadow applies an enclosing partition or range deletion d to the row, in place. If d supersedes the row's own deletion, d replaces it.
+// Deleted data is dropped.
 func (r *Row) Shadow(d Deletion) {
 	active := r.Deletion.Max(d)
 	r.Deletion = active
@@ -108,7 +109,7 @@ func (r *Row) Shadow(d Deletion) {
 	r.dropHidden(active)
 }
 
-// dropHidden drops the cells with timestamps up to active's, and those up to their column's deletion.
+// dropHidden drops the cells that are deleted by the given deletion or by the deletion of their column.
 func (r *Row) dropHidden(active Deletion) {
 	if active.IsLive() && len(r.Complex) == 0 {
 		return

@@ -17,7 +17,7 @@ type Meter struct {
 // SmallRow is the size in bytes up to which a row is not metered.
 const SmallRow = 4 << 10
 
-// MergeCopies is what a merge of several versions adds to Meter.Copies.
+// MergeCopies is the number of additional copies of a row's cells that merging several versions needs. It is added to Meter.Copies.
 const MergeCopies = 2
 
 // Raise raises the charge of one source to n bytes, if it is lower. *paid is the amount that was charged for that source so far.

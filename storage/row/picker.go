@@ -31,7 +31,7 @@ type Picker struct {
 	room      [2][8]Span
 }
 
-// Reset prepares p for a read, whose account pays for the picked cells.
+// Reset prepares p for a read. The memory of the picked cells is charged to the given account.
 func (p *Picker) Reset(l *Layout, spans []Span, statics bool, account ram.Account) {
 	*p = Picker{layout: l, statics: statics, tab: account.Tab()}
 	p.spans, p.witnesses = p.room[0][:0], p.room[1][:0]
@@ -90,7 +90,8 @@ func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end in
 	return max(from-1, 0), end
 }
 
-// Pay charges the memory for decoding some stretches of cells, plus the given bytes. It reports whether the charge was accepted.
+// Pay charges the memory for decoding the given number of stretches (runs of Stretch cells), plus the given bytes. It reports whether the
+// charge was accepted.
 func (p *Picker) Pay(stretches, bytes int) bool {
 	if p.err == nil {
 		p.err = p.tab.Take(bytes + ram.Times(stretches, Stretch*CellBytes*(1+MergeCopies)))
@@ -143,12 +144,12 @@ func AppendLandmarks(dst, body []byte) []byte {
 	return dst
 }
 
-// from returns a reader at the start of a stretch of the body that fills r.
+// from returns a reader that is positioned at the start of a stretch (a run of Stretch cells). r must hold exactly one encoded row body.
 func (r *Reader) from(landmarks []byte, stretch int) Reader {
 	return Reader{B: r.B[len(r.B)-int(binary.LittleEndian.Uint32(landmarks[4*stretch:])):]}
 }
 
-// MiddleCell returns a cell near the middle of the body that fills r.
+// MiddleCell returns a cell near the middle of a row. r must hold exactly the encoded body of that row.
 func (r *Reader) MiddleCell(landmarks []byte) (c Cell) {
 	var x Row
 	base := r.head(&x)
@@ -157,8 +158,8 @@ func (r *Reader) MiddleCell(landmarks []byte) (c Cell) {
 	return c
 }
 
-// PickedBody decodes the body of a row as Body does, but only the cells that p needs. The body must fill r, and have at least one landmark
-// from AppendLandmarks.
+// PickedBody decodes the body of a row as Body does, but only the cells that p needs. r must hold exactly that body, and landmarks must
+// hold at least one cell offset from AppendLandmarks.
 func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 	base, n := r.head(dst), len(landmarks)/4
 	first := func(i int) (c Cell) {

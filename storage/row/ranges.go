@@ -137,7 +137,8 @@ func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	return out
 }
 
-// overlay appends the ranges that result from laying the deletion add over the ranges in touched, which add overlaps or adjoins.
+// overlay lays a new range deletion, the parameter add, over the ranges in the tree touched, and appends the resulting ranges to list. The
+// new deletion overlaps or adjoins each range in that tree.
 func overlay(list []rangeDeletion, t *schema.Table, touched *rangeNode, add rangeDeletion) []rangeDeletion {
 	less := func(a, b Cut) bool { return CompareCuts(t, a, b) < 0 }
 	push := func(start, end Cut, d Deletion) {
@@ -213,10 +214,9 @@ func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
 	return Live, until
 }
 
-// Markers appends to dst the markers of the tombstones between two positions, in order. A tombstone that extends beyond
-// start or end is opened or closed there. Tombstones superseded by under are left out. If dst is not empty, its last
-// marker must be at or before start; if it is at start, it is joined with the first new one. The markers share the
-// tombstones' values.
+// Markers appends to dst the markers of the range tombstones between two positions, in order. A tombstone that extends beyond start or end
+// is opened or closed there. Tombstones that are superseded by the given deletion are left out. If dst is not empty, its last marker must
+// be at or before start. A marker at start is joined with the first new marker. The markers share the tombstones' values.
 func (rs *Ranges) Markers(dst []Marker, start, end Cut, under Deletion) []Marker {
 	if rs == nil {
 		return dst

@@ -36,7 +36,8 @@ func (n *rangeNode) with(left, right *rangeNode) *rangeNode {
 	return &rangeNode{n.rangeDeletion, left, right, n.priority}
 }
 
-// split returns the ranges for which before holds, which must be the first ones, and the others.
+// split divides the tree in two: the ranges that satisfy the predicate, and the other ranges. The ranges that satisfy the predicate must
+// come first in the tree.
 func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeNode) {
 	if n == nil {
 		return nil, nil
@@ -49,7 +50,7 @@ func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeN
 	return first, n.with(rest, n.right)
 }
 
-// join returns a tree with the ranges of n followed by the ranges of later.
+// join returns a tree with the ranges of n, followed by the ranges of the given tree.
 func (n *rangeNode) join(later *rangeNode) *rangeNode {
 	switch {
 	case n == nil:

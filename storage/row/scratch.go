@@ -48,10 +48,10 @@ func (s *Scratch) Reset() {
 	s.cells = s.cells[:0]
 }
 
-// mostCells bounds what Widen keeps.
+// mostCells is the largest number of cells for which Scratch.Widen keeps a buffer.
 const mostCells = 256
 
-// Widen gives an empty row room for n cells until s is reset. Only the first row that lacks room gets it.
+// Widen lends an empty row a buffer for n cells, until s is reset. There is only one buffer, and the first row that needs it gets it.
 func (s *Scratch) Widen(r *Row, n int) {
 	if s != nil && n > cap(r.Cells) && n <= mostCells && len(s.cells) == 0 {
 		s.cells = slices.Grow(s.cells, n)[:n]
@@ -65,5 +65,5 @@ type Room struct {
 	cells      [4]Cell
 }
 
-// Give makes r empty and lets it grow into the room.
+// Give empties the row r, and makes it use the Room's arrays for its clustering and its cells.
 func (m *Room) Give(r *Row) { r.Clustering, r.Cells = m.clustering[:0], m.cells[:0] }

@@ -6,12 +6,12 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Stats holds the limits of the times in some data, and its columns. Purging uses them for memtables, and SSTable
-// headers store them. Source: org.apache.cassandra.db.rows.EncodingStats.
+// Stats holds the lowest and highest timestamps, expiry times and TTLs of some data, and the columns that the data use. Purging uses the
+// Stats of memtables, and SSTable headers store them. Source: org.apache.cassandra.db.rows.EncodingStats.
 type Stats struct {
 	// MinTimestamp is the minimum over markers, cells and deletions; MaxInt64 if there are none.
 	MinTimestamp int64
-	// MaxTimestamp is their maximum; MinInt64 if there are none.
+	// MaxTimestamp is the maximum over markers, cells and deletions; MinInt64 if there are none.
 	MaxTimestamp int64
 	// MinLocal is the minimum over expiries and local deletion times; NoLocal if there are none.
 	MinLocal int64

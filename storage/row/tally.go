@@ -11,7 +11,7 @@ import (
 // and the format of the files. Tombstones do not count.
 type Tally struct {
 	Partitions, Rows int64
-	// Sum covers keys, values, timestamps and expiry times. Of a counter it covers the total alone.
+	// Sum is a checksum of keys, values, timestamps and expiry times. For a counter, it covers only the total and not the shards.
 	Sum uint64
 }
 
@@ -20,8 +20,9 @@ func (t *Tally) Add(o Tally) {
 	t.Partitions, t.Rows, t.Sum = t.Partitions+o.Partitions, t.Rows+o.Rows, t.Sum+o.Sum
 }
 
-// EachTally calls f with the tally of each partition of it that has live data at now, in Unix seconds. it is at that
-// partition during the call, and is closed at the end. An expiry time after latest counts as latest.
+// EachTally calls f with the tally of each of the iterator's partitions that has live data at the time now, in Unix seconds. During the
+// call, the iterator is positioned at that partition. EachTally closes the iterator at the end. Expiry times are capped at the parameter
+// latest.
 func EachTally(it Iterator, t *schema.Table, now, latest int64, f func(Tally)) error {
 	it = LiveFilter(it, t, now)
 	defer it.Close()

@@ -14,8 +14,8 @@ import (
 // Kind is a kind of event.
 type Kind uint8
 
-// The kinds, in Cassandra's order. Reads, Writes and Contentions are counted. Of the others the largest value is kept.
-// The key of ReadTime is the text of the query.
+// These are the kinds of events, in Cassandra's order. Reads, Writes and Contentions are counted. For the other kinds, the largest value
+// is kept. For ReadTime, the key is the text of the query.
 const (
 	Reads Kind = iota
 	Writes
@@ -80,7 +80,7 @@ type Session struct {
 	tops     [kinds]top
 }
 
-// Sample is a partition with its count or its largest value. A count is at most Error too high.
+// Sample is a partition with its count or its largest value. The count may be too high by at most the field Error.
 type Sample struct {
 	Table        *schema.Table
 	Key          string

@@ -257,8 +257,9 @@ func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool)
 	return nil
 }
 
-// keyLoader loads keys.cache. It has the SSTables of the tables that it has met by their names, because the file has a
-// block for each of thousands of SSTables. It needs no reference to them: keys of a closed SSTable are never asked for.
+// keyLoader loads the saved key cache, keys.cache. The file has a block for each of thousands of SSTables, so the loader keeps a map by
+// name of the SSTables of each table that it has met. It holds no references to these SSTables, because the keys of a closed SSTable are
+// never looked up.
 type keyLoader struct {
 	tables  *table.Set
 	readers map[schema.UUID]map[string]*sstable.Reader

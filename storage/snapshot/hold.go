@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// holds has the tags that Clear leaves alone, each until a time. A backup that dies must not keep its files for ever, so it
-// has to renew its hold.
+// holds records the snapshot tags that Clear must not remove, each with the time at which that protection ends. The protection expires so
+// that a backup that dies does not keep its files for ever. A running backup has to renew it.
 type holds struct {
 	mu    sync.Mutex // guards until
 	until map[string]time.Time
 }
 
-// Hold keeps the snapshots with a tag from being cleared for the duration d, including snapshots that are taken later. It replaces an
-// earlier hold of the tag, so a duration of 0 ends the hold. A restart ends it too.
+// Hold protects the snapshots with a tag from being cleared for the duration d, including snapshots that are taken later. The call
+// replaces any earlier protection of the tag, so a duration of 0 ends the protection. A restart ends it too.
 func (sn *Keeper) Hold(tag string, d time.Duration) {
 	h, now := &sn.holds, time.Now()
 	h.mu.Lock()

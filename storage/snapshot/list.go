@@ -29,7 +29,7 @@ type Snapshot struct {
 	// Created is zero for an incomplete snapshot that a crash left.
 	Created, Expires time.Time
 	Size             int64
-	// Freed is the disk space that removing the snapshot would free, and TablesFreed the part of it used by SSTables.
+	// Freed is the disk space that removing the snapshot would free. TablesFreed is the part of that space which SSTables take.
 	Freed, TablesFreed int64
 	// Held says that a backup is copying the snapshot.
 	Held bool
@@ -49,8 +49,9 @@ func (sn *Keeper) Tagged(tag string) ([]Snapshot, error) {
 	return slices.DeleteFunc(all, func(s Snapshot) bool { return s.Created.IsZero() }), err
 }
 
-// Clear removes the snapshots for which pick returns true, including incomplete ones, unless they are held. It waits for a
-// snapshot that is being taken, so that it removes all of it or nothing. pick may see a snapshot twice.
+// Clear removes the snapshots for which the function pick returns true, including incomplete ones. It skips snapshots that Keeper.Hold
+// protects. It waits for a snapshot that is being taken, so that a snapshot is removed completely or not at all. pick may be called twice
+// for a snapshot.
 func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	taken := sn.taken.Load()
 	all, err := sn.findSnapshots("")
@@ -69,8 +70,9 @@ func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	return err
 }
 
-// clearTag removes the snapshots with one tag for which pick returns true. found lists the snapshots with that tag that Clear has seen.
-// taken is the value of sn.taken at that time: if it has changed, clearTag lists them again.
+// clearTag removes the snapshots with one tag for which the function pick returns true. The parameter found lists the snapshots with that
+// tag that Clear has seen, and the parameter taken is the value that sn.taken had at that time. If sn.taken has changed since, clearTag
+// lists the snapshots again.
 func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) bool) error {
 	tag := found[0].Tag
 	end, err := sn.tags.Take(sn.Root.Background.Context(), strings.ToLower(tag))
@@ -109,7 +111,7 @@ func (sn *Keeper) removeSnapshot(dir string) error {
 	return nil
 }
 
-// findSnapshots searches the folders of all tables for the snapshots with one tag, or for all if only is "".
+// findSnapshots searches the folders of all tables for the snapshots with the given tag. If the tag is empty, it returns all snapshots.
 func (sn *Keeper) findSnapshots(only string) ([]Snapshot, error) {
 	if sn.Root.Dir == "" {
 		return nil, nil
@@ -149,7 +151,7 @@ func (sn *Keeper) findSnapshots(only string) ([]Snapshot, error) {
 var createdIn = regexp.MustCompile(`(?m)^CREATE (?:TABLE|MATERIALIZED VIEW) (?:IF NOT EXISTS )?"?(\w+)"?\.`)
 
 // respell corrects the case of a snapshot's keyspace name, from the schema or from the snapshot's schema file. On a file system that
-// ignores case, a keyspace's folder may keep the spelling of an earlier keyspace. live is the table's folder.
+// ignores case, a keyspace's folder may keep the spelling of an earlier keyspace. The parameter live is the path of the table's folder.
 func (sn *Keeper) respell(s *Snapshot, live string) {
 	if st := sn.Tables.Get(s.ID); st != nil && strings.EqualFold(st.Dir, live) {
 		s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name
@@ -161,7 +163,7 @@ func (sn *Keeper) respell(s *Snapshot, live string) {
 	}
 }
 
-// measure computes the sizes of a snapshot. live is the table's folder.
+// measure computes the sizes of a snapshot. The parameter live is the path of the table's folder.
 func (sn *Keeper) measure(s *Snapshot, live string) error {
 	fsys := sn.Root.FS
 	names, err := fsys.List(s.dir)

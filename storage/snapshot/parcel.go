@@ -34,7 +34,8 @@ const (
 	parcelPiece  = 1 << 20 // bytes
 )
 
-// parcelTable returns the schema of a parcel in the folder of t.
+// parcelTable returns the schema for a parcel in the folder of t. A parcel is an SSTable that wraps other bytes, so that backup tools save
+// them.
 func parcelTable(t *schema.Table) *schema.Table {
 	column := func(id schema.ColumnID, name string, kind schema.ColumnKind, typ *types.Type) []*schema.Column {
 		return []*schema.Column{{Keyspace: t.Keyspace, Table: t.Name, Name: name, ID: id, Kind: kind, Type: typ, DroppedAt: row.NoTimestamp}}
@@ -82,7 +83,7 @@ func (sn *Keeper) writeParcel(dir string, t *schema.Table, content []byte) (ssta
 	return d, nil
 }
 
-// parcels lists the parcels of a folder, which may be missing.
+// parcels lists the parcels in a folder: the SSTables that wrap other bytes for backup tools. The folder need not exist.
 func parcels(fsys vfs.FS, dir string) (found []sstable.Descriptor, err error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -96,7 +97,8 @@ func parcels(fsys vfs.FS, dir string) (found []sstable.Descriptor, err error) {
 	return found, err
 }
 
-// ReadParcels returns the content of each parcel in the folder of t. It changes nothing.
+// ReadParcels returns the bytes that are wrapped in each parcel in the folder of t. A parcel is an SSTable that carries other data through
+// a backup. ReadParcels changes nothing.
 func ReadParcels(fsys vfs.FS, root string, t *schema.Table) (out [][]byte, err error) {
 	dir := folder.Dir(root, t)
 	found, err := parcels(fsys, dir)
@@ -135,7 +137,8 @@ func readParcel(fsys vfs.FS, dir string, d sstable.Descriptor, t *schema.Table) 
 	return content, nil
 }
 
-// RemoveParcels deletes the parcels in the folder of t. After a crash, each parcel is either complete or no longer listed.
+// RemoveParcels deletes the parcels (SSTables that wrap other data for backup tools) in the folder of t. After a crash, each parcel is
+// either complete or no longer listed.
 func RemoveParcels(fsys vfs.FS, root string, t *schema.Table) error {
 	dir := folder.Dir(root, t)
 	found, err := parcels(fsys, dir)

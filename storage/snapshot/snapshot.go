@@ -56,10 +56,12 @@ type Options struct {
 	Now, Expires time.Time
 	// CQL returns the statements that recreate a table; nil writes no schema file.
 	CQL func(*schema.Table) string
-	// Parcel, unless nil, returns bytes that the snapshot of a table carries in one more SSTable, or nil for none.
+	// Parcel, unless nil, returns extra bytes to include in the snapshot of a table, or nil if there are none. The bytes are wrapped in an
+	// additional SSTable, so that backup tools save them.
 	Parcel func(*schema.Table) ([]byte, error)
 
-	// throttled is not set for the snapshot of a DROP or TRUNCATE, which others wait for.
+	// throttled says that the snapshot observes snapshot_links_per_second. It is not set for the snapshot of a DROP or TRUNCATE, because
+	// other operations wait for that snapshot.
 	throttled bool
 }
 
@@ -227,8 +229,8 @@ func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *sc
 	return m.Write(fsys, dir, writeSchema)
 }
 
-// Write writes the manifest into a folder, which completes the snapshot. The caller syncs the folder. The functions in others write
-// further files of the snapshot, and finish before the manifest appears.
+// Write writes the manifest into a folder, which completes the snapshot. The caller syncs the folder. The given functions write further
+// files of the snapshot, and finish before the manifest appears.
 func (m *Manifest) Write(fsys vfs.FS, dir string, others ...func() error) error {
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {

@@ -21,7 +21,8 @@ func CheckNames(fsys vfs.FS, dir string) error {
 	return err
 }
 
-// KeptPrefix begins the names of the files that a DROP has left, because it could make no snapshot. They are no SSTables any more.
+// KeptPrefix is put before the names of a dropped table's files if the DROP could not take a snapshot. With this prefix, the files are no
+// longer recognised as SSTables.
 const KeptPrefix = "dropped."
 
 // VoidReason explains to a user why an SSTable that Void returns is left out.

@@ -66,7 +66,8 @@ func (x *bigIndex) ends() (first, last []byte) { return x.firstKey, x.lastKey }
 type indexEntry struct {
 	key      []byte
 	position int64
-	// at and size locate the block index of a wide partition in Index.db. size is 0 if there is none.
+	// The fields at and size are the offset and length of a wide partition's block index in Index.db. size is 0 if the partition has no
+	// block index.
 	at, size int64
 }
 
@@ -165,8 +166,8 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	return cache.Entry{}, false, nil
 }
 
-// passEntries returns the position after the entries that can be skipped without decoding: they begin before end, are for
-// other keys, and are completely in the window.
+// passEntries skips Index.db entries without decoding them, and returns the position at which it stopped. An entry is skipped if it begins
+// before the offset end, belongs to another key, and lies completely in the window.
 func passEntries(w *window, pos, end int64, key []byte) int64 {
 	i := pos - w.base
 	if i < 0 || i > int64(len(w.buf)) || len(key) == 0 {
@@ -213,7 +214,8 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
-	// found is the result of the last search, which was for the position in sought. found.end is 0 before the first search.
+	// found is the result of the last search, and the field sought is the position that was searched for. found.end is 0 before the first
+	// search.
 	found  block
 	sought row.Cut
 }

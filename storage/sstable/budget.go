@@ -18,8 +18,8 @@ import (
 // over too many SSTables do not cause thrashing.
 type Budget struct {
 	opts BudgetOptions
-	// clock is a logical clock that orders the uses and the misses of parts. It advances only while parts compete for room. At other times
-	// reads therefore write to no shared memory.
+	// clock is a logical clock that orders the uses and the misses of evictable metadata, such as Bloom filters. It advances only while
+	// the budget is too small for all metadata. At other times, reads therefore write to no shared memory.
 	clock atomic.Uint64
 	_     [64]byte
 
@@ -28,7 +28,8 @@ type Budget struct {
 	loaded   int64      // bytes of the parts that are resident or being loaded
 	wanted   int64      // bytes of all parts
 	resident []evictable
-	hand     int // the position in resident at which the next search for a cold part begins
+	// hand is the position in the list resident at which the next search for rarely used metadata to evict begins.
+	hand     int
 	shortage shortageWatch
 }
 
@@ -38,9 +39,11 @@ type BudgetOptions struct {
 	Limit int64
 	// Cache, unless nil, shrinks by the memory that the SSTables take, as far as Cache.Hold allows.
 	Cache *cache.Cache
-	// Log receives warnings when reads lack memory, and when a part that is loaded after Open is damaged.
+	// Log receives a warning when reads lack memory for SSTable metadata, and when a filter, summary or other metadata that is loaded
+	// after Open is damaged.
 	Log *slog.Logger
-	// Restless is for tests. Parts are loaded after two misses, and a shortage is not reported.
+	// Restless is for tests. If it is set, evicted metadata is loaded again after only two misses, and a shortage of memory is not
+	// reported.
 	Restless bool
 }
 
@@ -48,27 +51,30 @@ type BudgetOptions struct {
 func NewBudget(o BudgetOptions) *Budget { return &Budget{opts: o} }
 
 const (
-	// Evictable parts may always use 1/leastRoom of the limit, even if the fixed costs of the SSTables take more than the rest.
+	// Evictable metadata, such as Bloom filters, may always use 1/leastRoom of the limit, even if the fixed memory of the SSTables takes
+	// more than the rest.
 	leastRoom = 8
-	// A part may evict others after reads have missed it leastMisses times, plus once for each missBytes of its size. A disk delivers
-	// several times missBytes in the time of one small read, so the load then costs less than the misses did.
+	// A piece of metadata (a part) that is not in memory may evict others after reads have missed it leastMisses times, plus once for each
+	// missBytes of its size. A disk delivers several times missBytes in the time of one small read, so loading the part then costs less
+	// than the misses did.
 	leastMisses = 16
 	missBytes   = 16 << 10
-	// A search for parts to evict examines leastSearch parts, plus one for each searchBytes of memory that it must free.
+	// A search for metadata to evict examines leastSearch candidates, plus one for each searchBytes of memory that it must free.
 	leastSearch = 64
 	searchBytes = 1 << 10
-	// partOverhead is the memory of a part beside its content, in bytes.
+	// partOverhead is the memory, in bytes, that a piece of evictable metadata takes in addition to its content.
 	partOverhead = 256
-	// coldestOf is the number of parts that are sampled when one must be evicted. The least recently used of them goes.
+	// coldestOf is the number of pieces of metadata that are sampled when one must be evicted. The least recently used of them is evicted.
 	coldestOf = 16
 )
 
-// freeLocked returns the bytes that further parts may take. It is negative if parts have to go.
+// freeLocked returns the bytes that are left for loading more SSTable metadata. A negative result means that metadata must be evicted.
 func (b *Budget) freeLocked() int64 {
 	return max(b.opts.Limit-b.fixed, b.opts.Limit/leastRoom) - b.loaded
 }
 
-// charge counts bytes that cannot be evicted, and evicts parts to make room for them. A negative number releases them.
+// charge counts memory that cannot be evicted, and evicts SSTable metadata to make room for it. A negative number of bytes releases such
+// memory.
 func (b *Budget) charge(bytes int64) {
 	if b == nil {
 		return
@@ -88,13 +94,13 @@ func (b *Budget) charge(bytes int64) {
 	}
 }
 
-// nextLocked advances the hand and returns the resident part there.
+// nextLocked advances the eviction cursor b.hand, and returns the piece of loaded metadata at its new position.
 func (b *Budget) nextLocked() evictable {
 	b.hand = (b.hand + 1) % len(b.resident)
 	return b.resident[b.hand]
 }
 
-// declare counts a new part, which is not resident.
+// declare registers a new piece of evictable metadata with the budget. The metadata is not in memory yet.
 func (b *Budget) declare(s *partState, size int64) {
 	if s.size = size + partOverhead; b != nil {
 		b.mu.Lock()
@@ -103,7 +109,7 @@ func (b *Budget) declare(s *partState, size int64) {
 	}
 }
 
-// reserve takes room for a part if there is some free. After true the caller must call finish.
+// reserve reserves memory for loading a piece of metadata, if enough is free. If it returns true, the caller must call finish.
 func (b *Budget) reserve(s *partState) bool {
 	if b == nil {
 		return true
@@ -127,7 +133,8 @@ func (b *Budget) addLocked(bytes int64) {
 	b.opts.Cache.Hold(bytes)
 }
 
-// missed counts a read that has lacked a part. It reports whether room was reserved for the part, as reserve does.
+// missed records that a read needed a piece of metadata that was not in memory. It reports whether memory was reserved for loading that
+// metadata. If so, the caller must call finish.
 func (b *Budget) missed(s *partState) bool {
 	if b == nil {
 		return false
@@ -144,8 +151,8 @@ func (b *Budget) missed(s *partState) bool {
 	return ok
 }
 
-// competeLocked counts a miss of a part for which there is no room. After enough of them it evicts colder parts, and
-// reports whether it has reserved their room.
+// competeLocked records that a read needed a piece of metadata for which the budget has no free memory. After enough such misses, it
+// evicts less recently used metadata. It reports whether it has reserved the freed memory for the missed piece.
 func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	needed := leastMisses + s.size/missBytes
 	if b.opts.Restless {
@@ -176,8 +183,9 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	return b.reserveLocked(s)
 }
 
-// finish ends the load of a part. After a successful load it calls set, which stores the value, and marks the part as resident. A nil set
-// means that the load has failed: finish then releases the reserved room and gives the part the phase in failed.
+// finish ends the load of a piece of metadata. After a successful load it calls the function set, which stores the value, and marks the
+// metadata as being in memory. If set is nil, the load has failed. Then finish releases the reserved memory, and changes the metadata's
+// phase to the given one.
 func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	if b == nil {
 		if set != nil {
@@ -199,7 +207,7 @@ func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	}
 }
 
-// evictLocked drops a resident part. Reads that are using it keep it alive until they end.
+// evictLocked drops a piece of metadata from memory. Reads that are using it keep it alive until they end.
 func (b *Budget) evictLocked(p evictable) {
 	s, last := p.state(), len(b.resident)-1
 	b.resident[s.slot], b.resident[last].state().slot = b.resident[last], s.slot
@@ -209,7 +217,7 @@ func (b *Budget) evictLocked(p evictable) {
 	p.drop()
 }
 
-// withdraw takes a part out of the budget for good.
+// withdraw removes a piece of metadata from the budget permanently.
 func (b *Budget) withdraw(p evictable) {
 	if b == nil {
 		return
@@ -231,7 +239,8 @@ func (b *Budget) withdraw(p evictable) {
 // BudgetStats describes the use of a Budget, in bytes.
 type BudgetStats struct {
 	Limit int64
-	// Fixed cannot be evicted. Loaded is the size of the parts in memory, and Wanted the size of all parts.
+	// Fixed is the memory that cannot be evicted. Loaded is the size of the evictable metadata (filters, summaries, offsets and checksums)
+	// that is in memory, and Wanted is the size of all such metadata.
 	Fixed, Loaded, Wanted int64
 	Shortage              Shortage
 }

@@ -38,7 +38,7 @@ func hllHead(b []byte) (n uint64, sparse bool, rest []byte, ok bool) {
 	return fields[3], fields[2] == 1, b, fields[0] == hllP && fields[1] == hllSP && fields[2] <= 1
 }
 
-// unite adds the keys of an encoded HyperLogLog++ to h, which has registers. It reports whether the encoding is readable.
+// unite adds the keys of an encoded HyperLogLog++ to h, which must be in the dense form. It reports whether the encoding is readable.
 func (h *hyperLogLog) unite(encoded []byte) bool {
 	n, sparse, b, ok := hllHead(encoded)
 	if !ok || !sparse && len(b) < 4*hllWords {

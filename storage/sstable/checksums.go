@@ -144,7 +144,7 @@ func (s *checksums) reread(n *numbers) (*[]byte, error) {
 	return b, err
 }
 
-// matches reports whether the i-th number of the file is sum.
+// matches reports whether the i-th number in Checksums.db equals the given checksum.
 func (s *checksums) matches(i int, sum uint32, held *numberBlock) (bool, error) {
 	if s.lost.Load() {
 		return true, nil
@@ -195,7 +195,7 @@ func sumFiles(fsys vfs.FS, dir string, d Descriptor, dataLength int64) ([]byte, 
 	return binary.BigEndian.AppendUint32(out, crc32.Checksum(out, castagnoli)), nil
 }
 
-// readPieces gives a whole file to use, in pieces of indexStep bytes.
+// readPieces reads a whole file, and passes it to the callback in pieces of indexStep bytes.
 func readPieces(fsys vfs.FS, dir, name string, use func([]byte)) error {
 	f, err := fsys.Open(path.Join(dir, name))
 	if err != nil {
@@ -352,7 +352,7 @@ func (r *Reader) openUncompressed() error {
 }
 
 // sumChunks replaces a damaged CRC.db by checksums that it computes from Data.db, and keeps them until the SSTable is closed. It trusts
-// Data.db only if that file matches Digest.crc32. Otherwise it returns the error in damage.
+// Data.db only if that file matches Digest.crc32. Otherwise it returns the error that it was given.
 func (r *Reader) sumChunks(damage error) error {
 	r.rebuilding.Lock()
 	defer r.rebuilding.Unlock()

@@ -119,7 +119,8 @@ func ceilDiv(a, b int64) int64 {
 	return (a-1)/b + 1
 }
 
-// The part of CompressionInfo.db before the offsets mostly has less than usualInfoHead bytes, and at most maxInfoHead.
+// The header of CompressionInfo.db, which precedes the offsets, is usually shorter than usualInfoHead bytes. It is never longer than
+// maxInfoHead bytes.
 const (
 	usualInfoHead = 512
 	maxInfoHead   = 64 << 10
@@ -218,8 +219,8 @@ func (df *dataFile) checksum(i int, held *numberBlock) (uint32, error) {
 	return binary.BigEndian.Uint32(b), nil
 }
 
-// appendChunk appends the i-th chunk to dst. It reads the file through raw, and the offsets or checksums through held.
-// check says whether to verify the checksum.
+// appendChunk appends the i-th chunk to dst. It reads the data file with the reader raw. The parameter held is the caller's most recently
+// used block of chunk offsets or checksums. If check is set, the chunk's checksum is verified.
 func (df *dataFile) appendChunk(dst []byte, i int, raw *rawReader, held *numberBlock, check bool) ([]byte, error) {
 	n, want := len(dst), int(df.chunkLength(i))
 	if df.info == nil {

@@ -29,7 +29,7 @@ const (
 // IsBoundary reports whether one range ends and another one begins.
 func (k BoundKind) IsBoundary() bool { return k == KindExclEndInclStart || k == KindInclEndExclStart }
 
-// closes reports whether a range ends here, opens whether one begins.
+// closes reports whether a range deletion ends at a bound of this kind. The method opens reports whether one begins there.
 func (k BoundKind) closes() bool { return k == KindExclEnd || k == KindInclEnd || k.IsBoundary() }
 func (k BoundKind) opens() bool  { return k == KindExclStart || k == KindInclStart || k.IsBoundary() }
 

@@ -20,7 +20,7 @@ type cursor struct {
 	base int64 // position of b[0] in the file
 	data bool  // base is a position in the uncompressed data
 	err  error
-	// need is set together with err if b is too short: the length that b should have, as far as is known.
+	// need is set together with err if b is too short. It is the length that b would have to have, as far as that is known.
 	need int
 	// quiet makes err the constant errShort if b is too short, which avoids an allocation. The caller then provides
 	// more bytes, or calls tooShort for the real error.

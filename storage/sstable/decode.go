@@ -56,7 +56,8 @@ type decoder struct {
 	row        row.Row
 	u          unfiltered
 	sizes      rowSizes
-	// flags and ext are the flags and extended flags of the row that begin has started. end is the position where that row ends.
+	// flags and ext are the flags and extended flags of the row that decoder.begin has started to decode. end is the position where that
+	// row ends.
 	flags, ext byte
 	end        int64
 	// static is separate from row, because it must stay valid as long as the partition.
@@ -100,8 +101,8 @@ func (d *decoder) deletion(c *cursor) row.Deletion {
 	return deletionOf(ts, local)
 }
 
-// begin decodes a marker, or the clustering of a row, into d.u. done is true at the end of the partition. rest then
-// decodes the remainder of a row, which needs the bytes up to d.end.
+// begin decodes a marker, or the clustering of a row, into d.u. done is true at the end of the partition. For a row, the caller then calls
+// decoder.rest, which decodes the remainder and needs the bytes up to d.end.
 func (d *decoder) begin(c *cursor) (done bool) {
 	start := c.i
 	if d.u.Row == nil {
@@ -135,7 +136,7 @@ func (d *decoder) begin(c *cursor) (done bool) {
 	return false
 }
 
-// rest decodes the remainder of a row after begin.
+// rest decodes the remainder of a row whose clustering decoder.begin has decoded.
 func (d *decoder) rest(c *cursor) {
 	d.body(c, d.flags, &d.row, &d.v.regular)
 	d.unshadow()

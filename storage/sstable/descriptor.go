@@ -44,8 +44,8 @@ var (
 	btiVersions = []Version{"da"}
 )
 
-// checksums says that Statistics.db has checksums and a pending repair session, and CompressionInfo.db a maximum
-// compressed length.
+// checksums reports whether, in this version, Statistics.db has checksums and a pending repair session, and CompressionInfo.db has a
+// maximum compressed length.
 func (v Version) checksums() bool { return v[0] != 'm' }
 
 // hostID says that the statistics contain the id of the host that wrote the table.

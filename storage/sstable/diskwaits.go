@@ -8,17 +8,18 @@ import (
 )
 
 const (
-	// slowLoad separates page loads from the operating system's cache, which are faster, from loads from a disk, which are slower.
+	// slowLoad is the duration above which a page is assumed to have come from the disk, and not from the operating system's cache.
 	slowLoad = 60 * time.Microsecond
-	// A slow load adds slowWeight to the score and a quick one takes 1 off. So the score rises if more than one load in
-	// nine is slow, and a thread that loses its processor now and then does not matter.
+	// A slow page load adds slowWeight to the score of DiskWaits, and a quick load subtracts 1. So the score rises if more than one load
+	// in nine is slow, and a thread that loses its processor now and then does not matter.
 	slowWeight = 8
 	coldScore  = 8 * slowWeight
-	// coldTime is how long the files count as cold after the last slow load.
+	// coldTime is how long after the last slow page load reads are still expected to wait for the disk (see DiskWaits.Cold).
 	coldTime = time.Second
-	// A load that takes stallTime has stalled. While one does, the files count as cold.
+	// A page load that takes stallTime counts as stalled. While a load is stalled, DiskWaits.Cold reports true.
 	stallTime = time.Millisecond
-	// mostLoads bounds the loads in progress. Each takes a thread while it waits, and Go ends a process with 10,000.
+	// mostLoads limits the page loads in progress. Each load occupies a thread while it waits, and the Go runtime ends a process that has
+	// 10,000 threads.
 	mostLoads = 256
 )
 

@@ -132,7 +132,7 @@ func (h *Header) parseColumns(c *cursor) {
 	h.Static, h.Regular = h.columns(c), h.columns(c)
 }
 
-// typeName reads a class name and checks that it can be parsed.
+// typeName reads the Java class name of a type, and checks that the name can be parsed.
 func (h *Header) typeName(c *cursor) string {
 	at, b := c.at(), c.vbytes()
 	if len(b) > maxColumnType {

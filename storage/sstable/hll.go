@@ -12,8 +12,8 @@ const (
 	hllP         = 13
 	hllSP        = 25
 	hllRegisters = 1 << hllP
-	// Every hllBuffer entries are merged into the sorted set. If that has more than hllSparse entries, it is converted
-	// to registers.
+	// Whenever hllBuffer entries have been buffered, they are merged into the sorted set. If that set has more than hllSparse entries, it
+	// is converted to registers.
 	hllBuffer = 1537
 	hllSparse = 6144
 	// hllVersion is -2, written as an int32.

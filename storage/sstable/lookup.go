@@ -25,7 +25,7 @@ type Finder struct {
 	path []byte
 	key  [64]byte
 	cuts [2]cuts
-	// k and e belong to the current lookup. For excluded see Excluded.
+	// k is the key of the current lookup, and e is its index entry. The field excluded holds the result of Finder.Excluded.
 	k        sought
 	e        cache.Entry
 	excluded bool
@@ -44,8 +44,8 @@ func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 // Spare sets whether further lookups avoid adding pages and keys to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded reports whether the last lookup found nothing, without being a false positive of the Bloom filter. That is so if the key is
-// outside of the table's key range, the filter excluded it, or the filter was not in memory.
+// Excluded reports whether the last lookup found nothing for a reason other than a false positive of the Bloom filter. That is so if the
+// key is outside of the table's key range, the filter excluded it, or the filter was not in memory.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
@@ -82,7 +82,7 @@ type sought struct {
 	key    []byte
 	h1, h2 int64
 	tok    token.Token
-	// beforeKeys says that no key is sought, but the place before all partitions with the token.
+	// beforeKeys says that the search is not for a key, but for the position before all partitions with the token.
 	beforeKeys bool
 }
 
@@ -255,7 +255,7 @@ func (f *Finder) open(v *Projection, pos int64) error {
 	return f.p.open(v, &f.w, &f.d, pos, &f.k.tok)
 }
 
-// In an Entry, the Index notIndexed means that the partition has no block index.
+// notIndexed is the value of cache.Entry.Index for a partition that has no block index.
 const notIndexed = -1
 
 // entryOf returns the entry of a partition without a block index.

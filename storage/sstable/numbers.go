@@ -59,7 +59,8 @@ type numberBlock struct {
 	of     *numbers // nil for none
 	number int
 	b      []byte
-	// sparing says that the reader must not add to the cache, nor count as a user of the whole array.
+	// sparing says that the reader must not add blocks to the cache. Its reads also do not count as uses of the whole array, so they do
+	// not keep the array in memory.
 	sparing bool
 }
 

@@ -62,7 +62,7 @@ func (s *sketch) outline() outline {
 	return bytes.Join([][]byte{binary.LittleEndian.AppendUint32(nil, uint32(len(s.entries)/stretchEntry)), s.entries, s.paths}, nil)
 }
 
-// outlines reports whether the row that partition.head has started is large enough to be read through an outline.
+// outlines reports whether the current row is large enough to be read through an outline, a cached index of the byte ranges of its cells.
 func (p *partition) outlines() bool {
 	size := p.d.end - p.pos
 	return size > row.SmallRow && size <= math.MaxInt32 && p.d.v.regular.complex && !p.w.moving
@@ -110,7 +110,7 @@ func (p *partition) pickBy(o outline) error {
 	return err
 }
 
-// pickColumn decodes what spans need of the stretches of one column.
+// pickColumn decodes those byte ranges (stretches) of one column that may hold cells of the given spans.
 func (p *partition) pickColumn(o outline, first, end int, col *column, spans []row.Span) error {
 	d := p.d
 	if !col.complex {

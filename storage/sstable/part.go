@@ -16,21 +16,23 @@ const (
 	withdrawn           // the SSTable is closed, or the part is pinned
 )
 
-// partState is what a Budget knows of a part.
+// partState is the Budget's record of one piece of evictable SSTable metadata, such as a Bloom filter.
 type partState struct {
 	size int64         // bytes in memory
 	used atomic.Uint64 // Budget.clock at the last use
 	// Budget.mu guards the rest.
 	// since is the value of Budget.clock at the first of the counted misses.
 	since uint64
-	// misses counts the reads that lacked the part since it last tried to evict others.
-	misses   int32
-	missedIn uint32 // the last period of shortageWatch in which a read has lacked it
-	slot     int32  // the position in Budget.resident
+	// misses counts the reads that needed this metadata while it was not in memory. The count restarts at each attempt to make room by
+	// evicting other metadata.
+	misses int32
+	// missedIn is the last counting period of shortageWatch in which a read missed this metadata.
+	missedIn uint32
+	slot     int32 // the position in Budget.resident
 	phase    partPhase
 }
 
-// evictable is a part of any type.
+// evictable is a piece of SSTable metadata of any type that the Budget can drop from memory.
 type evictable interface {
 	state() *partState
 	drop()
@@ -45,7 +47,7 @@ type part[T any] struct {
 func (p *part[T]) state() *partState { return &p.partState }
 func (p *part[T]) drop()             { p.value.Store(nil) }
 
-// touch notes that the part has served a read.
+// touch records that a read has used this metadata, which delays its eviction.
 func (s *partState) touch(b *Budget) {
 	if b != nil {
 		if now := b.clock.Load(); s.used.Load() != now {
@@ -54,7 +56,7 @@ func (s *partState) touch(b *Budget) {
 	}
 }
 
-// bytes returns the size of the part's content if that is in memory, else 0.
+// bytes returns the size of the metadata if it is in memory, and 0 otherwise.
 func (p *part[T]) bytes() int64 {
 	if p.value.Load() == nil {
 		return 0
@@ -62,7 +64,7 @@ func (p *part[T]) bytes() int64 {
 	return max(p.size-partOverhead, 0)
 }
 
-// preload loads the part if there is room for it.
+// preload loads the metadata if the Budget has room for it.
 func (p *part[T]) preload(r *Reader, load func() (*T, error)) error {
 	if !r.budget.reserve(&p.partState) {
 		return nil
@@ -71,10 +73,10 @@ func (p *part[T]) preload(r *Reader, load func() (*T, error)) error {
 	return err
 }
 
-// offer keeps a value that was read anyway, if there is room for it.
+// offer keeps metadata that the caller had to read anyway, if the Budget has room for it.
 func (p *part[T]) offer(r *Reader, v *T) { _ = p.preload(r, func() (*T, error) { return v, nil }) }
 
-// load loads a part whose room is reserved.
+// load loads the metadata. Its memory must already be reserved in the Budget.
 func (p *part[T]) load(r *Reader, load func() (*T, error)) (*T, error) {
 	v, err := load()
 	switch {
@@ -92,11 +94,12 @@ func (p *part[T]) load(r *Reader, load func() (*T, error)) (*T, error) {
 // isDamage reports whether an error says that a file is damaged or missing, rather than that the disk has failed.
 func isDamage(err error) bool { return errors.Is(err, ErrCorrupt) || isMissing(err) }
 
-// awaitedPart is the size in bytes up to which a read waits for the load of a part.
+// awaitedPart is the largest piece of metadata, in bytes, for whose load a read waits.
 const awaitedPart = 1 << 20
 
-// missed reports to the Budget that a read lacks the part, and loads the part if the Budget grants room. It returns nil if the read has to
-// do without the part. A load error is dropped: if it matters, the read meets it again in its own access to the file.
+// missed reports to the Budget that a read needs this metadata, which is not in memory, and loads it if the Budget grants room. It returns
+// nil if the read has to do without the metadata. A load error is dropped: if it matters, the read meets it again in its own access to the
+// file.
 func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
 	if !r.budget.missed(&p.partState) {
 		return nil

@@ -19,7 +19,7 @@ type partition struct {
 	// pos is the offset of the next row. done is set at the end of the partition.
 	pos  int64
 	done bool
-	// ahead says that peek has decoded the first row, but it was not returned yet.
+	// ahead says that partition.peek has decoded the first row, and that this row has not been returned yet.
 	ahead bool
 	// check, if set, checks the order of the rows.
 	check *orderCheck
@@ -105,8 +105,8 @@ func (p *partition) openHead(v *Projection) error {
 	return nil
 }
 
-// head decodes a marker, or the clustering of a row. It returns nil at the end of the partition. Call rest or skip
-// next.
+// head decodes a marker, or the clustering of a row. It returns nil at the end of the partition. The caller must next call either
+// partition.rest or partition.skip.
 func (p *partition) head() *unfiltered {
 	if p.done || p.err != nil {
 		return nil
@@ -124,11 +124,11 @@ func (p *partition) head() *unfiltered {
 	return &p.d.u
 }
 
-// skip skips the item that head has started.
+// skip skips the row or marker whose beginning partition.head has decoded.
 func (p *partition) skip() { p.pos = p.d.end }
 
-// rest decodes the remainder of the item that head has started. It returns nil after an error. It also returns nil for a row that is empty
-// once dropped columns are left out.
+// rest decodes the remainder of the row or marker whose beginning partition.head has decoded. It returns nil after an error. It also
+// returns nil for a row that is empty once dropped columns are left out.
 func (p *partition) rest() *unfiltered {
 	u := &p.d.u
 	if u.Row != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Most rows are plain: they have a row marker, and cells of simple columns that neither expire nor are deleted. plain
-// decodes them in less than half the time of decoder.begin and decoder.rest. It leaves everything else to these: other
-// rows, markers, rows that are not completely in the window, and damaged ones, to get a proper error.
+// Most rows are plain: they have a row marker, and cells of simple columns that neither expire nor are deleted. The fast path in this file
+// decodes such rows in less than half the time of decoder.begin and decoder.rest. Those two methods handle everything else: other rows,
+// markers, rows that are not completely in the window, and damaged rows, for which they return a proper error.
 
 // plainHead reads the head of a partition without a deletion and a static row, if it is completely in the window.
 func (p *partition) plainHead(v *Projection) bool {
@@ -38,7 +38,8 @@ const (
 	shortLiveHead = "\x80"
 )
 
-// plain decodes the next row and returns true, if it is plain.
+// plain decodes the next row and returns true if that row suits the fast path: it has a row marker, and only cells of simple columns that
+// neither expire nor are deleted.
 func (p *partition) plain() bool {
 	i := p.pos - p.w.base
 	if p.done || p.err != nil || !p.d.v.plain || p.check != nil || i < 0 || i >= int64(len(p.w.buf)) {
@@ -53,7 +54,8 @@ func (p *partition) plain() bool {
 	return true
 }
 
-// peek decodes the first row in advance if it is plain, and finds out whether it is the only one.
+// peek decodes the partition's first row in advance if the fast path (partition.plain) can decode it, and finds out whether it is the only
+// row.
 func (p *partition) peek() {
 	if p.ahead = p.plain(); !p.ahead {
 		return

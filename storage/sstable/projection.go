@@ -17,7 +17,8 @@ type Projection struct {
 	// values describes the encoding of the clustering values.
 	values          []valueType
 	static, regular columns
-	// plain says that rows may be plain, plainHeads that partition heads may be; see partition.plain.
+	// plain says that rows may be decoded by the fast path partition.plain. plainHeads says that the heads of partitions may be decoded by
+	// the fast path partition.plainHead.
 	plain, plainHeads bool
 	shortHeads        bool // see shortLiveHead
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a

@@ -52,7 +52,7 @@ type Reader struct {
 	// statsSum is the CRC-32C of Statistics.db, and statsSize its size.
 	statsSum  uint32
 	statsSize int32
-	// rebuilding is held while a damaged part is recomputed from a whole file. It also guards unvouched.
+	// rebuilding is held while damaged metadata is recomputed from a whole file. It also guards the field unvouched.
 	rebuilding sync.Mutex
 	// unvouched says that a damaged CRC.db cannot be recomputed, because Digest.crc32 does not confirm that Data.db is intact.
 	unvouched bool
@@ -144,8 +144,8 @@ func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Re
 	return r, nil
 }
 
-// fixedBytes is the memory of an open SSTable without its parts and the slices of its statistics. It includes what the
-// engine, the manifest and compaction keep for each.
+// fixedBytes is the memory of an open SSTable, not counting its evictable metadata (filter, summary, offsets and checksums) and the slices
+// in its statistics. It includes what the engine, the manifest and compaction keep for each SSTable.
 const fixedBytes = 3200
 
 func (r *Reader) open(t *schema.Table) error {
@@ -192,7 +192,7 @@ func (r *Reader) open(t *schema.Table) error {
 	return r.openFilter()
 }
 
-// statisticsBuffers holds the memory into which tables with a Budget read Statistics.db. They keep nothing of it.
+// statisticsBuffers pools the buffers into which SSTables with a Budget read Statistics.db. Such SSTables keep no reference to the buffer.
 var statisticsBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // readStatistics reads and verifies Statistics.db.
@@ -216,8 +216,8 @@ func (r *Reader) readStatistics() (err error) {
 	return nil
 }
 
-// openFile returns a handle of a file that reads will need. An SSTable whose parts are loaded on demand also opens its files on
-// demand.
+// openFile returns a handle of a file that reads will need. If the SSTable was opened with OpenOptions.OnDemand, the file is not opened
+// until it is first read.
 func (r *Reader) openFile(name string) (*vfs.Handle, error) {
 	if r.onDemand {
 		return r.place.Name(name)
@@ -338,7 +338,7 @@ func (r *Reader) Unref() {
 	}
 }
 
-// closeFiles closes what Open has got as far as opening.
+// closeFiles closes the SSTable's files. It also works if Open has failed after opening only some of them.
 func (r *Reader) closeFiles() {
 	if r.data != nil {
 		if r.data.close(); r.data.pages != nil {

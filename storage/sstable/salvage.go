@@ -61,7 +61,8 @@ func (s *Salvage) Next() *row.Partition {
 	}
 }
 
-// after returns the position of the next partition after at, according to the index; ok is false if there is none.
+// after uses the index to find the first partition that begins after the given offset, and returns its position. ok is false if there is
+// none.
 func (s *Salvage) after(at int64) (pos int64, ok bool) {
 	switch x := s.s.v.r.index.(type) {
 	case *bigIndex:

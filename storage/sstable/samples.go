@@ -9,11 +9,11 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
-// samples is a summary in memory, with what makes searches in it fast.
+// samples is an index summary in memory, together with the lookup structures that make searches in it fast.
 type samples struct {
 	summary
-	// prefixes holds the token prefixes of the samples with the Murmur3 partitioner, whose tokens they determine
-	// completely; otherwise it is nil.
+	// prefixes holds the token prefix of each sampled key if the partitioner is Murmur3, whose tokens consist of the prefix alone. For
+	// other partitioners it is nil.
 	prefixes []uint64
 	guide    guide
 }
@@ -159,8 +159,8 @@ func (x *bigIndex) sorted(from *summary) (*samples, error) {
 	return s, nil
 }
 
-// resample takes the samples from Index.db, and keeps them until the SSTable is closed. damage is what is wrong
-// with Summary.db.
+// resample rebuilds the summary from Index.db, and keeps it until the SSTable is closed. The given error says what is wrong with
+// Summary.db.
 func (x *bigIndex) resample(damage error) (*samples, error) {
 	x.r.rebuilding.Lock()
 	defer x.r.rebuilding.Unlock()
@@ -186,7 +186,8 @@ func (x *bigIndex) resample(damage error) (*samples, error) {
 	return s, err
 }
 
-// allSamples returns the whole summary, for a reader of the whole SSTable. It does not keep what it has to read.
+// allSamples returns the whole summary, for a caller that reads the whole SSTable. If the summary has to be read from the disk, it is not
+// kept in memory afterwards.
 func (x *bigIndex) allSamples() (*samples, error) {
 	if s := x.samples.value.Load(); s != nil {
 		return s, nil
@@ -230,7 +231,7 @@ func (x *bigIndex) stretchOf(k *sought, room *[]byte, sparing bool) (stretch, er
 	return found, nil
 }
 
-// follows reports whether a partition comes after what is sought.
+// follows reports whether a partition comes after the key or position k.
 func (r *Reader) follows(tok token.Token, key []byte, k *sought) bool {
 	if k.beforeKeys {
 		return tok.Compare(k.tok) >= 0
@@ -274,8 +275,8 @@ type summaryWindows struct{ offsets, entries window }
 
 var summaryWindowPool = sync.Pool{New: func() any { return new(summaryWindows) }}
 
-// guesses is the number of steps in which a search of Summary.db interpolates. Hashes are spread evenly, so the first
-// guess nearly always hits the right page. Where the keys have gaps, the search goes on by halving.
+// guesses is the number of steps in which a search of Summary.db uses interpolation. Hashes are spread evenly, so the first guess nearly
+// always hits the right page. If the keys have gaps and these steps do not suffice, the search continues as a binary search.
 const guesses = 8
 
 // searchFile implements stretchOf for a summary that is not in memory. It reads pages of Summary.db through the cache.

@@ -30,7 +30,7 @@ func (r *Reader) compareBound(tok token.Token, key []byte, b *KeyBound) int {
 	return r.order.compare(tok, key, b.Token, b.Key)
 }
 
-// before reports whether a partition comes before the range, behind whether it comes after.
+// before reports whether a partition comes before the range. The method behind reports whether it comes after the range.
 func (r *Reader) before(tok token.Token, key []byte, rg *Range) bool {
 	if rg.Start.Open {
 		return false
@@ -66,7 +66,7 @@ func Metered(src row.Source, m *row.Meter) row.Source {
 	return src
 }
 
-// Sparing keeps a source from Scan or ScanParts from adding pages to the cache. It ignores others.
+// Sparing keeps a source that Scan or ScanParts has returned from adding pages to the cache. It does nothing for any other source.
 func Sparing(src row.Source) {
 	switch s := src.(type) {
 	case *scan:
@@ -108,7 +108,7 @@ type scan struct {
 	spare     []byte // memory for the next key
 }
 
-// scan returns a stream without a reference of its own.
+// scan returns a scan of the range that does not hold its own reference to the Reader.
 func (v *Projection) scan(rg Range) *scan {
 	s := &scan{v: v, end: v.r.data.length, rg: rg}
 	s.w.stream(v.r.data.pages, scanAhead)
@@ -116,7 +116,7 @@ func (v *Projection) scan(rg Range) *scan {
 	return s
 }
 
-// hold adds a reference and finds the first partition of the range.
+// hold takes a reference to the Reader for the scan, and finds the first partition of the range.
 func (s *scan) hold() {
 	if s.held = s.v.r.Ref(); !s.held {
 		s.err = errClosed
@@ -199,7 +199,7 @@ func (x *bigIndex) seek(rg *Range) (pos int64, ok bool, err error) {
 }
 
 // first finds the first index entry that is not before the range. It returns the entry's position in Index.db, and its partition's
-// position in the data. If there is no such entry, at is the end of the index.
+// position in the data. If there is no such entry, the first result is the end of Index.db.
 func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 	if !rg.Start.Open {
 		// Find the last sample that is before the start, or the start itself. Without a key, the start may come before all
@@ -228,8 +228,8 @@ func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 // A token's path followed by behindToken sorts after all keys with the token.
 const behindToken = 0xff
 
-// seek implements partitionIndex. The paths of leaves are shortened to what distinguishes them. So if a leaf's path is
-// a prefix of the bound, its partition may be on either side of it.
+// seek implements partitionIndex. The trie stores only as much of each key as is needed to tell it from the other keys. So if a leaf's
+// path is a prefix of the range's bound, the leaf's partition may lie on either side of that bound.
 func (x *tries) seek(rg *Range) (pos int64, ok bool, err error) {
 	b := &rg.Start
 	var path []byte

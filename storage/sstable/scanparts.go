@@ -36,7 +36,8 @@ type partsScan struct {
 	w      window
 	d      decoder
 	p      partition
-	// index is positioned at the entry of the next partition, at. within reads block indexes.
+	// The window index is positioned at the index entry of the next partition, whose offset is in the field at. The window within reads
+	// the block indexes of wide partitions.
 	index, within window
 	at            int64
 	blocks        promoted

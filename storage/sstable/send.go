@@ -17,7 +17,7 @@ type Sink func(component string, offset int64, b []byte) error
 // IsComponent reports whether name is a component that Helenus reads.
 func IsComponent(name string) bool { return slices.Contains(components[:], name) }
 
-// sendStep is the size of the pieces of a whole table. They fit into a processor's cache.
+// sendStep is the size of the pieces in which a whole SSTable is sent. A piece of this size fits into a processor's cache.
 const sendStep = 256 << 10
 
 // Send gives the table's files to sink unchanged, without TOC.txt and Checksums.db. It fails if one is damaged. It sends CompAttached only
@@ -69,10 +69,12 @@ func (r *Reader) sendComponent(c string, buf []byte, sink Sink) error {
 	return err
 }
 
-// after returns the start of a range. One that starts at the lowest token includes it: an empty key has that token.
+// after returns the bound for a range that starts after the token t. A range that starts at the lowest token includes that token, because
+// an empty key has it.
 func after(t token.Token) KeyBound { return KeyBound{Token: t, Open: t == token.Token{}} }
 
-// Share returns the fraction of the table's data that is in the ranges. It is exactly 0 or 1 for nothing and all.
+// Share returns the fraction of the SSTable's data that is in the ranges. The result is exactly 0 if no data is in the ranges, and exactly
+// 1 if all data is.
 func (r *Reader) Share(ranges token.Ranges) (float64, error) {
 	var bytes int64
 	for _, x := range ranges {
@@ -97,8 +99,8 @@ func (r *Reader) Share(ranges token.Ranges) (float64, error) {
 	return float64(bytes) / float64(max(r.data.length, 1)), nil
 }
 
-// SendPart gives sink a new table of a version, without TOC.txt, that has the partitions in the ranges. Nothing is
-// written to disk.
+// SendPart builds a new SSTable in the given format version from the partitions in the ranges, and passes its files, except TOC.txt, to
+// sink. Nothing is written to disk.
 func (v *Projection) SendPart(ranges token.Ranges, version Version, o WriterOptions, sink Sink) error {
 	h := &v.r.stats.Header
 	o.Table, o.Partitioner = v.table, v.r.stats.Partitioner
@@ -119,7 +121,7 @@ func (v *Projection) SendPart(ranges token.Ranges, version Version, o WriterOpti
 	return w.Finish() // it returns the first error of Append too
 }
 
-// sinkFS is as much of a file system as a Writer uses. Its files pass their bytes to a Sink.
+// sinkFS implements the part of a file system that a Writer uses. Its files pass their bytes to a Sink.
 type sinkFS struct {
 	vfs.FS
 	sink Sink

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The SSTables of a table mostly have the same columns. What follows from the columns takes kilobytes, so thousands of
-// SSTables share it.
+// The SSTables of a table mostly have the same columns. The data derived from the columns takes kilobytes, so thousands of SSTables share
+// one copy of it.
 
 // sharedColumns is the columns of a header, and what is derived from them. It is safe for concurrent use.
 type sharedColumns struct {
@@ -18,7 +18,8 @@ type sharedColumns struct {
 	table  func() (*schema.Table, error)
 
 	mu sync.Mutex // guards projections
-	// projections holds a Projection without reader and table for each schema that the columns were lately read with.
+	// projections caches a Projection for each schema with which these columns were read lately. The reader and the table of each cached
+	// Projection are left unset.
 	projections map[weak.Pointer[schema.Table]]*Projection
 }
 
@@ -35,7 +36,8 @@ var columnMemo struct {
 	bytes int // of the keys of known
 }
 
-// parseShared parses the columns of a header, which are the rest of c, unless they are known already.
+// parseShared parses the columns of a header, which are the remaining bytes of c. If a header with the same columns was parsed before,
+// that result is reused.
 func (h *Header) parseShared(c *cursor) {
 	if c.err != nil {
 		return
@@ -94,8 +96,8 @@ func (s *sharedColumns) keep(v Projection) {
 	s.projections[key] = &v
 }
 
-// slim drops what a node does not need of the statistics, and all references to the bytes of the file. It returns the
-// bytes that remain in slices.
+// slim drops the statistics that a running node does not need, and all references to the bytes of the file. It returns the memory, in
+// bytes, that the remaining slices take.
 func (s *Statistics) slim() int64 {
 	st := &s.Stats
 	s.Cardinality, s.Partitioner = nil, unique.Make(s.Partitioner).Value()

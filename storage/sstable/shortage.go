@@ -19,25 +19,29 @@ func limitFor(share int64) int64 { return min(4*share, (share+othersShare+2)/3*4
 // Shortage says how much memory the SSTables of a node lack. It is zero unless reads often miss evicted metadata, or the SSTables exceed
 // their budget.
 type Shortage struct {
-	// Misses counts the times that reads have lacked a part in the last ten to twenty minutes.
+	// Misses counts how often, in the last ten to twenty minutes, a read needed SSTable metadata (such as a Bloom filter) that was not in
+	// memory.
 	Misses int64
-	// Bytes is the size of the parts that they have lacked, plus what the SSTables take beyond their budget.
+	// Bytes is the size of the metadata that reads needed but did not find in memory, plus the amount by which the SSTables exceed their
+	// budget.
 	Bytes int64
 	// Raise is the number of bytes by which memory_limit has to grow so that the budget grows by Bytes.
 	Raise int64
 }
 
 const (
-	// Misses are counted in periods of shortagePeriod. From harmfulMisses on they are a Shortage.
+	// Reads that need evicted SSTable metadata are counted as misses, in periods of shortagePeriod. At least harmfulMisses misses make a
+	// Shortage.
 	shortagePeriod = 10 * time.Minute
 	harmfulMisses  = 1000
-	// A Shortage is logged at most once per warnPeriod. The first warning waits for warnDelay, or its advice would cover only the parts
-	// that were missed first.
+	// A Shortage is logged at most once per warnPeriod. The first warning is delayed by warnDelay. Otherwise the memory that it recommends
+	// would cover only the metadata that reads happened to miss first.
 	warnPeriod = time.Hour
 	warnDelay  = 10 * time.Second
 )
 
-// shortageWatch counts the misses of parts for which there was no room. Budget.mu guards it.
+// shortageWatch counts how often reads needed SSTable metadata, such as a Bloom filter or an index summary, that did not fit into the
+// memory Budget. Budget.mu guards its fields.
 type shortageWatch struct {
 	period      uint32 // the number of the current period, from 1
 	began       time.Time
@@ -45,7 +49,7 @@ type shortageWatch struct {
 	warnAt      time.Time // the earliest time of the next warning; zero until misses are harmful
 }
 
-// turn begins a new period when it is time.
+// turn begins a new counting period if the current one has lasted for shortagePeriod.
 func (w *shortageWatch) turn(now time.Time) {
 	if age := now.Sub(w.began); age >= shortagePeriod {
 		if w.before = w.now; age >= 2*shortagePeriod {
@@ -55,7 +59,7 @@ func (w *shortageWatch) turn(now time.Time) {
 	}
 }
 
-// note counts a miss. Each part counts once in a period for the bytes that are lacking.
+// note counts a read that missed a piece of metadata. The size of that metadata is added to the lacking bytes only once per period.
 func (w *shortageWatch) note(s *partState, now time.Time) {
 	if w.turn(now); s.missedIn != w.period {
 		s.missedIn, w.now.Bytes = w.period, w.now.Bytes+s.size
@@ -63,7 +67,7 @@ func (w *shortageWatch) note(s *partState, now time.Time) {
 	w.now.Misses++
 }
 
-// due reports whether the log is to be warned now.
+// due reports whether a warning about the shortage should be logged now.
 func (w *shortageWatch) due(now time.Time) bool {
 	if w.now.Misses < harmfulMisses {
 		return false

@@ -4,7 +4,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// cuts is a slice, given by two positions.
+// cuts is a range of rows in a partition, given by its start and end positions.
 type cuts struct{ start, end row.Cut }
 
 // slicer returns the part of a partition that is inside slices.
@@ -54,7 +54,7 @@ func (s *slicer) marker(c row.Cut, closed, opened row.Deletion) *unfiltered {
 	return &s.edge
 }
 
-// place compares a row or marker with a cut. A marker can be exactly at it.
+// place compares the position of a row or marker with the position c. Only a marker can be exactly at c.
 func (s *slicer) place(u *unfiltered, c row.Cut) int {
 	if u.Row != nil {
 		return s.v.compare(u.Row.Clustering, 0, c.Values, side(c))
@@ -135,8 +135,8 @@ func (s *slicer) forward() *unfiltered {
 	return nil
 }
 
-// backward implements partition.next for reading in reverse. It goes through the blocks from the last to the first. It
-// finds the items of each, and decodes them from the last one on.
+// backward implements partition.next for reading in reverse. It goes through the blocks from the last to the first. In each block it finds
+// the offsets of the rows and markers, and then decodes them in reverse order.
 func (s *slicer) backward() *unfiltered {
 	for s.p.err == nil {
 		if d := s.atEnd; !d.IsLive() {

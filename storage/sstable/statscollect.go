@@ -8,9 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The number of buckets in the statistics' histograms, the maximum number of bins in the histogram of drop times, and
-// the number of seconds to which drop times are rounded up. Source:
-// org.apache.cassandra.io.sstable.metadata.MetadataCollector.
+// These constants give the number of buckets in the statistics' histograms, the maximum number of bins in the histogram of drop times, and
+// the number of seconds to which drop times are rounded up. Source: org.apache.cassandra.io.sstable.metadata.MetadataCollector.
 const (
 	sizeBuckets = 156
 	cellBuckets = 119
@@ -42,8 +41,8 @@ func (h *histogram) add(v int64) {
 	h.counts[i]++
 }
 
-// stored returns the buckets as encoded in the file: the first two have the first bound, the others the bound of the
-// previous bucket.
+// stored returns the buckets as they are encoded in the file. The first two buckets both carry the first bound. Each later bucket carries
+// the bound of the previous bucket.
 func (h *histogram) stored() []Bucket {
 	list := make([]Bucket, len(h.counts))
 	for i := range list {
@@ -91,7 +90,7 @@ func (d *dropTimes) keep() {
 	}
 }
 
-// fold moves the spool into the bins.
+// fold moves the buffered times from the map spool into the histogram's bins.
 func (d *dropTimes) fold() {
 	points := make([]DropTime, 0, len(d.spool)+len(d.bins))
 	for second, n := range d.spool {

@@ -222,15 +222,15 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 // spot says where to look for a leaf: in a single node or in its whole subtree.
 type spot struct {
 	pos int64
-	// depth is the number of bytes of the search path that lead to the node. key follows them. If itself is set, only
-	// the node's own payload is meant.
+	// depth is the number of bytes of the search path that lead to the node, and key is the byte that follows them. If the flag named
+	// itself is set, the spot means only the node's own payload, and not its subtree.
 	depth  int
 	key    byte
 	itself bool
 }
 
-// below returns the last leaf before a path; ok is false if there is none. If the parameter named or is true, a leaf exactly at the path
-// counts too. It appends the leaf's path to dst.
+// below returns the last leaf before a path; ok is false if there is none. If the last parameter is true, a leaf exactly at the path
+// counts too. The leaf's path is appended to dst.
 func (t *trie) below(root int64, path, dst []byte, or bool) (l leaf, ok bool, err error) {
 	var best spot
 	for pos, i := root, 0; ; i++ {
@@ -305,7 +305,7 @@ func (t *trie) above(root int64, path, dst []byte) (l leaf, ok bool, err error) 
 	return l, err == nil, err
 }
 
-// edge returns the last or first leaf at a spot.
+// edge returns the first leaf in the part of the trie that s describes, or the last leaf if the flag last is set.
 func (t *trie) edge(s spot, path, dst []byte, last bool) (leaf, error) {
 	dst = append(dst, path[:s.depth]...)
 	if !s.itself {

@@ -197,7 +197,8 @@ type rowTrie struct {
 	v  *Projection
 	w  *window
 	at int64 // position of the entry in Rows.db; the trie comes before it
-	// path, found and next are memory for the paths of a position, of a block and of the block after it.
+	// path, found and next are reusable buffers for trie paths. They hold the path of the position being searched, of the block that was
+	// found, and of the block after it.
 	path, found, next []byte
 }
 
@@ -221,7 +222,7 @@ func (b *rowTrie) leaf(l leaf) (rowBlock, error) {
 	return rb, c.err
 }
 
-// block returns the block of a leaf, which ends at the start of the next one; ok is false for the last leaf, which
+// block returns the block that begins at a leaf and ends where the next leaf's block begins. ok is false for the last leaf, which only
 // marks the end of the partition.
 func (b *rowTrie) block(t *trie, l leaf) (k block, ok bool, err error) {
 	rb, err := b.leaf(l)

@@ -82,7 +82,8 @@ type indexed struct {
 	path     []byte    // path in the trie
 	hash     int       // low byte of the key's hash, or -1 if the index does not store it
 	at       int64     // position of the entry, for error messages
-	// head and deletion are copies of the partition's, stored with its block index. head is 0 if there is none.
+	// head and deletion are the length of the partition's head and the partition's deletion, as they are stored with its block index. head
+	// is 0 if they are not stored.
 	head     int64
 	deletion row.Deletion
 }
@@ -160,7 +161,7 @@ type verifier struct {
 	seen *seen
 	stop func() error
 	self *Projection
-	// summary is nil for the bti format, and sample is its next sample.
+	// summary is the index summary, or nil for the bti format. sample is the number of its next sample to check.
 	summary *samples
 	sample  int
 	n       int

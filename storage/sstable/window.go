@@ -57,7 +57,8 @@ type heldPage struct {
 	number int64
 }
 
-// page returns the i-th page, which must not be changed. mine says that the window will reuse its memory.
+// page returns the i-th page, which must not be changed. If the result mine is true, the page is in the window's own buffer, which the
+// window will reuse.
 func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	p, own := w.p, &w.passing[i&1]
 	if len(own.b) > 0 && own.number == i {
@@ -126,7 +127,8 @@ type window struct {
 	own     []byte
 	// passing holds pages that the cache did not admit. There are two, for data that crosses from one page to the next.
 	passing [2]heldPage
-	// latest and before are the last two pages from the cache. A search in an index goes back and forth between two.
+	// The fields latest and before hold the last two pages that came from the cache. Two are kept because a search in an index often goes
+	// back and forth between two pages.
 	latest, before heldPage
 	raw            rawReader
 	chunks         numberBlock // of the offsets or checksums of the chunks
@@ -206,7 +208,7 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 	return w.own, nil
 }
 
-// prefetch moves to pos, and asks the processor for up to n bytes from there.
+// prefetch moves the window to pos, and prefetches up to n bytes from there into the processor's cache.
 func (w *window) prefetch(pos, n int64) error {
 	b, err := w.bytes(pos, 1)
 	prefetch.All(b[:min(int64(len(b)), n)])
@@ -279,8 +281,8 @@ func (w *window) at(pos int64, n int) *cursor {
 	return c
 }
 
-// again returns the number of bytes needed to repeat the decoding, or 0 if it is finished. Then an error of the cursor
-// is final.
+// again is called after decoding with the cursor from window.at. If the cursor had too few bytes, again returns the number of bytes with
+// which to repeat the decoding. Otherwise it returns 0, and any error of the cursor is final.
 func (w *window) again() int {
 	c := &w.c
 	if c.err != errShort { //nolint:errorlint // it comes as it was made, and this is asked at every turn

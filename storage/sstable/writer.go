@@ -33,7 +33,7 @@ type Writer struct {
 	// The previous partition.
 	lastToken token.Token
 	lastKey   []byte
-	// lowest and highest are the limits of all clusterings and bounds. at is a reused buffer.
+	// lowest and highest are the lowest and the highest clustering or bound that was written. The field at is a reused buffer.
 	lowest, highest edge
 	at              edge
 	// Reused buffers.
@@ -75,7 +75,7 @@ func NewWriter(fs vfs.FS, dir string, d Descriptor, o WriterOptions) (*Writer, e
 	return w, nil
 }
 
-// give deletes the created files and returns err.
+// give gives up the SSTable: it deletes the files that were created, and returns err.
 func (w *Writer) give(err error) error {
 	if e := w.Abort(); e != nil {
 		return fmt.Errorf("%w; and %w", err, e)
@@ -162,7 +162,7 @@ func (w *Writer) summarize() error {
 	return c.encode(&w.enc)
 }
 
-// component notes a file, and returns the call that writes all of it.
+// component records a component's file as created, and returns a function that writes the whole file.
 func (w *Writer) component(name string, parts ...[]byte) func() error {
 	w.made = append(w.made, name)
 	return func() error {

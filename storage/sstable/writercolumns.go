@@ -12,7 +12,8 @@ import (
 // current row.
 type fileColumns struct {
 	list []fileColumn
-	// index maps a column id to its position plus one. 0 means a dropped column, -1 one that the file does not list.
+	// index maps a column id to the column's position in the file plus one. 0 means a dropped column, and -1 means a column that the file
+	// does not list.
 	index   []int32
 	present []int32 // positions, ascending
 	row     uint32  // number of the current row
@@ -23,8 +24,8 @@ type fileColumn struct {
 	value     valueType
 	complex   bool
 	droppedAt int64
-	// row is the number of the row to which the other fields belong: the range of its cells, and the index of its
-	// deletion plus one.
+	// row is the number of the row that the other fields describe. They hold the range of that row's cells in this column, and the index
+	// of the column's deletion plus one.
 	row         uint32
 	first, last int32
 	deletion    int32

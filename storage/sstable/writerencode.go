@@ -18,7 +18,7 @@ func appendVint(dst []byte, v uint64) []byte {
 	if n == 9 {
 		return binary.BigEndian.AppendUint64(append(dst, 0xff), v)
 	}
-	// n-1 leading ones and a zero, then the value, shifted to the first byte.
+	// The encoding is n-1 one bits and a zero bit, followed by the value. It is shifted so that it starts in the first byte.
 	v |= uint64(1<<(n-1)-1) << (7*n + 1)
 	return binary.BigEndian.AppendUint64(dst, v<<(64-8*n))[:len(dst)+n]
 }
@@ -86,7 +86,7 @@ func (e *encoder) timestamp(dst []byte, ts int64) []byte {
 	return appendVint(dst, uint64(ts-e.minTimestamp))
 }
 
-// local appends the difference of two int32, with its sign.
+// local appends a local deletion time, as the signed 32-bit difference from the minimum in the header.
 func (e *encoder) local(dst []byte, second int64) []byte {
 	return appendVint(dst, uint64(int64(int32(storedLocal(second, e.version)-e.minLocal))))
 }
@@ -142,8 +142,8 @@ func (e *encoder) clustering(dst []byte, values [][]byte) ([]byte, error) {
 	return dst, nil
 }
 
-// row appends a row or static row. previous is the size of the previous item. prefix is the range of the clustering in
-// out. Nothing is appended if nothing remains of the row, unless it is a static one.
+// row appends a row or a static row. The parameter previous is the size of the previous row or marker. The result prefix is the range of
+// the clustering within the returned bytes. If nothing remains of a regular row, nothing is appended. A static row is always appended.
 func (e *encoder) row(dst []byte, r *row.Row, static bool, previous int64) (out []byte, prefix [2]int, err error) {
 	cs, flags := &e.regular, byte(0)
 	if static {

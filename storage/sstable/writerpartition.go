@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// edge is a copied position in a partition.
+// edge is a position in a partition, with its own copy of the clustering values.
 type edge struct {
 	set    bool
 	values [][]byte
@@ -85,8 +85,8 @@ func (w *Writer) append(p *row.Partition) error {
 // emptyRow is an empty static row.
 var emptyRow = row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 
-// appendRows writes the rows and markers of a partition, and the mark at their end. some is false if there are none;
-// then it writes nothing.
+// appendRows writes the rows and markers of a partition, and the end-of-partition byte. If there are no rows or markers, it writes nothing
+// and returns false.
 func (w *Writer) appendRows(p *row.Partition, start int64) (some bool, err error) {
 	open := row.Live
 	// last is the encoded clustering of the last row or marker written, and lastKind its kind.

@@ -5,14 +5,14 @@ import (
 	"sync"
 )
 
-// busyStores lists the stores that the maintenance loop has to look at: those with data in memtables, and those that
-// are flushed by time. So tables without writes cost it nothing.
+// busyStores lists the stores that the maintenance loop has to check: the stores with data in memtables, and the stores that are flushed
+// periodically. So tables without writes cost the loop nothing.
 type busyStores struct {
 	mu   sync.Mutex // guards list, and the changes of Store.busy
 	list []*Store
 }
 
-// add lists a store. Call it after the store has become busy.
+// add puts a store on the list of busy stores, unless it is there already. Call it after the store has become busy.
 func (b *busyStores) add(st *Store) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -30,8 +30,8 @@ func (ts *Set) Busy() []*Store {
 		if st.needsWatching() {
 			return false
 		}
-		// Clear the flag before checking again. A write that the second check misses then finds the flag cleared, and lists the store
-		// itself.
+		// Clear the busy flag before checking the store again. If a concurrent write comes too late for the second check, the writer finds
+		// the flag cleared, and calls add to put the store back on the list of busy stores.
 		st.busy.Store(false)
 		if st.needsWatching() {
 			st.busy.Store(true)

@@ -2,8 +2,8 @@ package table
 
 import "github.com/helenusdb/helenus/storage/manifest"
 
-// Empty discards the data of some stores and their indexes in one step. If gone is set, the tables are being dropped and accept no more
-// writes. After an error the data is gone from memory, but may return at the next start.
+// Empty discards the data of some stores and their indexes in one step. If the flag gone is set, the tables are being dropped and accept
+// no more writes. After an error the data is no longer in memory, but may return at the next start.
 func (ts *Set) Empty(list []*Store, gone bool) error {
 	var all []*Store
 	for _, st := range list {
@@ -68,13 +68,13 @@ func (ts *Set) voidUpTo(all []*Store, seq uint64) error {
 	return ts.manifest.Commit(ed)
 }
 
-// emptied is the data that a store had before clear.
+// emptied holds the data that a store had before Store.clear replaced its state.
 type emptied struct {
 	frozen []*Memtable
 	tables []*File
 }
 
-// clear replaces the state of a store. The caller holds the gate exclusively, and must call finish on the result.
+// clear replaces the state of a store. The caller must hold Set.gate exclusively, which blocks writes, and must call finish on the result.
 func (st *Store) clear(fresh *State) emptied {
 	var old emptied
 	st.swap(func(v *State) {

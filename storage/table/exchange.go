@@ -11,15 +11,15 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Exchange removes some live SSTables and adds others, in one durable edit of the manifest. removed holds names as Descriptor.String gives
-// them. Removed files are deleted when their last reader has finished. void lists SSTables in the folder that are not live, and the same
-// edit marks their files for deletion.
+// Exchange removes some live SSTables and adds others, in one durable edit of the manifest. The parameter removed holds names as
+// Descriptor.String gives them. Removed files are deleted when their last reader has finished. The parameter void lists SSTables in the
+// folder that are not live, and the same edit marks their files for deletion.
 //
-// It returns ErrNotLive if an SSTable to remove is not live. After any error nothing has changed, and the files to add still belong to the
-// caller.
+// Exchange returns ErrNotLive if an SSTable to remove is not live. After any error nothing has changed, and the files to add still belong
+// to the caller.
 //
-// If removed is empty, the added SSTables come from elsewhere, such as an import or a stream. The edit then also marks the classic indexes
-// as not built, and the call must be made within Store.Adopt.
+// If nothing is removed, the added SSTables come from elsewhere, such as an import or a stream. The edit then also marks the classic
+// indexes as not built, and the call must be made within Store.Adopt.
 func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, void []sstable.Descriptor) error {
 	files := make([]*File, 0, len(added))
 	defer func() {
@@ -96,7 +96,8 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	return nil
 }
 
-// named returns the SSTables with some names, as Descriptor.String gives them. It has nil for a name that is not live.
+// named returns a map from each of the given names to the live SSTable with that name. The names are those that Descriptor.String gives.
+// The value is nil for a name that is not live.
 func (v *State) named(names []string) map[string]*File {
 	found := make(map[string]*File, len(names))
 	for _, name := range names {
@@ -142,7 +143,7 @@ func (ts *Set) checkLive(st *Store) {
 	}
 }
 
-// ExpiryCapped is the warning when an SSTable that expires late is rewritten.
+// ExpiryCapped is the warning that is logged when an SSTable with expiry times after 2038 is rewritten in a format that cannot hold them.
 const ExpiryCapped = "An SSTable is written again in the format nb. Its data that were to expire after 2038-01-19 now expire on that day"
 
 // tellLateExpiry logs a warning for each added or removed SSTable that has expiry times after 2038, if the engine cannot write such times.

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// File is a live SSTable: all files with one descriptor. It stays usable until the Live that returned it is released.
+// File is a live SSTable, with all its component files. It stays usable until the storage.Live that returned it is released.
 type File struct {
 	fs      vfs.FS
 	store   *Store
@@ -77,7 +77,7 @@ func (ts *Set) openFile(st *Store, w manifest.Written, onDemand bool) (*File, er
 	return f, nil
 }
 
-// Keep has the files renamed instead of deleted once the SSTable is no longer live: see folder.KeepSSTables.
+// Keep causes the SSTable's files to be renamed instead of deleted once the SSTable is no longer live. See folder.KeepSSTables.
 func (f *File) Keep() { f.kept.Store(true) }
 
 // Reader returns the open table.
@@ -101,8 +101,9 @@ func (f *File) RepairedAt() int64 { return f.repairedAt.Load() }
 // MaxTimestamp returns the greatest timestamp in the table.
 func (f *File) MaxTimestamp() int64 { return f.reader.Statistics().Stats.MaxTimestamp }
 
-// Hold keeps the SSTable readable until Release, without keeping the memtables and the other SSTables of a state. It
-// returns false if the SSTable is closed already, which cannot happen while the caller holds a state that has it.
+// Hold takes a reference that keeps the SSTable readable until Release. Unlike a State, this reference keeps no memtables or other
+// SSTables alive. Hold returns false if the SSTable is already closed, which cannot happen while the caller holds a State that contains
+// it.
 func (f *File) Hold() bool {
 	for n := f.refs.Load(); n > 0; n = f.refs.Load() {
 		if f.refs.CompareAndSwap(n, n+1) {
@@ -112,7 +113,7 @@ func (f *File) Hold() bool {
 	return false
 }
 
-// Release ends what Hold has begun.
+// Release drops the reference that Hold has taken.
 func (f *File) Release() { f.unref() }
 
 // unref drops a reference.
@@ -124,8 +125,8 @@ func (f *File) unref() {
 	f.reader.Close()
 }
 
-// released is called when the last reference to the Reader has gone. Only then may the files go, because a scan that
-// outlives its state may have to open them again.
+// released is called when the last reference to the sstable.Reader is gone. Only then may the files be deleted, because a scan that
+// outlives its table state may have to open them again.
 func (f *File) released() {
 	if drop := f.drop.Load(); drop != nil {
 		(*drop)(f)
@@ -141,13 +142,13 @@ func (f *File) Store() *Store { return f.store }
 // SizeWithoutIndexes returns the bytes of all components but the index file.
 func (f *File) SizeWithoutIndexes() int64 { return f.size }
 
-// Obsolete reports whether the SSTable is deleted when its last reader has finished.
+// Obsolete reports whether the SSTable is no longer live, and will be deleted when its last reader has finished.
 func (f *File) Obsolete() bool { return f.drop.Load() != nil }
 
 // CountHit counts a lookup that has found its partition.
 func (f *File) CountHit() { f.filterTrue.Add(1) }
 
-// CountFalsePositive counts a lookup that the Bloom filter has let pass in vain.
+// CountFalsePositive counts a lookup that passed the Bloom filter although the SSTable does not have the key.
 func (f *File) CountFalsePositive() { f.filterFalse.Add(1) }
 
 // Outdated reports whether the SSTable would be written in another format version if it were rewritten now.

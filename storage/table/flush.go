@@ -57,13 +57,13 @@ func (ts *Set) Freeze(stores ...*Store) {
 	}
 }
 
-// freezeLocked gives the store a new memtable and returns the old one. The caller holds the gate exclusively.
+// freezeLocked gives the store a new memtable and returns the old one. The caller must hold Set.gate exclusively, which blocks writes.
 func (st *Store) freezeLocked(next *Memtable, seq uint64) *Memtable {
 	m := st.Current().Mem
 	m.upTo, m.done = seq, make(chan struct{})
 	m.attempt.Store(&attempt{failed: make(chan struct{})})
 	st.swap(func(v *State) {
-		// The table may have been altered since next was made.
+		// The table may have been altered since the new memtable was created.
 		if t := st.Schema(); next.Layout().Table != t {
 			next.redefine(t, attached.Of(t))
 		}
@@ -165,7 +165,7 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 	return nil
 }
 
-// publish replaces a frozen memtable by its SSTable, nil if it was empty.
+// publish replaces a frozen memtable by the SSTable f in the store's state. f is nil if the memtable had nothing to write.
 func (ts *Set) publish(st *Store, m *Memtable, f *File) {
 	st.swap(func(v *State) {
 		v.Frozen = v.without(m)
@@ -275,8 +275,8 @@ func EncodingOf(s row.Stats) sstable.EncodingStats {
 // errStopped is returned by await if the caller stops waiting.
 var errStopped = errors.New("the flush has not ended yet")
 
-// await returns when a frozen memtable is on disk or void, when an attempt to write it has failed, or when stop is
-// closed.
+// await waits until a frozen memtable is on disk or has been discarded. It also returns when an attempt to flush the memtable fails, or
+// when the channel stop is closed.
 func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	a := m.attempt.Load()
 	select {
@@ -291,8 +291,8 @@ func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	}
 }
 
-// FlushedUpTo returns the sequence number up to which some stores no longer need the commit log. list returns these stores, and is called
-// while writes are blocked.
+// FlushedUpTo returns the sequence number up to which some stores no longer need the commit log. The function list must return these
+// stores. It is called while writes are blocked.
 func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()

@@ -74,8 +74,8 @@ func (q *flushQueue) requeue(st *Store) {
 	q.enqueue(st)
 }
 
-// flushFailure describes the failing flushes of a store since the last success. Meanwhile the memtable stays.
-// It is replaced, never changed.
+// flushFailure describes the flushes of a store that have failed since its last successful flush. The frozen memtable stays in memory
+// meanwhile. A flushFailure is immutable: each failure creates a new one.
 type flushFailure struct {
 	err         error // the last error
 	since, told time.Time
@@ -131,7 +131,7 @@ func (q *flushQueue) retryLater(st *Store) {
 	})
 }
 
-// retryNow ends the delay of a store whose flushes fail, because somebody waits for the next one.
+// retryNow ends the pause before the next attempt to flush a store whose flushes fail. It is called when somebody waits for that flush.
 func (q *flushQueue) retryNow(st *Store) {
 	if timer := st.flushRetry.Load(); timer != nil {
 		timer.Reset(0)

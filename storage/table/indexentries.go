@@ -18,12 +18,12 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// indexEntries stores the entries of an index in a hidden table: one partition per indexed value, one row per entry. It
-// is flushed together with the base table in one manifest edit, so that replaying the log restores the entries of
-// exactly the rows it restores. The timestamp of a row is a tick: the later of an addition and a removal wins.
+// indexEntries stores the entries of an index in a hidden table, with one partition per indexed value and one row per entry. The hidden
+// table is flushed together with the base table in one manifest edit. So a replay of the commit log restores the entries of exactly those
+// rows that it restores. A row's timestamp comes from the counter Set.tick, so that the later of an addition and a removal wins.
 //
-// Source: org.apache.cassandra.index.internal.CassandraIndex. The layout is our own, because Cassandra rebuilds its
-// index tables when it imports a table.
+// Source: org.apache.cassandra.index.internal.CassandraIndex. The layout is our own, because Cassandra rebuilds its index tables when it
+// imports a table.
 type indexEntries struct {
 	set      *Set
 	base     *schema.Table
@@ -139,7 +139,7 @@ func (x *indexEntries) entry(clustering [][]byte) index.Entry {
 	return e
 }
 
-// write writes one row to the memtable. The caller holds the gate.
+// write writes one row to the hidden table's memtable. The caller must hold Set.gate.
 func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Builder, int64)) {
 	key := x.partitionKey(value)
 	b := x.builders.Get().(*request.Builder)
@@ -150,7 +150,8 @@ func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Bui
 	m := b.Mutation()
 	mem := x.store.Current().Mem
 	first := mem.Clean()
-	// An index build or a read can write entries without any write to the base table, so list the base table as busy here.
+	// An index build or a read can write entries without any write to the base table. So add the base table to the list of busy stores
+	// here, where the maintenance loop will see it.
 	if mem.wrote(1); first {
 		if base := x.set.Get(x.base.ID); base != nil {
 			base.NoteBusy()
@@ -159,12 +160,12 @@ func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Bui
 	x.set.bg.Report(mem.Apply(&m), "write of an index")
 }
 
-// Add implements index.Entries. The caller holds the gate.
+// Add implements index.Entries. The caller must hold Set.gate.
 func (x *indexEntries) Add(value []byte, e index.Entry) {
 	x.write(value, &e, func(b *request.Builder, tick int64) { b.Liveness(row.Liveness{Timestamp: tick, Expiry: row.NoLocal}) })
 }
 
-// Remove implements index.Entries. The caller holds the gate.
+// Remove implements index.Entries. The caller must hold Set.gate.
 func (x *indexEntries) Remove(value []byte, e index.Entry) {
 	x.write(value, &e, func(b *request.Builder, tick int64) {
 		b.DeleteRow(row.Deletion{Timestamp: tick, Local: time.Now().Unix()})

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// newIndexes returns the indexes of t, reusing those in old that are unchanged. dir is the folder of the base table.
+// newIndexes returns the classic indexes of t. It reuses the unchanged indexes from the list old. dir is the folder of the base table.
 func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*index.Index {
 	var out []*index.Index
 	for _, def := range t.Indexes {
@@ -84,8 +84,8 @@ func StoreOf(x *index.Index) *Store {
 	return nil
 }
 
-// KeepBuilt flushes the entries of a store's classic indexes, and durably records which indexes are built. During Adopt
-// it only flushes, because the entries of the new SSTables may be missing.
+// KeepBuilt flushes the entries of a store's classic indexes, and durably records which indexes are built. While Store.Adopt is adding
+// imported or streamed SSTables, KeepBuilt only flushes, because the entries for the new SSTables may be missing.
 func (ts *Set) KeepBuilt(ctx context.Context, st *Store) error {
 	complete := st.adopting.TryRLock()
 	if complete {
@@ -94,7 +94,7 @@ func (ts *Set) KeepBuilt(ctx context.Context, st *Store) error {
 	return ts.keepBuilt(ctx, st, complete)
 }
 
-// keepBuilt implements KeepBuilt. complete says that no SSTable waits for its entries.
+// keepBuilt implements KeepBuilt. The flag complete says that the rows of all live SSTables have been added to the indexes.
 func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 	all := st.Current().Indexes
 	if ts.manifest == nil || len(all) == 0 {

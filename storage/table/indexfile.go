@@ -15,7 +15,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// fileIndexes is the index file of an SSTable. The manifest does not know it, because it can be built again.
+// fileIndexes is the file with the storage-attached indexes of an SSTable. The manifest does not list this file, because it can be built
+// again.
 type fileIndexes struct {
 	once    sync.Once  // opens the file that was there
 	writing sync.Mutex // held while the file is replaced
@@ -26,7 +27,8 @@ type fileIndexes struct {
 // set replaces the open file, which is closed as soon as no search holds it. x may be nil.
 func (i *fileIndexes) set(x *attached.File) {
 	old := i.file.Swap(x)
-	// A search still uses the old file. It does not hold the SSTable, whose files may be deleted next, so keep the descriptor open.
+	// A search still uses the old index file. The search holds no reference to the SSTable, whose files may be deleted next, so keep the
+	// index file's descriptor open.
 	if old.Shared() {
 		old.Pin()
 	}
@@ -79,15 +81,15 @@ func (f *File) openIndexes() error {
 	return err
 }
 
-// ReplaceIndexes writes a new index file and renames it, so snapshots and running searches keep the former one. Call it within
-// UpdateIndexes.
+// ReplaceIndexes writes a new index file under a temporary name and then renames it, so snapshots and running searches keep the previous
+// file. Call it within UpdateIndexes.
 func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	name := f.indexName() + ".tmp"
 	out, err := f.fs.Create(name)
 	if err != nil {
 		return err
 	}
-	// Sync the file, because a start does not read all of it. If a power cut tore it, only a later search would notice.
+	// Sync the index file, because a start does not read all of it. If a power cut tore the file, only a later search would notice.
 	if err = write(io.NewOffsetWriter(out, 0)); err == nil {
 		err = out.Sync()
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// liveSet is what is derived from a list of SSTables. The states that have the same list share it, so a new memtable
-// costs nothing for each SSTable.
+// liveSet holds the data that is derived from a list of live SSTables, such as their interval tree. States with the same list share one
+// liveSet, so the cost of switching to a new memtable does not grow with the number of SSTables.
 type liveSet struct {
 	spans interval.Index // by the positions in State.SSTables
 	held  request.Held
@@ -93,8 +93,8 @@ func (v *State) Depth() float64 {
 	return v.live.depth
 }
 
-// FewSSTables is the number of SSTables up to which checking each one is as fast as searching the interval tree. An Excerpt of such a
-// state keeps all its SSTables.
+// FewSSTables is the number of SSTables up to which checking each one is as fast as searching the interval tree. If a state has no more
+// SSTables than this, an Excerpt of the state keeps them all.
 const FewSSTables = 8
 
 // Excerpt is reusable memory for a copy of a State that has only some of its SSTables. The zero value is ready to use. It must not be
@@ -107,8 +107,8 @@ type Excerpt struct {
 	positionsRoom [2 * FewSSTables]int32
 }
 
-// At returns a copy of v without most of the SSTables that cannot contain the token. Reads of that token's partitions give the same
-// results as in v. The copy is valid until v is released or At is called again, and must not be released itself.
+// At returns a copy of the state v that leaves out most of the SSTables which cannot contain the token. Reads of that token's partitions
+// give the same results as in v. The copy is valid until v is released or At is called again. Do not call Release on the copy.
 func (x *Excerpt) At(v *State, tok token.Token) *State {
 	if len(v.SSTables) <= FewSSTables || v.live == nil {
 		return v
@@ -135,8 +135,8 @@ func (x *Excerpt) of(v *State) *State {
 	return &x.state
 }
 
-// Within returns a copy of v without most of the SSTables that lie outside a span of tokens. The copy is valid until v is released, and
-// must not be released itself.
+// Within returns a copy of the state v that leaves out most of the SSTables which lie outside a span of tokens. The copy is valid until v
+// is released. Do not call Release on the copy.
 func (v *State) Within(s interval.Span) *State {
 	if len(v.SSTables) <= FewSSTables || v.live == nil || s == (interval.Span{Last: math.MaxUint64}) {
 		return v
@@ -146,8 +146,8 @@ func (v *State) Within(s interval.Span) *State {
 	return x.of(v)
 }
 
-// Only returns the repaired or the unrepaired data that v has in a span of tokens, bypassing the row cache. It is valid
-// as long as v, and must not be released.
+// Only returns a state with only the repaired or only the unrepaired data that v has in a span of tokens. Reads of that state bypass the
+// row cache. The result is valid as long as v is, and must not be released.
 func (v *State) Only(which request.RepairState, in interval.Span) *State {
 	if which == request.AllData {
 		return v

@@ -19,16 +19,16 @@ type Memtable struct {
 	first   atomic.Uint64
 	// unlogged is set once the memtable has data without a log record, as in an engine in memory.
 	unlogged atomic.Bool
-	// upTo is set when the memtable is frozen: later memtables hold only records after it. done, set at the same time,
-	// is closed when the memtable is on disk or its data is void. attempt.failed is closed when an attempt to flush it
-	// fails.
+	// upTo is a commit log sequence number that is set when the memtable is frozen. Later memtables hold only records after it. The
+	// channel done is created at the same time, and is closed when the memtable is on disk or its data has been discarded. The channel
+	// attempt.failed is closed when an attempt to flush the memtable fails.
 	upTo    uint64
 	done    chan struct{}
 	attempt atomic.Pointer[attempt]
 	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
 	ofIndexes []indexMemtable
-	// files holds the resulting SSTables of the memtable and its index memtables, nil where nothing was written. It is
-	// valid while written is true, until the manifest has them. Guarded by Store.publishing.
+	// files holds the SSTables that were written from the memtable and its index memtables, with nil where nothing was written. The list
+	// is valid while the flag written is true, which lasts until the manifest lists the SSTables. Store.publishing guards both fields.
 	files   []*File
 	written bool
 }
@@ -64,7 +64,7 @@ func (m *Memtable) Size() int64 {
 	return n
 }
 
-// redefine gives the memtable a new definition of its table. Nobody writes meanwhile.
+// redefine gives the memtable a new definition of its table. No write may run during the call.
 func (m *Memtable) redefine(t *schema.Table, indexes []*attached.Index) {
 	m.SetSchema(t)
 	m.Attached.Define(indexes, m.Empty())

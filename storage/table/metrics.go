@@ -22,15 +22,16 @@ type Metrics struct {
 	scans         atomic.Int64 // reads of ranges
 	flushes       atomic.Int64
 	flushBytes    atomic.Int64
-	// readTime, scanTime and writeTime sample nanoseconds of reads and writes; tablesPerRead covers every partition
-	// lookup.
+	// readTime, scanTime and writeTime hold the durations, in nanoseconds, of a sample of the reads, scans and writes. tablesPerRead holds
+	// the number of SSTables for every partition lookup.
 	readTime, scanTime, writeTime, tablesPerRead latency.Histogram
 	// liveRows and tombstones sample what reads scanned.
 	liveRows, tombstones recent
 	scanned              atomic.Pointer[scanCounts]
 }
 
-// scanCounts holds the live rows and tombstones of measured reads. A table gets it with the first of them.
+// scanCounts holds the numbers of live rows and tombstones that sampled reads have scanned. It is allocated at a table's first sampled
+// read.
 type scanCounts struct{ live, tombstones latency.Histogram }
 
 // CountRead counts a read and returns the histogram for its duration, or nil if it is not sampled.
@@ -69,7 +70,8 @@ type Figures struct {
 // writeLatency, sstablesPerReadHistogram.
 type Latencies struct{ Read, Scan, Write, SSTablesPerRead latency.Distribution }
 
-// Summaries are a table's histograms for monitoring: nanoseconds of requests, and what each read has touched.
+// Summaries are a table's histograms for monitoring. They cover the durations of requests in nanoseconds, and how much data each read has
+// touched.
 type Summaries struct{ Read, Scan, Write, SSTables, Rows, Tombstones latency.Summary }
 
 // Stats returns the figures of the table.
@@ -121,7 +123,7 @@ func (m *Metrics) Latencies() Latencies {
 // CountWrite counts a write and returns the new count.
 func (m *Metrics) CountWrite() int64 { return m.writes.Add(1) }
 
-// SamplesWrite reports whether the duration of the next write is wanted by WriteTook.
+// SamplesWrite reports whether the next write should be timed, and its duration passed to WriteTook.
 func (m *Metrics) SamplesWrite() bool { return m.writes.Load()%sampleWrites == 0 }
 
 // WriteTook records the duration of a sampled write.

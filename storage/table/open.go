@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// A start loads the filters and summaries of at most eagerSSTables SSTables, and stops at eagerBytes. Reads load the
-// others, so the time of a start does not follow the number of partitions.
+// At startup, the filters and summaries of at most eagerSSTables SSTables are loaded, up to a total of eagerBytes. Reads load the others
+// on demand, so the startup time does not grow with the number of partitions.
 const (
 	eagerSSTables = 1000
 	eagerBytes    = 64 << 20
@@ -36,8 +36,8 @@ type pendingFile struct {
 // NewOpening returns an Opening without stores.
 func (ts *Set) NewOpening() *Opening { return &Opening{set: ts} }
 
-// Add cleans the folder of a store and notes its live SSTables. If meant is set, missing SSTables are expected, and are dropped from the
-// manifest instead of causing an error.
+// Add cleans the folder of a store, and queues its live SSTables for opening. If the flag meant is set, the operator has removed SSTables
+// on purpose, so missing SSTables are dropped from the manifest instead of causing an error.
 func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	live, err := st.Recover(st.Schema(), meant, found)
 	if err != nil {
@@ -52,8 +52,8 @@ func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	return nil
 }
 
-// Finish opens the SSTables in parallel, and gives them to their stores. It calls unopenable for each SSTable that cannot be opened, and
-// goes on without that SSTable if the result is nil.
+// Finish opens the SSTables in parallel, and gives them to their stores. For each SSTable that cannot be opened it calls the function
+// unopenable. If that function returns nil, Finish goes on without the SSTable.
 func (o *Opening) Finish(unopenable func(*Store, sstable.Descriptor, error) error) error {
 	ts := o.set
 	vfs.Each(ts.root.FS, len(o.pending), func(i int) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// recentWindow is the period that recent covers.
+// recentWindow is the length of one of the two time windows over which the type recent keeps its values.
 const recentWindow = 5 * time.Minute
 
 // recent keeps the mean and maximum of the values in the current and the previous window, which each last recentWindow. The zero value is
@@ -18,7 +18,7 @@ type recent struct {
 
 type sums struct{ count, sum, most int64 }
 
-// turn starts a new window when it is time.
+// turn starts a new time window if the current one has lasted for recentWindow.
 func (r *recent) turn(at time.Time) {
 	if age := at.Sub(r.began); age >= recentWindow {
 		if r.before = r.now; age >= 2*recentWindow {

@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Replace changes the schema from before to after, while no write is in progress. next holds the stores of the new schema. changed holds
-// the new definitions of the altered tables. It returns the classic indexes that the altered tables had before.
+// Replace changes the schema while no write is in progress. The parameters before and after are the old and the new table definitions. The
+// parameter next holds the stores of the new schema, and changed holds the new definitions of the altered tables. Replace returns the
+// classic indexes that the altered tables had under the old schema.
 func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Store]*schema.Table) map[*Store][]*index.Index {
 	ts.indexed.Store(indexedAfter(*ts.indexed.Load(), before, after, next))
 	changes := make(map[*Store]func(*State), len(changed))

@@ -14,8 +14,9 @@ func (ts *Set) Serving(t *schema.Table) *Store {
 	return nil
 }
 
-// Serves reports whether a request that was planned with the definition t fits the store. It may not if t was dropped
-// meanwhile and another table was created WITH its ID: the bytes of the request would then mean something else.
+// Serves reports whether the store can serve a request that was planned with the table definition t. That can fail if t was dropped
+// meanwhile and another table was created with the same id (CREATE TABLE ... WITH ID). The bytes of the request would then mean something
+// else.
 func (st *Store) Serves(t *schema.Table) bool {
 	now := st.Schema()
 	return now == t || follows(now, t)

@@ -55,9 +55,11 @@ type Options struct {
 	Events
 }
 
-// Events holds the callbacks by which a Set reports what happens in it. Only Damaged may be nil. They must not change the Set.
+// Events holds the callbacks through which a Set reports changes to the engine. Only the callback Damaged may be nil. A callback must not
+// change the Set.
 type Events struct {
-	// Opened is called for a new SSTable before it becomes live. graphs says that it replaces an SSTable that has a vector graph.
+	// Opened is called for a new SSTable before it becomes live. The flag graphs says that the SSTable replaces one that has a graph for
+	// vector search.
 	Opened func(f *File, graphs bool)
 	// Flushed is called with the SSTable that has replaced a memtable.
 	Flushed func(*File)
@@ -85,9 +87,9 @@ type Set struct {
 	busy     busyStores
 	flushes  flushQueue
 	obsolete obsoleteFiles
-	// gate is held shared by each write from its log append until it is in the memtable, and exclusively by operations
-	// that must not overlap a write: changing the set of tables or indexes, truncating, freezing a memtable. A write
-	// that holds it waits for the disk only if the log's buffer is full.
+	// gate keeps writes apart from the operations that must not overlap a write: changing the set of tables or indexes, truncating, and
+	// freezing a memtable. These operations lock the gate exclusively. Each write holds a shared lock from its append to the commit log
+	// until it is in the memtable. While it holds the lock, a write waits for the disk only if the log's buffer is full.
 	gate sync.RWMutex
 }
 
@@ -107,13 +109,14 @@ func (ts *Set) All() *Stores { return ts.stores.Load() }
 // Get returns the store of a table, or nil.
 func (ts *Set) Get(id schema.UUID) *Store { return ts.stores.Load().At(id) }
 
-// BeginWrite keeps the tables, their indexes and their active memtables as they are until EndWrite. Writes run side by side.
+// BeginWrite begins a write. Until EndWrite, the tables, their indexes and their active memtables are not replaced. Several writes can run
+// at once.
 func (ts *Set) BeginWrite() { ts.gate.RLock() }
 
-// EndWrite ends what BeginWrite has begun.
+// EndWrite ends the write that BeginWrite has begun.
 func (ts *Set) EndWrite() { ts.gate.RUnlock() }
 
-// AsWrite runs add between BeginWrite and EndWrite.
+// AsWrite calls the given function between BeginWrite and EndWrite.
 func (ts *Set) AsWrite(add func()) {
 	ts.gate.RLock()
 	defer ts.gate.RUnlock()

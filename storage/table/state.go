@@ -25,13 +25,14 @@ type State struct {
 	Indexes  []*index.Index // the classic ones
 	Attached []*attached.Index
 	Layout   *row.Layout
-	// Rebuilding says that the unbuilt indexes were usable before the last start and are being rebuilt.
+	// Rebuilding says that the indexes which are not built now were usable before the node last started, and are being rebuilt.
 	Rebuilding bool
 	// RowCacheID identifies the table definition in the row cache, and SetID identifies the set of SSTables. CachedRows is the number of
 	// rows cached per partition. All three are 0 without a row cache.
 	RowCacheID, SetID uint64
 	CachedRows        int
-	// live is nil without SSTables, and in the results of Excerpt.At and Within.
+	// live holds the interval tree and the reference count of the SSTables. It is nil if there are no SSTables, and in the results of
+	// Excerpt.At and State.Within.
 	live *liveSet
 }
 
@@ -81,7 +82,7 @@ func (v *State) Files() []*File {
 // Held is a list of SSTables that stay readable until Release. Unlike a State, it keeps no memtable and no other SSTable alive.
 type Held []*File
 
-// Hold returns the SSTables of v. The caller holds v during the call.
+// Hold takes a reference to each SSTable of v, and returns these SSTables. The caller must not release v during the call.
 func (v *State) Hold() Held {
 	files := v.Files()
 	for _, f := range files {
@@ -152,7 +153,8 @@ func (v *State) Held() int64 {
 	return n
 }
 
-// Estimate returns how much the state holds. A row counts again each time it was overwritten, until a compaction.
+// Estimate estimates how much data the state holds. An overwritten row is counted once for each version, until a compaction merges the
+// versions.
 func (v *State) Estimate() (h request.Held) {
 	if v.live != nil {
 		h = v.live.held

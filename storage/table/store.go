@@ -30,12 +30,13 @@ type Store struct {
 	table atomic.Pointer[schema.Table]
 	state atomic.Pointer[State]
 	mu    sync.Mutex // held while state is replaced
-	// publishing is held while the set of SSTables changes, first in the manifest and then in state.
+	// publishing is held while the store's set of SSTables changes. The change is made first in the manifest, and then in the store's
+	// State.
 	publishing sync.Mutex
 	gone       atomic.Bool // the table was dropped
 	release    func()      // lets the folder be removed
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
-	// busy says that the set lists the store as busy.
+	// busy says that the store is on the Set's list of stores that the maintenance loop has to check.
 	busy atomic.Bool
 	// queued says that the store is in the flush queue. Guarded by the queue's lock.
 	queued bool
@@ -45,8 +46,8 @@ type Store struct {
 	ttl          ttlRecord
 	rows         *RowCache // nil for none
 	truncations  atomic.Int64
-	// adopting is held while SSTables from elsewhere become live and are indexed. It comes before all other locks.
-	// KeepBuilt shares it.
+	// adopting is held while imported or streamed SSTables become live and are indexed. It must be taken before all other locks.
+	// Set.KeepBuilt takes it as a shared lock.
 	adopting sync.RWMutex
 }
 
@@ -73,7 +74,7 @@ func (ts *Set) newStoreAt(t *schema.Table, dir string, ofIndex bool) *Store {
 	return st
 }
 
-// markGone says that the table or index was dropped. A later one may have its id and its folder.
+// markGone records that the table or index was dropped. A later table or index may reuse its id and its folder.
 func (st *Store) markGone() {
 	st.gone.Store(true)
 	st.release()
@@ -94,13 +95,14 @@ func (st *Store) RowCache() *RowCache { return st.rows }
 // Truncations counts how often the table was emptied since the start.
 func (st *Store) Truncations() int64 { return st.truncations.Load() }
 
-// Listed reports whether the schema has the table. A table that it lacks stays until its DROP is known.
+// Listed reports whether the current schema contains the table. If the schema lacks a table, its store is kept until the table is known to
+// be dropped.
 func (st *Store) Listed() bool { return !st.unlisted.Load() }
 
 // SetListed sets the result of Listed.
 func (st *Store) SetListed(listed bool) { st.unlisted.Store(!listed) }
 
-// Adopt runs f, which makes SSTables from elsewhere live and indexes them. One such f runs at a time. If it succeeds, the
+// Adopt calls f, which makes imported or streamed SSTables live and indexes them. Only one such call runs at a time. If f succeeds, the
 // classic indexes that are built by then are recorded as built again.
 func (st *Store) Adopt(ctx context.Context, f func() error) error {
 	st.adopting.Lock()
@@ -157,8 +159,8 @@ func (st *Store) Acquire() *State {
 	}
 }
 
-// swap replaces the read state by a copy that change has modified. st.mu makes such replacements serial. The caller
-// holds the gate if necessary.
+// swap replaces the store's State by a copy that the given function has modified. st.mu serializes such replacements. If the change must
+// not overlap a write, the caller must hold Set.gate.
 func (st *Store) swap(change func(*State)) {
 	st.mu.Lock()
 	old := st.Current()
@@ -183,7 +185,7 @@ func (st *Store) swap(change func(*State)) {
 	}
 }
 
-// assignCacheIDs sets the row cache fields of the state next, which is about to replace old. It assigns a new RowCacheID if the table
+// assignCacheIDs sets the row cache fields of a new State that is about to replace the old one. It assigns a new RowCacheID if the table
 // definition has changed, and a new SetID if the SSTables have changed.
 func (st *Store) assignCacheIDs(old, next *State, sameSSTables bool) {
 	if st.rows == nil {
@@ -216,8 +218,8 @@ func cachedRows(t *schema.Table) int {
 	}
 }
 
-// EachFile calls work for each SSTable that is live now, and skips any that is no longer live when its turn comes. It holds one SSTable at
-// a time, so that compactions can delete the others.
+// EachFile calls the given function for each SSTable that is live now. It skips an SSTable that is no longer live when its turn comes. It
+// holds a reference to only one SSTable at a time, so that compactions can delete the others.
 func (st *Store) EachFile(work func(*File) error) (err error) {
 	for _, f := range st.Current().Files() {
 		if !f.Obsolete() && f.Hold() {

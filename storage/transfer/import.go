@@ -28,7 +28,7 @@ type ImportOptions struct {
 	KeepLevel, KeepRepaired bool
 	// NoVerify skips reading every byte.
 	NoVerify bool
-	// Foreign are the ranges in which an SSTable must have no partition.
+	// Foreign lists the token ranges in which an imported SSTable must have no partition.
 	Foreign token.Ranges
 	// Copy leaves the original files in place; otherwise they are moved.
 	Copy bool
@@ -150,12 +150,13 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 	}
 }
 
-// errViewsBehind says that a table has rows in its views that the imported ones may replace.
+// errViewsBehind says that the SSTables cannot be made live directly, because the table's materialized views have rows that the imported
+// rows may replace.
 var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 
-// takeExamined makes checked SSTables live and, unless stay is set, removes the originals. If the originals are in the table's own folder,
-// the same manifest edit marks them as void, so that a crash cannot make them live twice. viewsReady is called just before the SSTables
-// become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
+// takeExamined makes checked SSTables live. Unless the flag stay is set, it removes the original files. If the originals are in the
+// table's own folder, the same manifest edit marks them for deletion, so that a crash cannot make them live twice. The function viewsReady
+// is called just before the SSTables become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
@@ -299,8 +300,8 @@ func copyFile(ctx context.Context, fsys vfs.FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// importTables makes checked SSTables from another folder of the volume live under new names, by hard links.
-// publish makes the links live.
+// importTables imports checked SSTables from another folder on the same volume. It hard-links them into the table's folder under new
+// names, and calls the function publish to make them live.
 func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, publish func([]manifest.Written) error) error {
 	if err := st.Make(); err != nil {
 		return err

@@ -42,8 +42,9 @@ func (in *Incoming) Room() (int64, error) {
 	return free - in.service.host.MemoryBytes(), err
 }
 
-// Receive writes the files of one SSTable, whose pieces fill passes to its sink. If Receive succeeds, the caller must call keep, which
-// syncs and indexes the SSTable and may take long. After an error the files are gone. Several SSTables can be received at once.
+// Receive writes the files of one SSTable. It calls the function fill, which must pass the pieces of the files to the given sink. If
+// Receive succeeds, the caller must call the returned function, which syncs and indexes the SSTable and may take long. After an error the
+// files are gone. Several SSTables can be received at once.
 func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(context.Context) error, err error) {
 	tr, st, w := in.service, in.store, p.Written
 	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {

@@ -31,8 +31,8 @@ type Outgoing struct {
 	ranges token.Ranges
 }
 
-// Outgoing flushes a table and returns its SSTables with data in the ranges. With whole set, an SSTable that lies
-// inside the ranges goes unchanged.
+// Outgoing flushes a table and returns its SSTables that have data in the ranges. If the flag whole is set, an SSTable that lies
+// completely inside the ranges is sent unchanged.
 func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ranges, whole bool) (*Outgoing, error) {
 	st, err := tr.find(id)
 	if err != nil {
@@ -70,7 +70,8 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	return o, nil
 }
 
-// Send gives the i-th part to sink. Several parts can be sent at once. indexes says that the receiver takes index files.
+// Send passes the SSTable that Parts[i] describes to sink. Several SSTables can be sent at once. The flag indexes says that the receiver
+// accepts index files.
 func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
 	p, t := &o.Parts[i], o.tables[i]
 	switch {

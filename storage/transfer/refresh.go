@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// Adoption says what a start has done with the SSTables that an operator had put into the folders of tables.
+// Adoption reports what the engine did at startup with the SSTables that an operator had put into the folders of tables.
 type Adoption struct {
 	// Taken lists the tables that adopted SSTables, once for each SSTable.
 	Taken []*schema.Table

@@ -18,7 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Names below a table's folder: staging/<job>/<attempt> holds the files, and a marker beside it says that they were imported.
+// These are names below a table's folder. The folder staging/<job>/<attempt> holds the received files, and a marker file beside that
+// folder says that they were imported.
 const (
 	stagingDir   = "staging"
 	importedMark = ".imported"
@@ -34,7 +35,7 @@ type Staging struct {
 	dir     string
 }
 
-// Staging returns the staging area of a job. The files of one attempt are of no use to another one.
+// Staging returns the staging area for one attempt of a job. An attempt does not reuse the files of other attempts.
 func (tr *Service) Staging(id schema.UUID, job, attempt string) (*Staging, error) {
 	st, err := tr.find(id)
 	if err = errors.Join(err, folder.CheckName(job), folder.CheckName(attempt)); err != nil {
@@ -136,7 +137,7 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 	return errors.Join(fsys.Rename(partial, path.Join(s.dir, name)), fsys.SyncDir(s.dir))
 }
 
-// Import verifies the SSTables, makes them live, and finally calls the function then. It can be repeated after an error or a crash. If an
+// Import verifies the SSTables, makes them live, and finally calls the given function. It can be repeated after an error or a crash. If an
 // SSTable is damaged, all files are dropped, so that the next attempt receives them again.
 func (s *Staging) Import(ctx context.Context, then func() error) error {
 	return s.inTurn(ctx, func() error { return s.importAll(ctx, then) })
@@ -165,7 +166,7 @@ func (s *Staging) importAll(ctx context.Context, then func() error) error {
 	return vfs.RemoveAll(fsys, s.dir)
 }
 
-// End removes what this job and all abandoned ones have left for the table.
+// End removes the table's staged files, both those of this job and those of all abandoned jobs.
 func (s *Staging) End(ctx context.Context) error {
 	return s.inTurn(ctx, func() error { return vfs.RemoveAll(s.service.root.FS, path.Dir(path.Dir(s.dir))) })
 }

@@ -25,7 +25,8 @@ type Host struct {
 	Apply   func([]request.Mutation) (commitlog.Commit, error)
 	SyncLog func() error
 	Flush   func(ctx context.Context, tables ...schema.UUID) error
-	// Bringing is called within Steady, before a table takes in SSTables from a folder. After an error it takes none.
+	// Bringing is called before SSTables from a folder are added to a table. It runs within the callback Steady. If it returns an error,
+	// no SSTable is added.
 	Bringing func(*schema.Table) error
 	// UnlessTruncated runs f while no truncation can begin. It returns an error instead if st.Truncations no longer equals truncations.
 	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
@@ -108,8 +109,9 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 	})
 }
 
-// indexTables adds the rows of all live SSTables that are not in older to the classic indexes. If a compaction has already replaced a new
-// SSTable, its output is not in older either, so the rows are still indexed.
+// indexTables adds rows to the classic indexes. It covers every live SSTable that is not in the set older, which holds the SSTables from
+// before the import. If a compaction has already replaced a new SSTable, its output is not in that set either, so the rows are still
+// indexed.
 func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()
 	indexes, def := v.Indexes, v.Layout.Table

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// rewriter sends SSTables through the write path. Imported rows may replace or delete rows that are there, and only a
-// write removes the old rows from the table's views.
+// rewriter imports SSTables by sending their rows through the write path. Imported rows may replace or delete existing rows, and only a
+// write removes those old rows from the table's materialized views.
 type rewriter struct {
 	service *Service
 	table   *schema.Table
@@ -28,7 +28,7 @@ func (tr *Service) needsRewrite(t *schema.Table) bool { return len(t.Views) > 0 
 // rewriteChunk is the size in bytes at which a rewriter ends a mutation.
 const rewriteChunk = 256 << 10
 
-// all writes the content of SSTables in a folder, durably.
+// all writes the content of the listed SSTables in a folder through the write path, and makes the writes durable.
 func (w *rewriter) all(ctx context.Context, dir string, list []manifest.Written) error {
 	for _, x := range list {
 		r, err := sstable.Open(w.service.root.FS, dir, x.Descriptor, sstable.OpenOptions{Table: w.table})
@@ -101,7 +101,7 @@ func (w *rewriter) row(r *row.Row) {
 	}
 }
 
-// write applies what the builder holds of p.
+// write applies the changes of the partition p that have been collected in the builder so far.
 func (w *rewriter) write(p *row.Partition) error {
 	if w.size == 0 {
 		return nil

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// buildWidth is the beam with which the neighbors of a new vector are searched.
+	// buildWidth is the beam width (the number of candidates kept) of the search for the neighbors of a new vector.
 	buildWidth = 100
 	// buildStep is the number of vectors between two reports of progress.
 	buildStep = 256
@@ -20,13 +20,13 @@ const (
 // GraphBytes returns the memory that Build needs for each vector.
 func (s *Set) GraphBytes() int { return s.CodeSize() + 4*Degree*16/15 + 32 }
 
-// ErrNotInMemory is returned by Build for a set with a Source whose vectors cannot be told apart by codes. Their graph
-// is built by comparing the vectors themselves, in no order, so they must be in memory.
+// ErrNotInMemory is returned by Build if a set is read through a Source and its quantized codes are too coarse to tell its vectors apart.
+// Such a graph is built by comparing the full vectors in random order, so the vectors must be in memory.
 var ErrNotInMemory = errors.New("the graph of these vectors needs them in memory")
 
-// Build returns the graph of a set that is not empty, or nil if none would serve it. The same set gives the same graph.
-// step is told how many more vectors are done, and ends the build with its error.
-// The graph of a set with a Source lacks the vectors, so it is only good for being stored.
+// Build builds the search graph of a set that is not empty. It returns nil if a graph would not speed up searches. The same set always
+// gives the same graph. Build calls the function step with the number of vectors done since the previous call, and stops if step returns
+// an error. If the set has a Source, the graph lacks the vectors, so it can only be stored and not searched.
 func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
@@ -43,7 +43,8 @@ func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	b := builder{walker: g.walker()}
 	g.Links = slices.Repeat([]uint32{none}, b.starts[len(b.starts)-1]*Degree)
 	order := b.chainTwins()[1:]
-	// Neighbors in the set may be neighbors in space, which would make poor links. The upper levels come first.
+	// Shuffle the vectors, because vectors that are adjacent in the set may be close in space, and inserting them in that order would make
+	// poor links. The vectors of the upper levels are inserted first.
 	rand.New(rand.NewPCG(1, 2)).Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	slices.SortStableFunc(order, func(x, y uint32) int { return b.levelOf(y) - b.levelOf(x) })
 	for some := range slices.Chunk(order, buildStep) {
@@ -146,8 +147,8 @@ func (b *builder) insert(at uint32) {
 	}
 }
 
-// choose appends at most limit of the sorted candidates. It skips those that are nearer to a chosen one than to the
-// origin, so that the links lead in all directions.
+// choose selects up to limit neighbors for a vector from the sorted candidates, and appends them to dst. It skips a candidate that is
+// nearer to an already chosen neighbor than to the vector itself, so that the links lead in all directions.
 func (b *builder) choose(dst, candidates []near, limit int) []near {
 	for _, c := range candidates {
 		p := b.pointOf(c.at)
@@ -160,7 +161,8 @@ func (b *builder) choose(dst, candidates []near, limit int) []near {
 	return dst
 }
 
-// link adds a neighbor to a vector. A full list is chosen anew, with room for the next ones.
+// link adds a neighbor to a vector. If the vector's neighbor list is full, the neighbors are selected again, leaving room for later
+// additions.
 func (b *builder) link(level int, from uint32, to near) {
 	list := b.links(level, from)
 	if i := slices.Index(list, none); i >= 0 {

@@ -21,8 +21,8 @@ type Graph struct {
 	Links []uint32
 	// Twins chains the vectors that the graph cannot tell apart. Only the first of them has links. 0 ends a chain.
 	Twins []uint32
-	// Width is the beam with which a search finds nearly all of the ten nearest vectors. It grows with how evenly they
-	// fill their space.
+	// Width is the beam width (the number of candidates kept) with which a search finds nearly all of the ten nearest vectors. The more
+	// evenly the vectors fill their space, the larger it is.
 	Width int
 }
 
@@ -43,13 +43,13 @@ func levelStarts(n int) []int {
 	return starts
 }
 
-// point is a vector as the graph compares it: by its code if it has one.
+// point is a vector in the form in which the graph compares it. If the vector has a quantized code, the code is compared.
 type point struct {
 	floats []float32
 	code   []int8
 }
 
-// near is a vector that a walk has reached.
+// near is a vector that a graph search has reached, with its distance.
 type near struct {
 	at       uint32
 	distance float32
@@ -105,7 +105,7 @@ func (w *walker) links(level int, at uint32) []uint32 {
 	return w.Links[list*Degree:][:Degree]
 }
 
-// twinOf returns the next vector of a chain, or 0.
+// twinOf returns the next vector in a chain of vectors that the graph cannot tell apart (see Graph.Twins), or 0 at the end of the chain.
 func (w *walker) twinOf(at uint32) uint32 {
 	switch {
 	case w.source == nil:
@@ -143,7 +143,8 @@ func (w *walker) query(v []float32) point {
 	return point{floats: v}
 }
 
-// distances returns how far up to Batch vectors are from p. The result is valid until the next call.
+// distances returns the distance from p to each of the listed vectors, of which there may be at most Batch. The result is valid until the
+// next call.
 func (w *walker) distances(p *point, at []uint32) []float32 {
 	out := w.measured[:len(at)]
 	switch {
@@ -324,7 +325,7 @@ func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w.release()
 }
 
-// codesFrom returns one or more consecutive codes, starting at the position first and not reaching end.
+// codesFrom returns the quantized codes of one or more consecutive vectors. They start at the position first, and all lie in [first, end).
 func (w *walker) codesFrom(first, end uint32) []int8 {
 	if w.source != nil {
 		return as[int8](w.source.Run(CodeArray, first, end))

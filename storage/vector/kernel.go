@@ -4,7 +4,8 @@ package vector
 
 import "slices"
 
-// kernels compare the first n elements of two vectors. n is a positive multiple of lanes, and for codes of codeLanes.
+// kernels is a set of functions that compare the first n elements of two vectors. n must be a positive multiple of the constant lanes, or
+// of codeLanes for quantized vectors.
 type kernels struct {
 	name     string
 	lanes    int
@@ -23,7 +24,7 @@ var best = func() *kernels {
 	return list[slices.IndexFunc(list, (*kernels).agree)]
 }()
 
-// agree compares the kernels with the plain ones, on numbers that add up without rounding.
+// agree reports whether these kernels give the same results as the pure Go kernels. It tests them on numbers that add up without rounding.
 func (k *kernels) agree() bool {
 	const n = 7 * codeLanes
 	a, b, x, y := make([]float32, n), make([]float32, n), make([]int8, n), make([]int8, n)
@@ -39,7 +40,7 @@ func (k *kernels) results(a, b []float32) [5]float32 {
 	return [...]float32{k.Dot(a, b), k.Distance(a, b), dot, aa, bb}
 }
 
-// Kernel names the instructions that are used.
+// Kernel returns the name of the instruction set that is used to compare vectors.
 func Kernel() string { return best.name }
 
 // Dot returns the dot product. b must be at least as long as a, here and in the other methods of kernels.

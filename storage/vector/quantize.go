@@ -17,9 +17,9 @@ type Quantizer struct {
 
 const (
 	maxCode = 127
-	// maxCoded is the most elements whose distance fits into 32 bits.
+	// maxCoded is the largest dimension for which the distance between two codes fits into 32 bits.
 	maxCoded = 1 << 16
-	// trainingSize is the most numbers from which a Quantizer is derived.
+	// trainingSize is the largest number of vector elements that are sampled to derive a Quantizer.
 	trainingSize = 1 << 18
 )
 
@@ -57,7 +57,8 @@ func (z *Quantizer) lift(dst, v []float32, m Metric, query bool) {
 
 func isFinite(x float32) bool { return math.Abs(float64(x)) <= math.MaxFloat32 }
 
-// encode writes the code of a lifted vector. It reports whether the code is close to it, which is not so for an outlier.
+// encode writes the quantized code of a vector that Quantizer.lift has transformed. It reports whether the code is close to the vector,
+// which is not so for an outlier.
 func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
 	var lost, kept float32
 	for i, x := range lifted {

@@ -88,7 +88,7 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
-// run returns one or more consecutive vectors, starting at the position first and not reaching end.
+// run returns one or more consecutive vectors. They start at the position first, and all lie in [first, end).
 func (s *Set) run(first, end uint32) []float32 {
 	if s.Source != nil {
 		return as[float32](s.Source.Run(VectorArray, first, end))
@@ -138,7 +138,7 @@ type Hit struct {
 type Top struct {
 	Limit int
 	hits  []Hit
-	// If cut is set, a hit needs a score above floor to be kept.
+	// If the flag cut is set, a hit is kept only if its score exceeds the field floor.
 	floor float32
 	cut   bool
 }

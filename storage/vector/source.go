@@ -9,7 +9,8 @@ import (
 // Array names one of the arrays of a Set and its Graph.
 type Array int
 
-// The arrays. An item of them is a vector, a code, a list of Degree links, and the number of a twin.
+// These are the arrays. Their items are, in this order, a vector, a quantized code, a list of Degree links, and the position of an equal
+// vector (see Graph.Twins).
 const (
 	VectorArray Array = iota
 	CodeArray
@@ -17,7 +18,7 @@ const (
 	TwinArray
 )
 
-// Batch is the most items that a Source is asked for at once. It is what one step of a walk needs.
+// Batch is the largest number of items that a Source is asked for at once. One step of a graph search needs that many.
 const Batch = Degree
 
 // Source reads the arrays of a Set and its Graph where they are not in memory. It is for one goroutine. A result is valid
@@ -25,11 +26,12 @@ const Batch = Degree
 type Source interface {
 	// Len returns the number of vectors.
 	Len() int
-	// Has reports whether there is an array. A graph may lack codes, and has no twins if all its vectors differ.
+	// Has reports whether the Source has the array a. A graph may lack quantized codes, and has no array of twins if all its vectors
+	// differ.
 	Has(a Array) bool
 	// Items returns up to Batch items. They are asked for together so that a disk can read them side by side.
 	Items(a Array, at []uint32) [][]byte
-	// Run returns one or more consecutive items, starting at the position first and not reaching end.
+	// Run returns one or more consecutive items. They start at the position first, and all lie in [first, end).
 	Run(a Array, first, end uint32) []byte
 }
 
@@ -50,8 +52,8 @@ func itemsOf(s Source, a Array, at []uint32) [][]byte {
 	return items
 }
 
-// Subset selects vectors of a Set. It passes the selected positions in [first, end) to take, in order and at most Batch at a time. A nil
-// Subset selects all vectors.
+// Subset selects vectors of a Set. It passes the selected positions in [first, end) to the callback, in order and at most Batch at a time.
+// A nil Subset selects all vectors.
 type Subset func(first, end uint32, take func(at []uint32))
 
 // Where returns the Subset of the vectors that pass a test.

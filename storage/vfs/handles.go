@@ -37,8 +37,8 @@ func (p *Handles) Count() int {
 	return len(p.open)
 }
 
-// Witness decides whether a file whose size or time has changed still has the content that its reader knows, as it has
-// after a touch, or after a move to another disk.
+// Witness decides whether a file whose size or modification time has changed still has the content that its reader knows. The content is
+// unchanged after a touch, for example, or after a move to another disk.
 type Witness interface {
 	// Unchanged returns nil if the file still has the known content. It must not read through the Handle that calls it.
 	Unchanged() error
@@ -62,7 +62,8 @@ type Handle struct {
 	closed   bool
 }
 
-// Place is what the handles of files that belong together have in common. It must not change once it has made one.
+// Place holds the settings that the Handles of related files in one folder have in common. A Place must not be changed after it has
+// created a Handle.
 type Place struct {
 	Handles *Handles
 	FS      FS
@@ -100,7 +101,8 @@ func (at *Place) Name(name string) (*Handle, error) {
 	return &Handle{at: at, name: name, size: info.Size, modified: info.ModTime.UnixNano()}, nil
 }
 
-// open gets a descriptor. With check it makes sure that the name still means the same file. The caller holds h.mu.
+// open opens the file's descriptor. If the flag check is set, it makes sure that the name still refers to the same file. The caller holds
+// h.mu.
 func (h *Handle) open(check bool) error {
 	name := path.Join(h.at.Dir, h.name)
 	f, err := h.at.FS.Open(name)
@@ -137,7 +139,7 @@ func (h *Handle) check(name string) error {
 	return nil
 }
 
-// use returns the descriptor, which stays open until users is decremented.
+// use returns the descriptor and increments h.users. The descriptor stays open until the caller decrements that count.
 func (h *Handle) use() (File, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -25,7 +25,7 @@ type Mem struct {
 	mu    sync.Mutex // guards the rest
 	dirs  map[string]bool
 	files map[string]*memNode
-	// durable holds the names that SyncDir made durable, pending the later changes of names, in order.
+	// durable holds the names that SyncDir has made durable. pending holds the later changes of names, in order.
 	durable map[string]*memNode
 	pending []nameChange
 	locks   map[string]bool

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// devicePrefix makes Windows take a path literally: it then neither shortens it nor looks for the names of devices.
+// devicePrefix makes Windows take a path literally. With this prefix, Windows neither shortens the path nor treats any part of it as the
+// name of a device.
 const (
 	devicePrefix = `\\?\`
 	sharePrefix  = devicePrefix + `UNC\`

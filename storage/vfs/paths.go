@@ -19,7 +19,7 @@ func Slashed(name string) string {
 func (OS) Abs(name string) (string, error) {
 	name = withoutDevicePrefix(filepath.Clean(name))
 	if name == ".." || strings.HasPrefix(name, ".."+string(filepath.Separator)) {
-		// The system goes up from the real working folder. $PWD may lead there through a symbolic link.
+		// The operating system resolves ".." from the real working folder, while $PWD may reach that folder through a symbolic link.
 		if here, err := os.Getwd(); err != nil {
 			return "", err
 		} else if here, err = filepath.EvalSymlinks(here); err == nil {

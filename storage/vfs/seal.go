@@ -17,7 +17,7 @@ var ErrDamaged = errors.New("the file is damaged: its checksum does not match")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Seal appends a seal to text.
+// Seal appends a seal to text: a last line that encodes the text's checksum in blanks and tabs.
 func Seal(text []byte) []byte {
 	sum := crc32.Checksum(text, castagnoli)
 	for bit := 31; bit >= 0; bit-- {
@@ -26,8 +26,8 @@ func Seal(text []byte) []byte {
 	return append(text, '\n')
 }
 
-// Unseal checks the seal of a file's content, and returns the text before it. Content without a seal is returned whole,
-// because earlier versions wrote none. So the caller's parser must refuse text that is cut or ends in garbage.
+// Unseal checks the seal (the trailing checksum line) of a file's content, and returns the text before the seal. Content without a seal is
+// returned whole, because older versions wrote none. So the caller's parser must refuse text that is cut short or ends in garbage.
 func Unseal(content []byte) ([]byte, error) {
 	n := len(content) - sealSize
 	if n < 0 || string(bytes.TrimLeft(content[n:], " \t")) != "\n" {

@@ -119,7 +119,7 @@ func InOrder(calls ...func() error) error {
 	return nil
 }
 
-// Each makes at most mostWorkers calls at a time, and gives each worker at least leastCalls.
+// The function Each runs at most mostWorkers calls at a time, and gives each worker at least leastCalls calls.
 const (
 	mostWorkers = 32
 	leastCalls  = 4

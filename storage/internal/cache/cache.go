@@ -65,8 +65,8 @@ func newCache(budget, keys int64) *Cache {
 	return c
 }
 
-// Hold reserves memory for SSTable data that are in memory beside the cache, such as Bloom filters, by shrinking the space for
-// pages. A negative number releases it.
+// Hold shrinks the cache's space for pages by the given number of bytes. This makes room for SSTable data that are kept in memory outside
+// of the cache, such as Bloom filters. A negative number gives the space back.
 func (c *Cache) Hold(bytes int64) {
 	if c == nil || bytes == 0 {
 		return

@@ -1,7 +1,7 @@
 package cache
 
-// index maps the hash of a page to its slot, by linear probing. A lookup reads one cache line of it. A Go map would read three in turn,
-// which costs about a twentieth of a read from a large table.
+// index is a hash table with linear probing that maps the hash of a page to the page's slot. A lookup reads one cache line. A Go map would
+// read three cache lines in turn, which costs about a twentieth of a read from a large table.
 type index struct {
 	buckets []bucket // a power of two, at most half of them in use
 	count   int
@@ -49,7 +49,8 @@ func (x *index) place(b bucket) {
 	x.buckets[i] = b
 }
 
-// remove removes a page that is there. Later buckets move up, so that no search ends at the gap before its page.
+// remove removes a page that is in the index. It moves later buckets into the gap, so that a lookup does not stop at the gap before it
+// reaches its page.
 func (x *index) remove(hash uint32, slot int32) {
 	mask := uint32(len(x.buckets) - 1)
 	gap := hash & mask

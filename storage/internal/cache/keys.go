@@ -23,8 +23,8 @@ type keySet struct {
 	hand uint8
 }
 
-// keyEntry is a slot: the other half of the hash, the entry, and the low half of the file's number, which EachKey
-// needs.
+// keyEntry is one slot of the key cache. It holds the half of the key's hash that is not in the tag, the key's Entry, and the low half of
+// the file's number, which EachKey needs.
 type keyEntry struct {
 	check           uint64
 	position, index int64

@@ -73,7 +73,7 @@ func (s *shard) bound(limit int64) {
 	}
 }
 
-// remember allocates the ghosts.
+// remember allocates the shard's ghosts, which record the recently evicted pages.
 func (s *shard) remember() {
 	n := 64
 	for int64(n)*ghostPage < s.limit {
@@ -223,7 +223,8 @@ func (s *shard) drop(i int32) {
 	s.free = i
 }
 
-// evict evicts one page, or moves one to the main queue or to its tail.
+// evict takes one step of eviction. It either evicts a page, promotes a page from the small queue to the main queue, or moves a page to
+// the tail of the main queue.
 func (s *shard) evict() {
 	if i := s.small.head; i != none && (s.small.bytes > s.limit/smallShare || s.main.head == none) {
 		e := &s.slots[i]
@@ -254,7 +255,7 @@ func (s *shard) evict() {
 	s.evicted++
 }
 
-// forget drops the pages for which which returns true.
+// forget drops the pages whose keys satisfy the given predicate.
 func (s *shard) forget(which func(pageKey) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

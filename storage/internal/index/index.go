@@ -40,8 +40,8 @@ type Entries interface {
 	// Add adds an entry unless it exists. Remove removes one.
 	Add(value []byte, e Entry)
 	Remove(value []byte, e Entry)
-	// Page appends a value's entries to dst, in order and at most limit of them. It starts after from or, if inclusive
-	// is set, at from. If it returns fewer than limit, there are no more.
+	// Page appends up to limit of a value's entries to dst, in order. It starts after the given entry, or at that entry if inclusive is
+	// set. If it appends fewer than limit entries, there are no more.
 	Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error)
 	// Bytes returns the memory used by the entries.
 	Bytes() int64
@@ -60,7 +60,8 @@ type shard struct {
 	memory
 }
 
-// memory is the part of a shard that a collection replaces. Removed entries are only marked; dead counts them.
+// memory holds the entries of a shard. A removed entry is only marked, and counted in the field dead, until shard.collect replaces the
+// whole memory with a compacted copy.
 type memory struct {
 	arena slab.Arena
 	pool  slab.Pool
@@ -68,7 +69,7 @@ type memory struct {
 	dead  int
 }
 
-// collectMin is the minimum number of removed entries for a collection.
+// collectMin is the minimum number of removed entries that makes a shard compact its memory.
 const collectMin = 1024
 
 // New returns an empty index in memory. It is not marked as built.
@@ -99,8 +100,8 @@ func (x *Index) Add(value []byte, e Entry) { x.entries.Add(value, e) }
 // Remove removes an entry. The row must not have the value any more, and must not get it before Remove returns.
 func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(value, e) }
 
-// Page appends a value's entries to dst, in order and at most limit of them. It starts after from or, if inclusive is
-// set, at from. If it returns fewer than limit, there are no more.
+// Page appends up to limit of a value's entries to dst, in order. It starts after the given entry, or at that entry if inclusive is set.
+// If it appends fewer than limit entries, there are no more.
 func (x *Index) Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error) {
 	return x.entries.Page(dst, value, from, inclusive, limit)
 }

@@ -18,13 +18,14 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Indexer keeps the structures of package attached in step with the schema and the SSTables. Nothing waits for it: a read
-// that misses a structure tests all rows.
+// Indexer keeps the storage-attached indexes of memtables and SSTables up to date as the schema and the SSTables change. No request waits
+// for the Indexer: a read tests all rows if an index that it needs is not built yet.
 type Indexer struct {
 	opts   Options
 	tables *table.Set
 	bg     *background.Group
-	// graphing holds a value while a graph is built. One at a time bounds the memory.
+	// graphing is a semaphore that is held while the search graph of a vector index is built. Building only one graph at a time limits the
+	// memory use.
 	graphing chan struct{}
 
 	mu      sync.Mutex // guards the rest
@@ -108,14 +109,15 @@ func (ix *Indexer) run() {
 	}
 }
 
-// catchUp builds what the memtables and SSTables of a table lack.
+// catchUp builds the indexes that are missing from a table's memtables and SSTables.
 func (ix *Indexer) catchUp(st *table.Store, how updating) (err error) {
 	v := st.Current()
 	open := request.KeyBound{Open: true}
 	for i := range 1 + len(v.Frozen) {
 		m := v.Memtable(i)
 		for _, x := range v.Attached {
-			// In memory no flush drops the entries of overwritten values, so the index is filled anew.
+			// An engine in memory never flushes, so index entries for overwritten values would pile up. Rebuild the index when it has too
+			// many.
 			if !m.Attached.Has(x) || st.Dir == "" && m.Attached.Bloated(x) {
 				err = errors.Join(err, m.Attached.Fill(x, func() row.Source { return m.Source(request.KeyRange{Start: open, End: open}) }))
 			}
@@ -134,7 +136,7 @@ func (ix *Indexer) Rebuild(ctx context.Context, st *table.Store) error {
 	return ix.catchUp(st, updating{graphs: true, anew: true, stop: ctx.Err})
 }
 
-// Await returns when all indexes of a table are complete, graphs too.
+// Await returns when all indexes of a table are complete, including the search graphs of vector indexes.
 func (ix *Indexer) Await(ctx context.Context, id schema.UUID) error {
 	st := ix.tables.Get(id)
 	if st == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// indexJob is the work on one file.
+// indexJob is the build of one SSTable's index file.
 type indexJob struct {
 	*Indexer
 	file      *table.File
@@ -82,7 +82,7 @@ func (ix *Indexer) Running() (list []compaction.Info) {
 	return list
 }
 
-// updating says what update does beyond making the file fit the table's indexes.
+// updating holds the options of Indexer.update, which brings an SSTable's index file in line with the table's indexes.
 type updating struct {
 	graphs bool // also build the graphs
 	anew   bool // keep nothing of the file

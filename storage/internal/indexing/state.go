@@ -6,14 +6,15 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// IndexState describes an index that is not classic.
+// IndexState describes a storage-attached or SASI index.
 type IndexState struct {
-	// Building says that a structure or a graph is missing.
+	// Building says that the index is incomplete: a memtable or an SSTable has not been indexed yet, or an SSTable's vectors still lack
+	// their graph for nearest-neighbor search.
 	Building bool
 	SSTables []SSTableIndex
 }
 
-// SSTableIndex describes the structure of an index beside one SSTable.
+// SSTableIndex describes the data that one index keeps for one SSTable.
 type SSTableIndex struct {
 	File     *table.File // only for its names and tokens
 	Segments []attached.Segment
@@ -44,7 +45,8 @@ func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
 	return s
 }
 
-// Sources returns the indexes of a state's memtables, and of the SSTables that are wanted. The caller releases them.
+// Sources returns the indexes of the memtables in the table state v, and the index files of the SSTables for which the function wanted
+// returns true. The caller must release the result.
 func (ix *Indexer) Sources(v *table.State, wanted func(*table.SSTable) bool) attached.Sources {
 	s := attached.Sources{Indexes: v.Attached, Partitioner: ix.opts.Partitioner}
 	for i := range 1 + len(v.Frozen) {

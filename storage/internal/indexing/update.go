@@ -48,7 +48,7 @@ func (ix *Indexer) updateLocked(f *table.File, how updating) error {
 	return f.ReplaceIndexes(b.WriteGraphs)
 }
 
-// forsake makes a build do without the former file.
+// forsake makes a build start from scratch, instead of copying indexes from the SSTable's previous index file.
 func (ix *Indexer) forsake(b *attached.Build) {
 	if err := b.Old.Damage(); err != nil {
 		ix.bg.Log.Warn("The index file of an SSTable is built again", slog.Any("reason", err))

@@ -175,7 +175,8 @@ func (v *View) begin(b *request.Builder, c *Change, r *row.Row, e entry) {
 	}
 }
 
-// put writes the view row for the new base row. It leaves out cells that are unchanged since older.
+// put writes the view row for the new base row. It leaves out the cells that are the same in the previous base row, which is the parameter
+// older.
 func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) request.Mutation {
 	v.begin(b, c, c.After, e)
 	b.Liveness(v.marker(c.After, e, c.Now))
@@ -197,8 +198,8 @@ func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	return b.Mutation()
 }
 
-// differences writes the cells of r that the view stores and that older, which may be nil, lacks or has with another
-// value.
+// differences writes the cells of the row r that the view stores, except those that the previous row has with the same value. The previous
+// row is the parameter older, and may be nil.
 func (v *View) differences(b *request.Builder, older, r *row.Row) {
 	for _, d := range r.Complex {
 		if v.has(d.Column) {

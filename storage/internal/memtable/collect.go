@@ -5,12 +5,12 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// collectMin is the minimum amount of garbage, in bytes, for a collection.
+// collectMin is the minimum amount of garbage, in bytes, that makes a shard compact its arena.
 const collectMin = 1 << 20
 
-// collect copies the arena without the garbage, and merges version chains. Readers with old addresses keep using the
-// old arena, which the Go collector frees after them. Requests for the shard wait meanwhile, so it keeps the trees and
-// takes the partitions in the order of their memory.
+// collect copies the shard's live data to a new arena, and merges the versions of each row. Readers that have old addresses keep using the
+// old arena, which Go's garbage collector frees when they are done. Requests for the shard wait during the copy. To be quick, collect
+// keeps the trees and copies the partitions in the order in which they lie in memory.
 func (s *shard) collect(l *row.Layout) {
 	old := s.arena.Chunks()
 	s.arena, s.garbage = slab.Arena{}, 0

@@ -29,7 +29,7 @@ func (v *view) cover(r *row.Row, static bool) row.Deletion {
 	return v.del.Max(v.ranges.Covering(r.Clustering))
 }
 
-// chain is the versions of a row from the newest one up to end, which is left out.
+// chain is a run of a row's versions. It starts at the newest version and stops just before the version at the address end.
 type chain struct {
 	newest, end slab.Ref
 	static      bool

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Page sizes: how many addresses a reader notes under one lock. Pages of rows start small, because most reads need few.
+// These constants limit how many addresses a reader collects each time it takes a shard's lock. Such a batch is called a page. Pages of
+// rows start small, because most reads need few rows.
 const (
 	firstRows = 8
 	rowGrowth = 8
@@ -29,8 +30,8 @@ type Iterator struct {
 	tokens token.Partitioner
 	err    error
 
-	// The remaining partitions: next is the index of the next key in a list of keys, parts the position in a range.
-	// passed says that the iterator has passed the position where the read continues.
+	// These fields track the partitions that remain to be read. For a list of keys, next is the index of the next key. For a range, the
+	// field parts holds the position. passed says that the iterator is beyond the position at which the read resumes.
 	next   int
 	parts  partsPage
 	passed bool

@@ -96,7 +96,8 @@ func (m *markers) mark(at row.Cut, opened row.Deletion) bool {
 	return true
 }
 
-// change switches to newer ranges at a position just beyond a row. The markers before it stay as they were.
+// change replaces the range tombstones from which the markers are derived with a newer set. The switch takes effect at the given position,
+// which lies just after a row. The markers before that position are not affected.
 func (m *markers) change(here row.Cut, ranges *row.Ranges) {
 	for m.ranges != nil && (len(m.found) == 0 || m.compare(m.found[len(m.found)-1].Cut, here) < 0) && m.find() {
 	}

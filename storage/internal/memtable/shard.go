@@ -106,7 +106,7 @@ func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
 	return bytes.Compare(b[keyHeader:keyHeader+k], key)
 }
 
-// anyKey makes a search go by the token prefix alone, which partitions seldom share.
+// anyKey is a comparison that treats all keys as equal. With it a search goes by the token prefix alone, which partitions seldom share.
 func anyKey(uint32) int { return 0 }
 
 // holds reports whether an entry of the shard's index belongs to the given partition key. It loads the partition and its key side by side,
@@ -183,7 +183,8 @@ func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 // apply writes a mutation.
 func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	p := s.partition(m.Token, m.Key)
-	earlier := p.latest // at least every timestamp before the current change
+	// The variable earlier is at least as high as every timestamp that the partition had before the current change.
+	earlier := p.latest
 	newest := m.Stats.MinTimestamp > earlier
 	p.latest = max(p.latest, m.Stats.MaxTimestamp)
 	s.stats.Add(&m.Stats)
@@ -218,7 +219,8 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	return c.Err()
 }
 
-// putRow writes an encoded row, whose clustering is in s.values. newest says that it is newer than all versions of it.
+// putRow writes an encoded row, whose clustering is in s.values. The flag newest says that the row is newer than all of its stored
+// versions.
 func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byte, body row.Reader, newest bool) {
 	if prefix < s.head(p) {
 		s.heads[p.ranges-1] = prefix
@@ -235,9 +237,9 @@ func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byt
 	e.Ref, e.Mark = uint32(ref), length
 }
 
-// replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged.
-// That is so if it has every column that any row has and there never was a deletion, which would still have to hide
-// data in SSTables. body is the part of encoded after the clustering.
+// replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged. That is so if the
+// new version has every column that any row has, and if there never was a deletion. A deletion would have to be kept to hide data in
+// SSTables. The parameter body is the part of the encoded row that follows the clustering.
 func (s *shard) replaces(l *row.Layout, versions *slab.Entry, encoded []byte, body row.Reader, clustering [][]byte) bool {
 	if !l.Plain || s.stats.MinLocal != row.NoLocal || !body.HasAll(s.stats.Columns) {
 		return false

@@ -103,7 +103,7 @@ func (s *tableSource) partition() *row.Partition {
 // partitionRows returns the rows and markers of the iterator's current partition.
 type partitionRows struct {
 	it Iterator
-	// del and ranges are the deletions that markers knows.
+	// del and ranges are the partition deletion and the range tombstones from which the current markers are derived.
 	del     row.Deletion
 	ranges  *row.Ranges
 	markers markers
@@ -132,7 +132,7 @@ func (r *partitionRows) Next() *row.Unfiltered {
 // Err implements row.Unfiltereds.
 func (r *partitionRows) Err() error { return r.it.err }
 
-// before reports whether a marker comes before the row ahead.
+// before reports whether a range tombstone marker comes before the next row, r.ahead.
 func (r *partitionRows) before(m *row.Marker) bool {
 	c := m.CompareRow(r.it.layout.Table, r.ahead.Clustering)
 	return c > 0 != r.it.read.Reversed

@@ -34,7 +34,7 @@ const fewShards, bytesPerShard = 16, 256 << 10
 // New returns an empty table for little data.
 func New(t *schema.Table) *Table { return NewFor(t, 0) }
 
-// NewFor returns an empty table that is expected to grow to some bytes.
+// NewFor returns an empty memtable that is expected to grow to the given number of bytes.
 func NewFor(t *schema.Table, bytes int64) *Table {
 	n := bits.Len(uint(min(int64(shardsPerCPU*runtime.GOMAXPROCS(0)), max(fewShards, bytes/bytesPerShard)) - 1))
 	m := &Table{shards: make([]shard, 1<<n), shift: uint(64 - n)}
@@ -89,9 +89,9 @@ func (m *Table) MinTimestamp() int64 { return m.Stats().MinTimestamp }
 // org.apache.cassandra.db.partitions.BTreePartitionUpdate.operationCount.
 func (m *Table) Operations() int64 { return m.sum(func(s *shard) int64 { return s.operations }) }
 
-// Raw merges all versions of a row, or of the static row if static is set, into out, and reports whether there are any.
-// It keeps what partition and range deletions hide, and deleted counter cells, because the leader of a counter continues
-// from its last count. out shares the table's memory.
+// Raw merges all versions of a row, or of the static row if static is set, into the row out. It reports whether there are any versions. It
+// keeps the data that partition and range deletions hide, and also deleted counter cells, because the leader of a counter continues from
+// its last count. The result shares the memtable's memory.
 func (m *Table) Raw(tok token.Token, key []byte, static bool, clustering [][]byte, out *row.Row) bool {
 	l := m.layout.Load()
 	s := m.shard(tok)

@@ -8,15 +8,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Layout of a row version in the arena: address of the previous version, 4 bytes; size of the data, 4 bytes; then the
-// data: clustering (not for a static row) and body. If the size has the bit landmarked, the size of the body's landmarks
-// follows in 4 bytes, and then these.
+// A row version has this layout in the arena: the address of the previous version (4 bytes), the size of the data (4 bytes), and the data.
+// The data are the clustering, which a static row lacks, and the body. If the bit landmarked is set in the size, the data are followed by
+// the size of the body's landmarks (4 bytes) and by the landmarks. Landmarks are offsets of cells in a large row (see
+// row.AppendLandmarks).
 const (
 	versionHeader = 8
 	landmarked    = 1 << 31
 )
 
-// smallVersion is the size in bytes up to which a version takes part in every merge, and has no landmarks.
+// smallVersion is a size in bytes. A row version of at most this size takes part in every merge of versions, and is stored without an
+// index of its cells (landmarks).
 const smallVersion = 512
 
 // putVersion adds a version to the chain of a row, whose newest version is at prev (0 if none). length counts the versions since the last
@@ -102,7 +104,7 @@ func versionData(b []byte) []byte {
 	return b[versionHeader:n:n]
 }
 
-// versionLandmarks returns the landmarks of a version with many cells, or nil.
+// versionLandmarks returns the cell offsets (landmarks) that are stored with a row version that has many cells, or nil.
 func versionLandmarks(b []byte) []byte {
 	if binary.LittleEndian.Uint32(b[4:])&landmarked == 0 {
 		return nil

@@ -1,17 +1,17 @@
-// Package prefetch asks the processor for memory ahead of its use.
+// Package prefetch loads memory into the processor's cache before it is used.
 //
-// A lookup in a large table spends most of its time on cache misses, one after the other. Asked for together, they take
-// about the time of one. Go has no such instruction of its own.
+// A lookup in a large table spends most of its time on cache misses, one after the other. If the memory is prefetched, the misses overlap
+// and take about the time of one. Go has no prefetch instruction of its own.
 package prefetch
 
 import "unsafe"
 
 const lineSize = 64
 
-// At asks for the memory of *p.
+// At prefetches the memory of *p into the processor's cache.
 func At[T any](p *T) { All(unsafe.Slice(p, 1)) }
 
-// All asks for the memory of a short slice.
+// All prefetches the memory of a short slice into the processor's cache.
 func All[T any](s []T) {
 	if len(s) > 0 {
 		p := unsafe.Pointer(&s[0])

@@ -51,8 +51,9 @@ type Limits struct {
 	Bytes int
 }
 
-// Encode encodes a complete partition in forward order, up to the limits. For set and tables see Entry. It returns nil
-// if the partition has rows but not one fits the limits.
+// Encode encodes a complete partition in forward order, up to the limits. The parameter set identifies the set of SSTables for which the
+// entry is valid, and tables lists the SSTables that were read for the partition. Encode returns nil if the partition has rows but not one
+// fits the limits.
 func Encode(p *row.Partition, set uint64, tables []uint64, l Limits) (Entry, error) {
 	var head, rows, starts []byte
 	flags, count, live := byte(0), 0, 0
@@ -163,7 +164,7 @@ func (e Entry) WithSet(set uint64) Entry {
 	return out
 }
 
-// head is the part of an entry before its rows.
+// head is the decoded part of a row cache entry that precedes its rows.
 type head struct {
 	rows     int
 	flags    byte

@@ -11,7 +11,7 @@ import (
 // everyRow selects a whole partition.
 var everyRow = []row.Slice{row.All}
 
-// Partition reads an entry. The zero value is ready, and each Open reuses it.
+// Partition reads the partition in a row cache entry. The zero value is ready for use, and each call of Open reuses its memory.
 type Partition struct {
 	row.Partition
 	t        *schema.Table
@@ -28,7 +28,7 @@ type Partition struct {
 	err     error
 }
 
-// span is a range of row numbers, without to.
+// span is the range of row numbers [from, to).
 type span struct{ from, to int }
 
 // Open returns the part of an entry inside slices, which are disjoint and in stored order; nil slices mean everything.

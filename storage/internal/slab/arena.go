@@ -17,7 +17,7 @@ const (
 	chunkSize  = granule << chunkBits
 	firstChunk = 1 << 10
 	maxChunks  = 1 << (32 - chunkBits)
-	// An object of largeObject bytes has a chunk of its own, until half of the chunk numbers are taken.
+	// An object of at least largeObject bytes gets a chunk of its own, as long as fewer than half of the chunk numbers are in use.
 	largeObject = 128 << 10
 )
 
@@ -44,7 +44,8 @@ func (a *Arena) Alloc(n int) (Ref, []byte) {
 	return ref, b
 }
 
-// alone reports whether a new object gets a chunk of its own. The first chunk holds the address 0.
+// alone reports whether a new object of n bytes gets a chunk of its own. The first chunk cannot be such a chunk, because it must hold the
+// reserved address 0.
 func (a *Arena) alone(n int) bool {
 	return n >= largeObject && len(a.chunks) > 0 && len(a.chunks) < maxChunks/2
 }

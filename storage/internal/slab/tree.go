@@ -98,10 +98,10 @@ func (p *Pool) node(at uint32) (header *Entry, entries []Entry) {
 	return &r[0], r[1 : 1+r[0].Prefix]
 }
 
-// fetch asks for all cache lines of a leaf at once. A search would wait for five of them in turn.
+// fetch prefetches all cache lines of a leaf at once. Otherwise a search would wait for five of them, one after the other.
 func (p *Pool) fetch(leaf uint32) { prefetch.All(p.run(leaf, runSize)) }
 
-// Compare compares the entry with a Ref to the search key. It is only called if their prefixes are equal, and must not
+// Compare compares the search key with the tree entry that has the given Ref. It is called only if their prefixes are equal, and must not
 // change the tree.
 type Compare func(ref uint32) int
 
@@ -361,7 +361,8 @@ func (p *Pool) insertUp(t *Tree, path []step, e Entry) {
 	t.height++
 }
 
-// split moves all entries after the first keep of a full node to a new node after it, and returns that.
+// split splits a full node. The parameter keep is the number of entries that stay in the node. The other entries move to a new right
+// sibling, which split returns.
 func (p *Pool) split(at uint32, keep int, leaf bool) uint32 {
 	right := p.alloc(classes - 1)
 	l, r := p.run(at, runSize), p.run(right, runSize)
