@@ -125,7 +125,8 @@ type noteStatement struct {
 
 var noteTargets = map[string]struct {
 	on, form string
-	names    int // with the keyspace
+	// names is the number of parts in the object's name, including the keyspace.
+	names int
 }{
 	"KEYSPACE": {"KEYSPACE", "keyspace", 1}, "COLUMNFAMILY": {"TABLE", "[keyspace.]table", 2}, "TYPE": {"TYPE", "[keyspace.]type", 2},
 	"#COLUMN": {"COLUMN", "[keyspace.]table.column", 3}, "#FIELD": {"FIELD", "[keyspace.]type.field", 3},

@@ -32,8 +32,8 @@ type scratch struct {
 // keepRecord is the largest record buffer that returns to the pool, in bytes.
 const keepRecord = 1 << 20
 
-// Apply writes mutations, for any tables, as one atomic record. When it returns they are in memory; Commit tells when
-// they are durable. After an error nothing was applied. Counter mutations go through ApplyCounter.
+// Apply writes mutations, for any tables, as one atomic commit log record. When Apply returns, the mutations are in memory, and the caller
+// can wait on the Commit until they are durable. After an error nothing was applied. Counter mutations go through ApplyCounter.
 //
 // Deviation: tables of keyspaces with durable_writes = false are logged too.
 func (e *Engine) Apply(ms []request.Mutation) (Commit, error) { return e.write(ms, newWrite) }
@@ -207,7 +207,8 @@ func (e *Engine) append(ms []request.Mutation, kind writeKind, sc *scratch) (uin
 	case errors.Is(err, commitlog.ErrTooLarge):
 		err = e.opts.tooLarge(ms, request.EncodedSize(ms))
 	case vfs.IsFull(err):
-		err = errDiskFull // report it before the maintenance loop notices
+		// Report the full disk now, even if the maintenance loop has not noticed it yet.
+		err = errDiskFull
 	}
 	return seq, commit, err
 }

@@ -36,7 +36,8 @@ func (e *Engine) newCompactions() *compaction.Manager {
 	if p := &e.throttle.backlogs; o.BacklogLimit >= 0 {
 		p.bg, p.limit = e.bg, cmp.Or(o.BacklogLimit, defaultBacklogLimit)
 		behind = func(table schema.UUID, backlog int) {
-			name := table.String() // it may have been dropped
+			// Use the table's id as its name, in case the table has been dropped.
+			name := table.String()
 			if st := e.tables.GetOrIndex(table); st != nil {
 				name = st.Schema().Keyspace + "." + st.Schema().Name
 			}

@@ -51,7 +51,7 @@ var (
 	ErrUnknownTable = table.ErrUnknownTable
 )
 
-// Commit tells when a write is durable.
+// Commit lets the caller of a write wait until the write is durable.
 type Commit = commitlog.Commit
 
 // Engine stores the tables of one node. All methods are safe for concurrent use, except Replay and Close.
@@ -121,7 +121,8 @@ func Open(dir string, opts Options) (*Engine, error) {
 		return nil, err
 	}
 	if dir != "" {
-		dir = path.Clean(dir) // as are the names that path.Join derives from it
+		// Clean the folder's name, so that it matches the cleaned names that path.Join derives from it.
+		dir = path.Clean(dir)
 	}
 	e := &Engine{opts: opts, dir: dir, bg: background.New(opts.Log), wakeCleaner: make(chan struct{}, 1)}
 	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, Mode: opts.Compatibility, Background: e.bg}

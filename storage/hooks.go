@@ -69,7 +69,8 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 	flushed := slices.DeleteFunc(slices.Clone(list), func(st *table.Store) bool {
 		return h.FlushBeforeDiscard == nil || !h.FlushBeforeDiscard(st.Schema(), dropped)
 	})
-	e.tables.Freeze(flushed...) // so that they are written side by side
+	// Freeze all memtables first, so that they are flushed in parallel.
+	e.tables.Freeze(flushed...)
 	for _, st := range flushed {
 		ctx, cancel := context.WithTimeout(context.Background(), discardTimeout)
 		err := e.tables.Flush(ctx, []*table.Store{st})

@@ -51,7 +51,8 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	defer it.Close()
 	var encoded []byte
 	for it.NextPartition() {
-		if entries := table.StoreOf(x); entries != nil && entries.Gone() { // nothing would flush its memtable
+		// Stop if the index was dropped, because nothing would flush its memtable.
+		if entries := table.StoreOf(x); entries != nil && entries.Gone() {
 			return fmt.Errorf("index %s of table %s: %w", name, t.Name, ErrUnknownTable)
 		}
 		e.tables.AsWrite(func() {
@@ -75,7 +76,8 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 		return ErrUnknownTable
 	}
 	x.SetBuilt()
-	e.bg.Report(e.tables.KeepBuilt(ctx, st), "flush of an index") // without this the next start builds it again
+	// Record the index as built. Otherwise the next start would build it again.
+	e.bg.Report(e.tables.KeepBuilt(ctx, st), "flush of an index")
 	return nil
 }
 
@@ -120,7 +122,8 @@ func (e *Engine) buildIndexes() {
 			var err error
 			for _, x := range st.Current().Indexes {
 				if !x.Built() && err == nil {
-					if err = e.BuildIndex(e.bg.Context(), id, x.Definition.Name); errors.Is(err, ErrUnknownTable) { // it was dropped
+					// ErrUnknownTable means that the table or the index was dropped meanwhile.
+					if err = e.BuildIndex(e.bg.Context(), id, x.Definition.Name); errors.Is(err, ErrUnknownTable) {
 						err = nil
 					}
 					e.bg.Report(err, "build of index "+x.Definition.Name)

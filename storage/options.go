@@ -28,7 +28,7 @@ import (
 // SyncMode says when a write is acknowledged (commitlog_sync).
 type SyncMode = commitlog.Mode
 
-// The sync modes.
+// These are the values of commitlog_sync.
 const (
 	SyncPeriodic = commitlog.Periodic
 	SyncBatch    = commitlog.Batch

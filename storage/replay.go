@@ -322,7 +322,8 @@ func (r *replay) recapture(rec commitlog.Record) error {
 	if body == nil {
 		return err
 	}
-	if r.synced != rec.Segment { // a killed process may not have synced it
+	// Sync each segment once, because the process may have been killed before it synced the segment.
+	if r.synced != rec.Segment {
 		f, err := r.fs.Open(path.Join(r.logDir, path.Base(rec.Segment)))
 		if err == nil {
 			err = errors.Join(f.Sync(), f.Close())

@@ -58,7 +58,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	}
 	e.adoptIndexes(fresh)
 	for _, st := range fresh {
-		if st.Dir != "" { // operators copy snapshots into it; flushes make sure that it is durable
+		// Create the table's folder now, because operators copy snapshots into it. A flush makes sure that the folder is durable.
+		if st.Dir != "" {
 			e.bg.Report(e.opts.FS.MkdirAll(st.Dir), "folder of a table")
 		}
 	}

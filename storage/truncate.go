@@ -75,7 +75,8 @@ func (e *Engine) discard(list []*table.Store) {
 	if len(list) == 0 {
 		return
 	}
-	_ = e.beforeDiscard(list, true) // it is logged, and the cluster has decided on the drop
+	// Ignore the error. It has been logged, and the cluster has already decided on the drop.
+	_ = e.beforeDiscard(list, true)
 	for _, st := range list {
 		for _, s := range st.Current().IndexStores() {
 			e.compactions.Remove(s.ID)

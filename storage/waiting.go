@@ -55,8 +55,9 @@ type stray struct {
 	// field last is the sequence number of the latest replayed mutation beyond that point, or 0 if there is none.
 	done, last uint64
 	batch      []byte
-	count      uint64 // of the mutations in batch
-	journal    *commitlog.Journal
+	// count is the number of mutations in batch.
+	count   uint64
+	journal *commitlog.Journal
 }
 
 // add takes a mutation from request.SplitMutations.
@@ -204,7 +205,8 @@ func forgetSize(o *Options, journal string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	info, _ := o.FS.Stat(journal) // a missing one has no size
+	// A missing journal counts as having the size 0.
+	info, _ := o.FS.Stat(journal)
 	if size, _ := strconv.ParseInt(string(text), 10, 64); info.Size < size {
 		if o.Log != nil {
 			o.Log.Error("A journal of writes that have waited for their table is cut or missing: they are lost here", slog.String("file", journal))

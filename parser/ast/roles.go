@@ -5,7 +5,7 @@ import "strings"
 // Verb is the action of a statement.
 type Verb string
 
-// The verbs.
+// These are the actions that a statement can have.
 const (
 	Create Verb = "CREATE"
 	Alter  Verb = "ALTER"

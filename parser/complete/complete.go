@@ -64,7 +64,8 @@ func statementOf(tokens []script.Token, end int) (last []script.Token, transacti
 	for i, t := range tokens {
 		after := func(word string) bool { return i > 0 && tokens[i-1].Is(word) }
 		switch {
-		case t.End == end && t.Kind == script.Word: // it is being typed
+		// Skip the last word, because it is still being typed.
+		case t.End == end && t.Kind == script.Word:
 		case t.Is("TRANSACTION") && after("BEGIN"):
 			from, transaction = i+1, true
 		case t.Is("TRANSACTION") && (after("COMMIT") || after("APPLY")):
@@ -83,7 +84,8 @@ type place struct {
 	*Completer
 	tokens, all []script.Token
 	text        string
-	transaction bool // the statement is inside of one
+	// transaction says that the statement is inside a transaction.
+	transaction bool
 }
 
 // follows reports whether the last token is one of the words.

@@ -64,9 +64,11 @@ type Archiver struct {
 
 // Options configure an Archiver.
 type Options struct {
-	FS     vfs.FS
-	Dir    string         // of the commit log
-	Folder *format.Folder // of the data
+	FS vfs.FS
+	// Dir is the folder of the commit log.
+	Dir string
+	// Folder gives the format version of the node's data folder.
+	Folder *format.Folder
 	// Copy archives a segment, given by its path and its file name. Archived is called after each success.
 	Copy     func(ctx context.Context, path, name string) error
 	Archived func()
@@ -172,7 +174,8 @@ func (a *Archiver) cut() error {
 	if err != nil {
 		return err
 	}
-	if a.since = (time.Time{}); seq == before+1 { // else a write may have begun the new segment
+	// If another record was appended just before the empty one, that write may have begun the new segment.
+	if a.since = (time.Time{}); seq == before+1 {
 		a.cutAt = seq
 	}
 	return a.log.Sync()

@@ -30,8 +30,9 @@ type directory struct {
 // their row ids.
 type part struct {
 	First, End uint32
-	Count      int // of entries
-	Blobs      []blob
+	// Count is the number of entries in the part.
+	Count int
+	Blobs []blob
 	// Guide is set in a part of terms, and Tokens in a part of the row map. Parts that older versions wrote have neither.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`

@@ -19,7 +19,8 @@ const (
 	// With fewer and larger cache entries, fewer of these lookups miss the processor's cache.
 	sheetPages = 8
 	sheetBytes = sheetPages * pageBytes
-	// In the cache the n-th page has the number n, the n-th sheet firstSheet+n, and the n-th page of checksums -1-n.
+	// These are the keys under which a file's data is cached. The n-th page has the key n. The n-th sheet (a run of sheetPages pages) has
+	// the key firstSheet+n. The n-th page of checksums has the key -1-n.
 	firstSheet = 1 << 60
 	// Checksums are read in pages too, with sumsPerPage in each. A blob holds at most sumsPerBlob checksums, so that a writer need not
 	// keep many in memory.
@@ -43,7 +44,8 @@ type pages struct {
 	in    *vfs.Handle
 	name  string
 	cache *cache.Cache
-	id    uint64 // in the cache
+	// id identifies the file in the cache.
+	id    uint64
 	waits *sstable.DiskWaits
 	pageSums
 	// taken holds the checksums of all pages if the file stores none. They were computed when the whole file was checked.
@@ -89,7 +91,7 @@ type window struct {
 	// boundary.
 	last, joined stretch
 	run          []byte
-	// next is the page after the last read from the disk, and ahead the number of pages in that read.
+	// next is the number of the page that follows the last read from the disk. ahead is the number of pages in that read.
 	next, ahead int64
 	// sums has the checksums of the pages from firstSum on.
 	sums     []uint32

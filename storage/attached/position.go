@@ -78,10 +78,11 @@ type sieve struct {
 	shift uint8
 }
 
-// sieveBits is the logarithm of a sieve's greatest number of words.
+// sieveBits limits the size of a sieve, a Bloom filter of row keys, to 2^sieveBits words.
 const sieveBits = 20
 
-// newSieve returns a sieve with 32 to 64 bits for each of count prints. About one in a thousand other prints passes it.
+// newSieve returns a Bloom filter for the given number of row key hashes (prints), with 32 to 64 bits for each. About one in a thousand
+// other hashes passes the filter.
 func newSieve(count int) *sieve {
 	n := uint8(6)
 	for n < sieveBits && 2<<n < count {
@@ -110,7 +111,7 @@ func (s *sieve) index(prints []uint32) int {
 	return len(prints)
 }
 
-// sieves is a list of filters. A print passes the list if it passes each filter.
+// sieves is a list of Bloom filters of row key hashes. A hash passes the list if it passes each filter.
 type sieves []*sieve
 
 func (list sieves) pass(p uint32) bool {

@@ -112,8 +112,8 @@ func (m *rowMap) printsFrom(id, end uint32) []uint32 {
 	return prints[:min(uint32(len(prints)), left)]
 }
 
-// gather sets out[i] to the print of the row base+ids[i]. The ids are in order. Its inner loop only loads, so that the
-// processor waits for many prints at once.
+// gather sets out[i] to the primary key hash (print) of the row base+ids[i]. The ids must be in order. The inner loop does nothing but
+// load from memory, so that the processor's cache misses overlap.
 func (m *rowMap) gather(base uint32, ids, out []uint32) {
 	for i := 0; i < len(ids); {
 		first := ids[i]

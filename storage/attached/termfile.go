@@ -126,7 +126,8 @@ func appendRows(dst []byte, ids []uint32) []byte {
 	if len(ids) > listedRows {
 		set := roaring.BitmapOf(ids...)
 		set.RunOptimize()
-		b, _ = set.ToBytes() // it writes to memory
+		// ToBytes cannot fail, because it writes to memory.
+		b, _ = set.ToBytes()
 	} else {
 		last := uint32(0)
 		for _, id := range ids {
@@ -303,7 +304,8 @@ type fileCursor struct {
 	rows   rowMap
 	search *Search
 	spans  []span
-	parts  []part // those that were not begun
+	// parts holds the parts of the index that the cursor has not begun to read.
+	parts []part
 	// batch holds the next row ids of the current part, and ids yields the ones after them. Both count from base, the part's first id. The
 	// ids that are left to return lie in [at, end).
 	ids   roaring.IntPeekable
@@ -312,7 +314,8 @@ type fileCursor struct {
 	// prints holds the primary key hashes of the rows in buf. It is valid only if sifted is set.
 	prints [batchRows]uint32
 	sifted bool
-	filled int // of buf
+	// filled is the number of valid row ids in buf.
+	filled int
 	// paid is the memory that was charged for the buffers of rows.
 	paid          int
 	base, at, end uint32
@@ -332,7 +335,7 @@ func (c *fileCursor) refill() bool {
 	return len(c.batch) > 0
 }
 
-// passes reports whether the i-th row of buf passes the search's sieves.
+// passes reports whether the i-th row of buf passes the Bloom filters (sieves) of the search's other restrictions.
 func (c *fileCursor) passes(i int) bool {
 	if len(c.search.sieves) == 0 {
 		return true

@@ -150,7 +150,8 @@ type memoryCursor struct {
 }
 
 type foundEntry struct {
-	prefix uint64 // of the token
+	// prefix is the prefix of the entry's token.
+	prefix uint64
 	at     slab.Ref
 }
 

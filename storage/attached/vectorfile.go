@@ -126,7 +126,8 @@ func (r *vectorReader) Run(a vector.Array, first, end uint32) []byte {
 
 // gap is a run of items in a batch that are not cached, and that lie so close together that one read gets them all.
 type gap struct {
-	first, last int // in the batch
+	// first and last are the indexes, within the batch, of the run's first and last item.
+	first, last int
 	from, to    int64
 	bytes       []byte
 	err         error
@@ -222,7 +223,7 @@ func (r *vectorReader) firstFrom(id uint32) uint32 {
 	}
 }
 
-// sifted returns the vectors whose rows pass some sieves. It tests all rows of a part, so its inner loop is kept short.
+// sifted returns the vectors whose rows pass the given Bloom filters. It tests all rows of an index part, so its inner loop is kept short.
 func (r *vectorReader) sifted(list sieves) vector.Subset {
 	return func(first, end uint32, take func([]uint32)) {
 		p, batch, lead, rest := r.part, make([]uint32, 0, vector.Batch), list[0], list[1:]

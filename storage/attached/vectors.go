@@ -78,8 +78,9 @@ func (m *vectorMemory) view() (vector.Set, []slab.Ref, slab.Chunks) {
 type vectorWriter struct {
 	vectorKind
 	*writer
-	parts  []part
-	chunk  vector.Set // the one that is not written yet
+	parts []part
+	// chunk holds the vectors that have not been written yet.
+	chunk  vector.Set
 	chunks []blob
 	ids    []uint32
 }

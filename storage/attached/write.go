@@ -44,7 +44,8 @@ type writer struct {
 	*Build
 	out *bufio.Writer
 	at  int64
-	sum uint32 // of all bytes so far
+	// sum is the checksum of all bytes written so far.
+	sum uint32
 	// summer has the checksums of pages that are not in the file yet, and written says where the others are.
 	summer  summer
 	written []blob
@@ -164,7 +165,8 @@ func (w *writer) scan(d *directory, indexes []*Index) error {
 	writers := lists.Map(indexes, func(x *Index) partWriter { return x.kind.newWriter(w) })
 	src := w.Rows()
 	defer src.Close()
-	var head written // of a partition that has no id yet
+	// head represents the current partition as a whole, until that partition has been given a row id.
+	var head written
 	waiting := false
 	add := func(r *written) {
 		for i, x := range indexes {

@@ -159,7 +159,8 @@ type file struct {
 	vfs.File
 	segment uint64
 	end     int // end of the records
-	filled  int // end of the zeros after them
+	// filled is the offset up to which the space after the records is filled with zeros.
+	filled int
 }
 
 // syncPoint lets writers wait for one sync of the log. When that sync has ended, err holds its result.

@@ -125,7 +125,9 @@ func (l *Log) runPeriodic() {
 	synced := l.taken // the sequence number after the last synced record
 	// seen is the next sequence number of the log, as the previous iteration saw it.
 	seen := synced
-	var unsynced, buffered time.Time // since when there are records to sync, and to write
+	// unsynced is the time since which records have waited to be synced. buffered is the time since which records have waited to be
+	// written.
+	var unsynced, buffered time.Time
 	for {
 		l.mu.Lock()
 		size, asked, closing, next := l.buffered, l.asked, l.closing, l.seq
@@ -306,7 +308,8 @@ func (l *Log) writePart(p *part) error {
 		if l.file.File != nil {
 			l.ended = append(l.ended, l.file)
 			if l.opts.Mode == Periodic {
-				l.ask() // so that it can be released soon
+				// Request a sync, so that the finished segment can be released soon.
+				l.ask()
 			}
 		}
 		l.file = f

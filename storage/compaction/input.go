@@ -103,10 +103,11 @@ type meter struct {
 	src    row.Source
 	// merged counts partitions by the number of inputs that contained them.
 	merged map[int]int64
-	rows   int // since the last tick
-	of     row.Unfiltereds
-	part   row.Partition
-	err    error
+	// rows counts the rows and partitions since the last call of tick.
+	rows int
+	of   row.Unfiltereds
+	part row.Partition
+	err  error
 }
 
 // tick updates the progress and waits as the throughput limit demands.

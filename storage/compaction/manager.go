@@ -123,7 +123,8 @@ type member struct {
 	background int
 	failing    bool
 	backlog    backlog
-	cleanups   []*cleanup // those that are under way
+	// cleanups holds the store's cleanups that are under way.
+	cleanups []*cleanup
 }
 
 // NewManager returns a manager without stores. Start enables background compaction, and Close stops everything.
@@ -334,7 +335,8 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 	if m.closed || st.held > 0 || !st.auto || m.stores[st.Schema().ID] != st {
 		return nil, nil
 	}
-	delete(m.due, st.Schema().ID) // any later change makes it due again
+	// Any later change of the store marks it as due again.
+	delete(m.due, st.Schema().ID)
 	if !AutoCompaction(st.Schema()) {
 		return nil, nil
 	}

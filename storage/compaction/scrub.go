@@ -124,7 +124,8 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	// The variable last is the token of the last intact partition, and the variable sound is the nearest different token before it. A
 	// damaged partition may have the same token as the last intact one, so a lost range begins at the earlier token.
 	var sound, last token.Token
-	seen := 0 // damaged partitions before the last sound one
+	// seen is the number of damaged partitions that precede the last intact partition.
+	seen := 0
 	for p := src.Next(); p != nil; p = src.Next() {
 		at, tok := src.Start(), p.Token
 		order.Reset(l, p.Rows, false)

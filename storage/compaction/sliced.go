@@ -17,7 +17,8 @@ import (
 // ordinary compaction with one edit of the manifest, so a power cut between any two leaves a correct table.
 
 const (
-	// usualSlices is the number of slices of a large table, and mostSlices the number on a disk that is nearly full.
+	// usualSlices is the number of slices into which the compaction of a large table is divided. mostSlices is the number of slices on a
+	// disk that is nearly full.
 	usualSlices, mostSlices = 16, 256
 	// A slice holds at least sliceOutputs outputs of a limited size, because its last output is smaller than the others.
 	sliceOutputs = 4

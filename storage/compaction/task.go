@@ -16,7 +16,7 @@ import (
 // Kind is the purpose of a task. Source: org.apache.cassandra.db.compaction.OperationType.
 type Kind uint8
 
-// The kinds.
+// These are the kinds of tasks.
 const (
 	Compact Kind = iota
 	Major

@@ -11,6 +11,7 @@ import (
 // Used returns the processor time of this process so far.
 func Used() time.Duration {
 	var u unix.Rusage
-	_ = unix.Getrusage(unix.RUSAGE_SELF, &u) // it only fails for wrong arguments
+	// Getrusage fails only for wrong arguments.
+	_ = unix.Getrusage(unix.RUSAGE_SELF, &u)
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

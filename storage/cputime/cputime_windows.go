@@ -9,7 +9,8 @@ import (
 // Used returns the processor time of this process so far.
 func Used() time.Duration {
 	var created, ended, kernel, user windows.Filetime
-	_ = windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user) // a process may always ask for its own
+	// The call cannot fail, because a process may always ask for its own times.
+	_ = windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user)
 	length := func(t windows.Filetime) time.Duration {
 		return time.Duration(int64(t.HighDateTime)<<32|int64(t.LowDateTime)) * 100
 	}

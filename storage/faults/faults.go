@@ -18,7 +18,7 @@ const Variable = "MACHINE_FAULTS"
 // Condition is what is wrong with a disk.
 type Condition string
 
-// The conditions.
+// These are the conditions that a simulated disk can be in.
 const (
 	Sound Condition = ""
 	// Full leaves no free block at first. Deleting and shortening files makes room.

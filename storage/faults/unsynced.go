@@ -59,7 +59,8 @@ func (u *unsynced) find(name string) (*inode, error) {
 		return nil, err
 	}
 	if n := u.files[name]; n != nil {
-		if known, err := n.real.Stat(); err == nil && os.SameFile(known, info) { // an operator may have replaced it
+		// Check that the name still refers to the known file, because an operator may have replaced the file.
+		if known, err := n.real.Stat(); err == nil && os.SameFile(known, info) {
 			return n, nil
 		}
 	}

@@ -61,7 +61,8 @@ func removeAllSSTables(fsys vfs.FS, dir string) error {
 			return err
 		}
 	}
-	if fsys.RemoveDir(dir) == nil { // it fails unless the folder is empty
+	// RemoveDir fails unless the folder is empty.
+	if fsys.RemoveDir(dir) == nil {
 		_ = fsys.SyncDir(path.Dir(dir)) // if a crash restores an empty folder, that does no harm
 	}
 	return nil

@@ -108,7 +108,8 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 // table was dropped, its SSTables are passed to save, unless save is nil, and are then deleted. Any other such table that has SSTables
 // keeps them until its schema arrives, and is reported to the function waits.
 func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, save Saver, waits func(id schema.UUID, dir string), stats *Findings) error {
-	unknown := map[schema.UUID]bool{} // value: true if it has files
+	// The value in this map is true if the table has files.
+	unknown := map[schema.UUID]bool{}
 	for _, id := range r.Manifest.Tables() {
 		if !known[id] {
 			t := r.Manifest.Entry(id)

@@ -34,7 +34,8 @@ type Manifest struct {
 	content int64              // bytes of the state when it was last encoded
 	mu      sync.Mutex
 	state   state
-	later   Edit // in effect in memory; written with the next edit
+	// later holds changes that are in effect in memory, and will be written to the file with the next edit.
+	later Edit
 }
 
 // Open opens the manifest called name, or creates it.

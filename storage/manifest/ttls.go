@@ -99,6 +99,7 @@ func (f *TTLs) Set(table schema.UUID, longest func() int32) error {
 }
 
 func (f *TTLs) write(records map[schema.UUID]int32) error {
-	b, _ := json.Marshal(records) // it has nothing that could fail
+	// Marshal cannot fail for this type.
+	b, _ := json.Marshal(records)
 	return vfs.ReplaceFile(f.fs, f.name, vfs.Seal(b))
 }

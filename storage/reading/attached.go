@@ -69,7 +69,8 @@ func (a *attachedRead) candidates() (row.Iterator, error) {
 		}
 		return t.Reader().InRange(on)
 	})
-	v.Release() // the rows are read from later states, which have them too
+	// Release the table state now. The rows are read from later states, which contain them too.
+	v.Release()
 	if err := a.guard(len(sources.Files)); err != nil {
 		sources.Release()
 		return nil, err
@@ -168,7 +169,7 @@ func (a *attachedRead) end() {
 type searched struct {
 	*attachedRead
 	sources attached.Sources
-	// first is the first page until it is handed out, and err its error.
+	// first holds the first page of candidates until that page is handed out. err is the error from reading that page.
 	first []index.Entry
 	err   error
 	// last is the last candidate that was handed out.

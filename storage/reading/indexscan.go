@@ -68,7 +68,8 @@ func (rd *Reader) newIndexScan(ctx context.Context, r *request.Read, st *table.S
 		s.classic, _ = from.(*classicRead)
 	}
 	if a := r.After; a != nil && a.Clustering == nil {
-		s.key = a.Key // an earlier page has finished it
+		// An earlier page of the read has finished this partition.
+		s.key = a.Key
 	}
 	return s
 }
@@ -101,7 +102,8 @@ func (s *indexScan) NextPartition() bool {
 			continue
 		}
 		if s.tok, s.key = e.Token, e.Key; s.openNext() {
-			if s.static = s.part.Static(); s.static != nil { // it outlives this part
+			// Copy the static row, because it must outlive the iterator s.part.
+			if s.static = s.part.Static(); s.static != nil {
 				s.static = s.static.Clone()
 			}
 			return true

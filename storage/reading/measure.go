@@ -19,7 +19,8 @@ type measurement struct {
 	into   *table.Metrics     // nil after end
 	times  *latency.Histogram // nil if the read is only measured for the samplers
 	begun  time.Time
-	key    []byte // of the current partition, for the samplers
+	// key is the key of the current partition, which is reported to the samplers.
+	key []byte
 	// live and tombstones are the counts for the current partition. allLive and allTombstones are the sums over the earlier partitions.
 	live, tombstones, allLive, allTombstones int64
 }

@@ -128,7 +128,8 @@ type boundedRows struct {
 	scanned
 	within bool         // inside a partition
 	last   row.Deletion // deletion of the last row
-	key    []byte       // of the previous partition, which may be the last
+	// key is the key of the previous partition, kept because that partition may turn out to be the last one.
+	key []byte
 }
 
 // bounded wraps an iterator so that it observes the tombstone limits.

@@ -20,7 +20,7 @@ type Builder struct {
 	out     []byte // the encoded changes so far
 	scratch []byte // paths and values of the open row
 	open    changeKind
-	// start is the offset in out of the open row's length, body the offset where its body begins.
+	// start is the offset in b.out at which the open row's length is stored. body is the offset at which the row's body begins.
 	start   int
 	row     row.Row
 	counter bool

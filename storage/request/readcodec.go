@@ -193,7 +193,8 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 		for i := range r.Columns {
 			r.Columns[i] = schema.ColumnID(d.Uvarint())
 		}
-		slices.Sort(r.Columns) // earlier versions send them in any order
+		// Older versions send the columns in any order.
+		slices.Sort(r.Columns)
 	}
 	if has(readAfter) {
 		r.After = &Position{Key: d.Bytes()}

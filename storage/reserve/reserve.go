@@ -35,7 +35,7 @@ const (
 // Share is how much of the reserve a file may use, in bytes.
 type Share int64
 
-// The shares.
+// These are the shares of the reserve that a file can be allowed to use.
 const (
 	None Share = 0
 	Half Share = Size / 2
@@ -47,8 +47,9 @@ type FS struct {
 	vfs.FS
 	dir string
 
-	mu     sync.Mutex // guards the rest and the reserve's file
-	held   int64      // bytes; a new FS assumes that the last run has left all of them
+	mu sync.Mutex // guards the rest and the reserve's file
+	// held is the size of the reserve in bytes. A new FS assumes that the previous run has left the reserve complete.
+	held   int64
 	loans  []*loan
 	refill *time.Timer // nil unless Fill is due
 	filled bool        // Fill was called, so the folder is known to be this node's

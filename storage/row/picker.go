@@ -22,7 +22,8 @@ type Span struct {
 // for one goroutine.
 type Picker struct {
 	layout *Layout
-	spans  []Span // by column and From
+	// spans is sorted by column, and then by Span.From.
+	spans []Span
 	// witnesses names one cell of each source that has skipped cells. Widen reads these cells to find out whether the row exists.
 	witnesses []Span
 	statics   bool // the static row is needed

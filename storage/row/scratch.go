@@ -6,7 +6,8 @@ import "slices"
 // each type. The zero value is ready, and nil keeps nothing. For one goroutine.
 type Scratch struct {
 	slots []interface{ reset() }
-	cells []Cell // lent unless it is empty
+	// cells is the buffer that Widen lends to a row. It is in use unless it is empty.
+	cells []Cell
 }
 
 type slot[T any] struct {

@@ -6,7 +6,7 @@ import "github.com/helenusdb/helenus/cql/token"
 // one source, markers strictly ascend. Each closes what the previous one opened, and the last one opens nothing.
 type Marker struct {
 	Cut
-	// Closed is the deletion that ends here, Opened the one that begins; Live means none.
+	// Closed is the deletion that ends at the marker, and Opened is the deletion that begins there. Live means that there is none.
 	Closed, Opened Deletion
 }
 

@@ -99,7 +99,8 @@ func (sn *Keeper) removeSnapshot(dir string) error {
 	if err := fsys.Remove(path.Join(dir, snapshotManifest)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := fsys.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // another caller may have cleared it
+	// The folder may be gone, because another caller may have cleared the snapshot.
+	if err := fsys.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err := vfs.RemoveAll(fsys, dir); err != nil {
@@ -157,7 +158,8 @@ func (sn *Keeper) respell(s *Snapshot, live string) {
 		s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name
 		return
 	}
-	text, _ := vfs.ReadFile(sn.Root.FS, path.Join(s.dir, snapshotSchema), maxSnapshotManifest) // without it the folder's spelling stays
+	// If the schema file cannot be read, the spelling of the folder's name is kept.
+	text, _ := vfs.ReadFile(sn.Root.FS, path.Join(s.dir, snapshotSchema), maxSnapshotManifest)
 	if m := createdIn.FindSubmatch(text); m != nil && strings.EqualFold(string(m[1]), s.Keyspace) {
 		s.Keyspace = string(m[1])
 	}

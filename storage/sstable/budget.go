@@ -197,7 +197,8 @@ func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case s.phase != loading: // it was withdrawn meanwhile
+	// The metadata was withdrawn from the budget while it was being loaded.
+	case s.phase != loading:
 	case set == nil:
 		s.phase = failed
 		b.addLocked(-s.size)

@@ -45,8 +45,8 @@ func (c *Census) count(r *row.Row, now int64) {
 	}
 }
 
-// TakeCensus calls f for each partition. now, in Unix seconds, decides what has expired. As in Cassandra, the static
-// row only counts for the size.
+// TakeCensus calls f with the counts of each partition. The time now, in Unix seconds, decides what has expired. As in Cassandra, the
+// static row is included in the partition's size, but in none of the other counts.
 func (r *Reader) TakeCensus(now int64, f func(*Census)) error {
 	s := r.Self().scan(All())
 	s.hold()

@@ -38,13 +38,15 @@ type checksums struct {
 
 // pageSums locates the checksums of a component, one for each of its pages.
 type pageSums struct {
-	size  int64 // of the component; 0 if it has no checksums
-	first int   // the position of the first checksum in checksums.all
+	// size is the size of the component, or 0 if the component has no checksums.
+	size  int64
+	first int // the position of the first checksum in checksums.all
 }
 
 // of returns where the checksums of a component are.
 func (s *checksums) of(component string) pageSums {
-	const head, sizeField = 3, 2 // in numbers of four bytes
+	// These sizes are in units of four bytes.
+	const head, sizeField = 3, 2
 	at := head
 	for i := 0; s != nil && i < len(summedComponents); i++ {
 		if at += sizeField; summedComponents[i] == component {

@@ -47,7 +47,8 @@ func (l *lz4Fast) compress(dst, chunk []byte) ([]byte, error) {
 func appendSnappyAsLZ4(dst, chunk, snappy []byte) ([]byte, error) {
 	_, n := binary.Uvarint(snappy)
 	b := snappy[max(n, 0):]
-	// The current sequence: literals from start on, then a match that ends at pos.
+	// These variables describe the current LZ4 sequence. Its literals begin at the offset start, and are followed by a match that ends at
+	// pos.
 	start, pos, match, distance := 0, 0, 0, 0
 	short := false // some match is too short for LZ4
 	for len(b) >= 2 {

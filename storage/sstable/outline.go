@@ -38,8 +38,9 @@ func (o outline) path(i int) []byte { return o[4+stretchEntry*o.len():][o.field(
 
 // sketch builds the outline of a row while the row is decoded.
 type sketch struct {
-	row, last      int64 // positions of the row and of its last stretch
-	cells          int   // in the last stretch
+	row, last int64 // positions of the row and of its last stretch
+	// cells is the number of cells in the outline's last byte range (stretch).
+	cells          int
 	entries, paths []byte
 }
 

@@ -9,11 +9,14 @@ import (
 type partPhase uint8
 
 const (
-	absent    partPhase = iota
-	loading             // its room is reserved
-	resident            // it is in Budget.resident
-	unusable            // its file is damaged or missing, so it is not loaded again
-	withdrawn           // the SSTable is closed, or the part is pinned
+	absent partPhase = iota
+	// loading means that memory is reserved for the metadata.
+	loading
+	// resident means that the metadata is in memory, and listed in Budget.resident.
+	resident
+	// unusable means that the metadata's file is damaged or missing, so the metadata is not loaded again.
+	unusable
+	withdrawn // the SSTable is closed, or the part is pinned
 )
 
 // partState is the Budget's record of one piece of evictable SSTable metadata, such as a Bloom filter.
@@ -40,7 +43,8 @@ type evictable interface {
 
 // part is a piece of an SSTable's metadata that is in memory as far as the Budget allows. Its value is immutable.
 type part[T any] struct {
-	value atomic.Pointer[T] // nil unless it is resident or pinned
+	// value is nil unless the metadata is in memory, either as evictable or as pinned.
+	value atomic.Pointer[T]
 	partState
 }
 

@@ -20,12 +20,13 @@ import (
 // and the checksums of pages in memory, as far as its Budget allows.
 type Reader struct {
 	// fs verifies what it reads against Checksums.db. place.FS is the same file system without that check.
-	fs     vfs.FS
-	dir    string
-	desc   Descriptor
-	stats  *Statistics
-	data   *dataFile
-	filter part[filter] // its size is 0 if the table has none
+	fs    vfs.FS
+	dir   string
+	desc  Descriptor
+	stats *Statistics
+	data  *dataFile
+	// filter is the Bloom filter. Its size is 0 if the SSTable has none.
+	filter part[filter]
 	order  partitioned
 	table  *schema.Table // schema according to the header
 	index  partitionIndex

@@ -167,7 +167,8 @@ func (x *bigIndex) resample(damage error) (*samples, error) {
 	if s := x.samples.value.Load(); s != nil {
 		return s, nil
 	}
-	if x.r.opened { // the summary may only seem damaged, because another SSTable has taken its name
+	// The summary may only seem damaged because another SSTable has taken this SSTable's name, so check that first.
+	if x.r.opened {
 		if err := x.r.Unchanged(); err != nil {
 			return nil, err
 		}
@@ -291,7 +292,8 @@ func (x *bigIndex) searchFile(k *sought, room *[]byte, sparing bool) (stretch, e
 	w.entries.open(pages, 1)
 	w.offsets.sparing, w.entries.sparing = sparing, sparing
 	found := stretch{pos: -1, end: x.size}
-	low, high := x.r.firstToken.Prefix, x.r.lastToken.Prefix // the samples from i to j lie between them
+	// The token prefixes of the samples from i to j lie between low and high.
+	low, high := x.r.firstToken.Prefix, x.r.lastToken.Prefix
 	for i, j, step := 0, x.count, 0; i < j; step++ {
 		m := int(uint(i+j) / 2)
 		if at := k.tok.Prefix; x.r.murmur && step < guesses && low < high {

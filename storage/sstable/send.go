@@ -118,7 +118,8 @@ func (v *Projection) SendPart(ranges token.Ranges, version Version, o WriterOpti
 			return err
 		}
 	}
-	return w.Finish() // it returns the first error of Append too
+	// Finish also returns the first error of Append.
+	return w.Finish()
 }
 
 // sinkFS implements the part of a file system that a Writer uses. Its files pass their bytes to a Sink.

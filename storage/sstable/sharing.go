@@ -14,7 +14,8 @@ import (
 
 // sharedColumns is the columns of a header, and what is derived from them. It is safe for concurrent use.
 type sharedColumns struct {
-	header Header // without its minimums
+	// header is the header without its minimum timestamp, deletion time and TTL.
+	header Header
 	table  func() (*schema.Table, error)
 
 	mu sync.Mutex // guards projections
@@ -33,7 +34,8 @@ const (
 var columnMemo struct {
 	sync.Mutex
 	known map[string]*sharedColumns
-	bytes int // of the keys of known
+	// bytes is the total size of the keys in the map known.
+	bytes int
 }
 
 // parseShared parses the columns of a header, which are the remaining bytes of c. If a header with the same columns was parsed before,

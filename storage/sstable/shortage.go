@@ -43,9 +43,10 @@ const (
 // shortageWatch counts how often reads needed SSTable metadata, such as a Bloom filter or an index summary, that did not fit into the
 // memory Budget. Budget.mu guards its fields.
 type shortageWatch struct {
-	period      uint32 // the number of the current period, from 1
-	began       time.Time
-	now, before Shortage  // of the current and of the previous period, without Raise
+	period uint32 // the number of the current period, from 1
+	began  time.Time
+	// These two fields hold the counts of the current and of the previous period. Their field Raise is not set.
+	now, before Shortage
 	warnAt      time.Time // the earliest time of the next warning; zero until misses are harmful
 }
 

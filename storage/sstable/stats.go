@@ -76,7 +76,8 @@ const notCompressed = -1
 type Covered struct {
 	Types      []string
 	Start, End Bound
-	encoded    []byte // all of it, as in the file
+	// encoded is the whole range, as it is encoded in the file.
+	encoded []byte
 }
 
 // The numbers of the components in Statistics.db.

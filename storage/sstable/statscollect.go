@@ -150,8 +150,9 @@ type collector struct {
 	minTTL, maxTTL             int32
 	locals, ttls               bool
 	columns, rows              int64
-	partitionCells             int64 // of the current partition
-	keys                       hyperLogLog
+	// partitionCells is the number of cells in the current partition.
+	partitionCells int64
+	keys           hyperLogLog
 }
 
 func newCollector() collector {

@@ -117,23 +117,25 @@ func (r *rawReader) bytes(off int64, n int) ([]byte, error) {
 // and only copies data that crosses a page boundary. Otherwise it reads ahead into its own memory.
 type window struct {
 	p       *paged
-	moving  bool    // bypass the cache
-	sparing bool    // read from the cache, but add nothing to it
-	chance  float64 // see load
-	ahead   int64   // read-ahead without the cache, in bytes
-	buf     []byte
-	base    int64 // position of buf[0]
-	mine    bool  // buf belongs to the window and changes when it moves
-	own     []byte
+	moving  bool // bypass the cache
+	sparing bool // read from the cache, but add nothing to it
+	// chance is the probability that the checksum of a page is verified when the page is loaded.
+	chance float64
+	ahead  int64 // read-ahead without the cache, in bytes
+	buf    []byte
+	base   int64 // position of buf[0]
+	mine   bool  // buf belongs to the window and changes when it moves
+	own    []byte
 	// passing holds pages that the cache did not admit. There are two, for data that crosses from one page to the next.
 	passing [2]heldPage
 	// The fields latest and before hold the last two pages that came from the cache. Two are kept because a search in an index often goes
 	// back and forth between two pages.
 	latest, before heldPage
 	raw            rawReader
-	chunks         numberBlock // of the offsets or checksums of the chunks
-	c              cursor      // the cursor returned by at
-	start          int         // where the cursor began in its bytes
+	// chunks is the most recently used block of the chunks' offsets or checksums.
+	chunks numberBlock
+	c      cursor // the cursor returned by at
+	start  int    // where the cursor began in its bytes
 }
 
 // scanAhead is the read-ahead for scans of whole tables, in bytes.

@@ -30,7 +30,7 @@ type Writer struct {
 	blocks blockBuilder
 	// tombstones counts the tombstones of the current partition, if there is a Guard.
 	tombstones int64
-	// The previous partition.
+	// These fields describe the previous partition.
 	lastToken token.Token
 	lastKey   []byte
 	// lowest and highest are the lowest and the highest clustering or bound that was written. The field at is a reused buffer.

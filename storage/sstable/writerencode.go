@@ -28,11 +28,12 @@ func vintLen(v uint64) int { return (639 - 9*bits.LeadingZeros64(v|1)) >> 6 }
 
 // encoder encodes rows and markers for Data.db and passes them to the collector.
 type encoder struct {
-	version         Version
-	minTimestamp    int64
-	minLocal        uint32
-	minTTL          int64
-	values          []valueType // of the clustering columns
+	version      Version
+	minTimestamp int64
+	minLocal     uint32
+	minTTL       int64
+	// values describes the encoding of each clustering column.
+	values          []valueType
 	static, regular fileColumns
 	stats           *collector
 	body            []byte  // reused buffer

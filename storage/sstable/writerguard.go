@@ -19,7 +19,8 @@ func (w *Writer) guardRow(key []byte, r *row.Row) {
 	if !r.Deletion.IsLive() {
 		w.tombstones++
 	}
-	const deletionBytes = 12 // of a collection
+	// deletionBytes is the size of a collection's deletion.
+	const deletionBytes = 12
 	var items, size int64
 	for i := range r.Cells {
 		cell := &r.Cells[i]

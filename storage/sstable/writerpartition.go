@@ -89,7 +89,7 @@ var emptyRow = row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
 // and returns false.
 func (w *Writer) appendRows(p *row.Partition, start int64) (some bool, err error) {
 	open := row.Live
-	// last is the encoded clustering of the last row or marker written, and lastKind its kind.
+	// last is the encoded clustering of the last row or marker written, and lastKind is the kind of that clustering.
 	previous, last, lastKind := start, []byte(nil), KindClustering
 	for u := p.Rows.Next(); u != nil; u = p.Rows.Next() {
 		if some && len(w.data.buf) >= w.data.chunk {

@@ -18,12 +18,14 @@ import (
 
 // File is a live SSTable, with all its component files. It stays usable until the storage.Live that returned it is released.
 type File struct {
-	fs      vfs.FS
-	store   *Store
-	dir     string
-	name    string // of the descriptor
-	reader  *sstable.Reader
-	size    int64 // without the index file
+	fs    vfs.FS
+	store *Store
+	dir   string
+	// name is the SSTable's descriptor as text.
+	name   string
+	reader *sstable.Reader
+	// size is the size of the components in bytes, without the file of storage-attached indexes.
+	size    int64
 	indexes fileIndexes
 	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.

@@ -81,7 +81,8 @@ type flushFailure struct {
 	since, told time.Time
 	tries       int
 	pauses      backoff.Pause
-	delay       time.Duration // before the next attempt
+	// delay is the pause before the next attempt to flush.
+	delay time.Duration
 }
 
 // recordFailure records that a flush has failed.

@@ -13,7 +13,8 @@ import (
 // liveSet holds the data that is derived from a list of live SSTables, such as their interval tree. States with the same list share one
 // liveSet, so the cost of switching to a new memtable does not grow with the number of SSTables.
 type liveSet struct {
-	spans interval.Index // by the positions in State.SSTables
+	// spans is an interval tree of the SSTables' tokens. It identifies an SSTable by its position in State.SSTables.
+	spans interval.Index
 	held  request.Held
 	// depth is the number of SSTables that cover a token, averaged over the ring.
 	depth float64

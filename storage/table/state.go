@@ -22,7 +22,8 @@ type State struct {
 	Frozen []*Memtable
 	// SSTables holds the SSTables, ordered by descending maximum timestamp.
 	SSTables []SSTable
-	Indexes  []*index.Index // the classic ones
+	// Indexes holds the classic secondary indexes, which keep their entries apart from the table's memtables and SSTables.
+	Indexes  []*index.Index
 	Attached []*attached.Index
 	Layout   *row.Layout
 	// Rebuilding says that the indexes which are not built now were usable before the node last started, and are being rebuilt.

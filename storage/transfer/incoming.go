@@ -86,7 +86,8 @@ func (in *Incoming) finish(w manifest.Written, names []string, files []vfs.File,
 	if err == nil && len(names) > 0 {
 		err = errors.Join(sstable.AddChecksums(tr.root.FS, st.Dir, w.Descriptor), sstable.WriteTOC(tr.root.FS, st.Dir, w.Descriptor, names), tr.root.FS.SyncDir(st.Dir))
 	}
-	if err != nil || len(names) == 0 { // a part is empty if all its cells belong to dropped columns
+	// An SSTable arrives without files if all the cells that were to be sent belong to dropped columns.
+	if err != nil || len(names) == 0 {
 		return errors.Join(err, st.RemoveUnused([]manifest.Written{w}))
 	}
 	// Build the index file now, because Commit blocks schema changes while it runs.

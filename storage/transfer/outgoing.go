@@ -43,7 +43,7 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	}
 	o, v := &Outgoing{service: tr, ranges: ranges}, st.Acquire()
 	defer v.Release()
-	// The largest go first, so that several connections finish together.
+	// Send the largest SSTables first, so that several connections finish at about the same time.
 	tables := slices.SortedFunc(slices.Values(v.SSTables), func(a, b table.SSTable) int {
 		return cmp.Or(cmp.Compare(b.SizeWithoutIndexes(), a.SizeWithoutIndexes()), cmp.Compare(a.Descriptor().ID, b.Descriptor().ID))
 	})
@@ -64,7 +64,8 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 			needs := t.Reader().Needs() // the receiver may keep late expiry times, even if this node does not
 			p.Descriptor.Version, p.Descriptor.Format = needs.Version(tr.root.VersionFor(needs)), "big"
 		}
-		t.Hold() // it succeeds, because v has the SSTable
+		// Hold cannot fail, because the state v still references the SSTable.
+		t.Hold()
 		o.Parts, o.tables = append(o.Parts, p), append(o.tables, *t)
 	}
 	return o, nil

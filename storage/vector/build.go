@@ -101,10 +101,12 @@ const (
 
 // calibrate returns the value for Graph.Width. It measures the recall by searching for vectors of the set as if they were not in it.
 func (b *builder) calibrate(linked []uint32) int {
-	probes := linked[max(len(linked)-calibrationProbes, 0):] // the last ones have shaped the graph least
+	// Search for the vectors that were linked last, because they have shaped the graph least.
+	probes := linked[max(len(linked)-calibrationProbes, 0):]
 	tenth := make([]float32, len(probes))
 	for i, at := range probes {
-		p, top := b.pointOf(at), Top{Limit: 11} // with itself
+		// The limit covers the ten nearest neighbors and the vector itself.
+		p, top := b.pointOf(at), Top{Limit: 11}
 		for other := range uint32(len(b.Twins)) {
 			top.Offer(other, -b.distance(&p, other))
 		}

@@ -12,7 +12,7 @@ import (
 // Metric is a similarity function of Cassandra, by its name.
 type Metric string
 
-// The metrics.
+// These are the similarity functions.
 const (
 	Cosine     Metric = "cosine"
 	DotProduct Metric = "dot_product"

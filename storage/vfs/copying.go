@@ -74,7 +74,8 @@ func Probe(fsys FS, dir string) (links bool, err error) {
 	if err != nil {
 		return true, nil // the first real write reports this failure
 	}
-	defer func() { _ = open.Close() }() // it has no content
+	// An error of Close does not matter, because the file has no content.
+	defer func() { _ = open.Close() }()
 	if f, err := fsys.Create(second); err != nil || f.Close() != nil {
 		return true, nil
 	}

@@ -3,7 +3,7 @@ package vfs
 // Op names a file system operation for the hook of a Faulty.
 type Op string
 
-// The operations.
+// These are the file system operations that the hook can make fail.
 const (
 	OpCreate   Op = "create"
 	OpOpen     Op = "open"

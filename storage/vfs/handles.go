@@ -49,7 +49,8 @@ type Witness interface {
 type Handle struct {
 	at   *Place
 	name string
-	size int64 // when the Handle was made
+	// size is the size that the file had when the Handle was made.
+	size int64
 
 	// mu guards the fields below, except slot. It is taken before Handles.mu. A goroutine that holds Handles.mu may only use TryLock on
 	// it.
@@ -58,8 +59,9 @@ type Handle struct {
 	modified int64 // the file's time in Unix nanoseconds
 	users    int32 // reads in progress, plus one after Pin
 	slot     int32 // the position in Handles.open while file is set
-	used     bool  // the file was read since the hand has last passed it
-	closed   bool
+	// used says that the file was read since the search for an idle descriptor last passed it.
+	used   bool
+	closed bool
 }
 
 // Place holds the settings that the Handles of related files in one folder have in common. A Place must not be changed after it has

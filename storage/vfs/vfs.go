@@ -77,7 +77,8 @@ type Info struct {
 	Size    int64 // in bytes; 0 for a folder
 	ModTime time.Time
 
-	identity fs.FileInfo // for Same; nil if the file system gives a file only one path
+	// identity lets Same recognise the file under another name. It is nil if the file system gives a file only one path.
+	identity fs.FileInfo
 }
 
 // RemoveAll removes a folder with its content. A missing folder is not an error.

@@ -3,7 +3,8 @@ package cache
 // index is a hash table with linear probing that maps the hash of a page to the page's slot. A lookup reads one cache line. A Go map would
 // read three cache lines in turn, which costs about a twentieth of a read from a large table.
 type index struct {
-	buckets []bucket // a power of two, at most half of them in use
+	// The length of buckets is a power of two. At most half of the buckets are in use.
+	buckets []bucket
 	count   int
 }
 

@@ -44,9 +44,10 @@ type keyTable struct{ shards [keyShards]keyShard }
 
 // keyShard is one of the hash tables.
 type keyShard struct {
-	mu           sync.Mutex // guards the rest
-	sets         []keySet
-	limit        int // of len(sets)
+	mu   sync.Mutex // guards the rest
+	sets []keySet
+	// limit is the maximum length of sets.
+	limit        int
 	count        int // number of keys
 	hits, misses int64
 }

@@ -16,7 +16,8 @@ type IndexState struct {
 
 // SSTableIndex describes the data that one index keeps for one SSTable.
 type SSTableIndex struct {
-	File     *table.File // only for its names and tokens
+	// File may be used only to get the SSTable's names and tokens.
+	File     *table.File
 	Segments []attached.Segment
 	Shared   int64 // bytes that all indexes of the SSTable use
 }

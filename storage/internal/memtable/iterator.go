@@ -36,7 +36,7 @@ type Iterator struct {
 	parts  partsPage
 	passed bool
 
-	// The current partition.
+	// These fields describe the current partition.
 	shard *shard
 	tok   token.Token
 	key   []byte
@@ -58,8 +58,9 @@ type Iterator struct {
 	rows, statics folder
 	encoded       row.Reader
 	room          row.Room
-	meter         *row.Meter // nil, or own for a read of this table alone
-	own           row.Meter
+	// meter accounts for the memory of rows, and may be nil. If the read uses only this memtable, it points to the iterator's own meter.
+	meter *row.Meter
+	own   row.Meter
 }
 
 var everything = []row.Slice{row.All}

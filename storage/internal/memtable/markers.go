@@ -11,10 +11,12 @@ type markers struct {
 	table    *schema.Table
 	slices   []row.Slice
 	reversed bool
-	under    row.Deletion // ranges that do not supersede it are left out
-	ranges   *row.Ranges
-	// slice is the index, in reading order, of the slice in which the search continues. It continues at the position at if inside is set,
-	// and otherwise at the start of that slice. open is the deletion that the last marker found has opened.
+	// under is the enclosing deletion. Range tombstones that do not supersede it are left out.
+	under  row.Deletion
+	ranges *row.Ranges
+	// slice is the index, in reading order, of the slice in which the search continues. If the flag inside is set, the search continues at
+	// the position in the field at. Otherwise it continues at the start of that slice. open is the deletion that the last marker found has
+	// opened.
 	slice  int
 	inside bool
 	at     row.Cut

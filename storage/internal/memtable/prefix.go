@@ -33,7 +33,7 @@ func prefixDecides(t *schema.Table, clustering [][]byte) bool {
 	}
 	switch t.Clustering[0].Type.Kind {
 	case types.Int, types.Bigint, types.Timestamp:
-		// The lowest number has the same prefix as the empty value.
+		// The lowest number has the same prefix as the empty value, so that prefix does not identify a clustering.
 		return valuePrefix(t.Clustering[0].Type.Kind, clustering[0]) != 0
 	}
 	return false

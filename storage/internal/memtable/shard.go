@@ -40,11 +40,13 @@ type shard struct {
 	heads []uint64
 	// rangeBytes is an upper estimate of the memory of ranges.
 	rangeBytes int64
-	stats      row.Stats // of everything ever written
-	operations int64     // number of changes written
-	folder     folder    // for writers only
-	values     [][]byte
-	buf        []byte
+	// stats covers everything that was ever written to the shard.
+	stats      row.Stats
+	operations int64 // number of changes written
+	// folder merges row versions. Only writers use it.
+	folder folder
+	values [][]byte
+	buf    []byte
 }
 
 // partition is the head of a partition. It has no pointers.

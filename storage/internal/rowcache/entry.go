@@ -33,7 +33,7 @@ import (
 // Entry is an encoded partition. It is immutable.
 type Entry []byte
 
-// The flags of an entry and of a marker.
+// These are the flags in the encoding of an entry and of a marker.
 const (
 	complete = 1
 	static   = 2
