@@ -63,8 +63,8 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 		return gone
 	})
 	for _, n := range nodes {
-		// No events are sent about a node that has the same client address as this one, as when all say "localhost". Cassandra sends none
-		// either.
+		// No events are sent about a peer whose client address equals this node's client address, as when all nodes advertise "localhost".
+		// Cassandra sends no such events either.
 		if n.ID == a.self.ID || n.Native == a.self.Native {
 			continue
 		}
@@ -86,7 +86,7 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 		}
 		x.node = n
 		switch up := serves(n); {
-		// The node came back before its down event was sent. Clients get that event first.
+		// The node came back before its down event was sent. Clients still get the down event, and then the up event.
 		case up && x.going:
 			a.gone(x)
 			fallthrough
@@ -115,7 +115,7 @@ func (a *announcedNodes) find(id schema.UUID) *announcedNode {
 	return lists.Find(a.all, func(x *announcedNode) bool { return x.node.ID == id })
 }
 
-// eventNotifier sends node events to clients. All its work runs on its loop.
+// eventNotifier sends node events to clients. All its work runs on one goroutine, the event loop.
 type eventNotifier struct {
 	*loop.Loop
 	*core
@@ -171,8 +171,8 @@ func (h *eventNotifier) look() {
 
 // reached handles a peer that just became reachable or unreachable.
 func (h *eventNotifier) reached(peer netip.AddrPort, up bool) {
-	// The event that a peer is up can arrive after the peer's gossip state. That earlier answer is kept, or clients would hear that the
-	// peer is down.
+	// A peer's gossip state can arrive before the event that the peer is up. The record that the peer has answered is kept in that case,
+	// or clients would hear that the peer is down.
 	before := h.asked[peer]
 	answered := new(up && before != nil && *before)
 	h.asked[peer] = answered

@@ -64,11 +64,12 @@ type core struct {
 	// from the cluster while it was cut off, so that its metadata will never be updated again.
 	drained, retiring, expelled atomic.Bool
 
-	// undrained is a context that ends when a drain begins. beginDrain cancels it.
+	// undrained is a context that ends when nodetool drain begins. beginDrain cancels this context.
 	undrained  context.Context //nolint:containedctx // for the verbs that a drain ends
 	beginDrain context.CancelFunc
 
-	// life is the context of background work. end cancels it, and background waits for that work.
+	// life is the context of all background work. The function in the field end cancels this context, and the field background waits for
+	// the work to finish.
 	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
 	background sync.WaitGroup
@@ -177,8 +178,8 @@ func (n *core) awaitMetadata(ctx context.Context, holds func(*metadata.State) bo
 	return nil
 }
 
-// awaitEpoch calls the function then as soon as this node's metadata have reached epoch. If it has to wait, and the deadline passes first,
-// it never calls the function.
+// awaitEpoch runs a callback as soon as this node's metadata have reached the given epoch. If the deadline passes while awaitEpoch is
+// still waiting, the callback never runs.
 func (n *core) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	if s := n.state.Load(); s != nil && s.epoch >= epoch {
 		then()
@@ -197,8 +198,8 @@ func (n *core) awaitReplication(ctx context.Context, keyspace string) error {
 	return n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Placed[keyspace] == nil })
 }
 
-// movedSince reports whether data may have moved between nodes since the state before: a move was under way in that state, or has begun
-// since.
+// movedSince reports whether data may have moved between nodes since the given earlier metadata state. That is the case if a move was
+// under way in that state, or has begun since.
 func (n *core) movedSince(before *metadata.State) bool {
 	return len(before.Moves) > 0 || before.LastMove != n.metadata().LastMove
 }

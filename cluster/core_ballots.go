@@ -23,11 +23,12 @@ func (n *core) noteBareJoin() error {
 	return nil
 }
 
-// fetchBallots copies the Paxos ballots of this node's ranges from the other nodes, if this node has joined without data. It runs with a
-// repair or a rebuild, which brings the rows. Without the ballots, a conditional write could get a lower timestamp than the write before
-// it.
+// fetchBallots copies the Paxos ballots of this node's ranges from the other nodes, if this node has joined without data. It is called as
+// part of a repair or a rebuild, which copies the rows. Without the ballots, a conditional write could get a lower timestamp than the
+// write before it.
 //
-// All nodes are asked, because the former owners of a range may have the only copies. The next call asks the nodes that have not answered.
+// All nodes are asked, because the former owners of a range may have the only copies. If some nodes do not answer, the next call asks them
+// again.
 func (n *core) fetchBallots(ctx context.Context) {
 	if known := n.events.Records(); known.Millis(tableevents.JoinedBare, schema.UUID{}) <= known.Millis(tableevents.BallotsFetched, schema.UUID{}) {
 		return

@@ -35,7 +35,7 @@ func (n *core) nodes() []*ring.Node {
 	return nil
 }
 
-// alive reports whether a node can be reached from this node. This node itself always can.
+// alive reports whether this node can reach the node x. It is always true if x is this node.
 func (n *core) alive(x *ring.Node) bool { return x.ID == n.self.ID || n.net.Alive(x) }
 
 // livePeers returns the addresses of the other nodes that are up.
@@ -63,7 +63,8 @@ func (n *core) hostAt(a netip.AddrPort) (host [16]byte) {
 func (n *core) distance(peer netip.AddrPort) messaging.Distance {
 	nodes, rack := n.nodes(), n.opts.Rack
 	if i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.Internode == n.opts.Internode }); i >= 0 {
-		// The registered rack counts, because a node with a stable name may have joined another rack than the configured one.
+		// Use the rack that is registered in the cluster metadata. A node with a PeerOptions.StableName may have joined another rack than
+		// the configured one.
 		rack = nodes[i].Rack
 	}
 	for _, x := range nodes {

@@ -81,8 +81,8 @@ func (n *core) load() (bytes int64, err error) {
 	return bytes, nil
 }
 
-// hasData reports whether a joining node must copy data from the others. It must if the cluster has roles, or has any user table, because
-// clients can write to such a table at any moment.
+// hasData reports whether a joining node must copy data from the other nodes. That is necessary if the cluster has roles or any user
+// table. An empty table counts too, because clients can write to it at any moment.
 func (n *core) hasData(s *schema.Snapshot) bool {
 	e := n.opened.Load()
 	for _, t := range s.ByID.All() {

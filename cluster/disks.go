@@ -58,7 +58,8 @@ type dataDisks struct {
 	reserve *reserve.FS
 	// lost is signalled when a data directory is given up, because SSTables may have gone with it. Its capacity is 1.
 	lost chan struct{}
-	// halts receives at most two values: one without Die and one with Die. stopped and dying record that these were sent.
+	// halts receives at most two values: one Halt without Die and one with Die. The flags stopped and dying record that the first and the
+	// second value were sent.
 	halts   chan Halt
 	stopped atomic.Bool
 	dying   atomic.Bool
@@ -141,7 +142,8 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 		case id == own, folders[id] && len(parts) > 2 && parts[2] == "snapshots":
 			return reserve.All
 		case folders[id], parts[0] == "cdc_raw":
-			// These files get only half, because a large memtable or CDC backlog must leave room for the other files.
+			// These files may use only half of the reserved disk space, because a large memtable or CDC backlog must leave room for the
+			// other files.
 			return reserve.Half
 		}
 		return reserve.None
@@ -169,7 +171,7 @@ func (d *dataDisks) diskFailed(op vfs.Op, name string, err error) {
 	_, inLog := disks.Within(cmp.Or(o.Storage.CommitLogDir, path.Join(o.Dir, "commitlog")), name)
 	switch {
 	case i < 0 || inLog:
-	// The first directory cannot be given up, because it holds the manifest.
+	// The node cannot continue without the first data directory, because that directory holds the manifest.
 	case i == 0 || o.Disks.DiskPolicy != BestEffort:
 		d.halt("disk_failure_policy", o.Disks.DiskPolicy, err)
 	default:

@@ -82,7 +82,7 @@ func (o *Options) inspect(r *nodeRestore) error {
 	}
 	for _, b := range o.externalFolders() {
 		if r != nil && b.setting == "data_file_directories" && !exists(o.FS, path.Join(b.dir, format.Name)) {
-			// This is a new disk, which holds only its part of the snapshot.
+			// This data directory is on a new disk, and holds only files of the snapshot that is being restored.
 			continue
 		}
 		if err := b.inspect(o.FS, log, mark != nil, o.Dir); err != nil {
@@ -161,8 +161,9 @@ func (o *Options) externalFolders() []externalFolder {
 	})
 }
 
-// inspect returns an error if the external folder belongs to another node or program. log is nil for a new node. marked says whether the
-// data folder has a format mark, which the first release did not write.
+// inspect returns an error if the external folder belongs to another node or program. The parameter log is the node's metadata log, or nil
+// for a new node. The parameter marked says whether the data folder has the file with its format version, which the first release did not
+// write.
 func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, home string) error {
 	names, err := fsys.List(b.dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -119,8 +119,8 @@ func (r *nodeRestore) path(name string) string { return path.Join(r.dir, name) }
 // replaces reports whether the restore discards the metadata log that is in the folder.
 func (r *nodeRestore) replaces() bool { return r.node != nil || r.anew }
 
-// putBack installs the metadata of the snapshot in a locked folder. Only at the end does it remove the SSTables that carried the metadata,
-// so that a start after a crash repeats the restore.
+// putBack installs the snapshot's metadata in the data folder, which the caller has locked. The SSTables that carried the metadata are
+// removed last, so that a start after a crash repeats the restore.
 func (r *nodeRestore) putBack(folder *format.Folder) error {
 	fsys, log := r.fs, r.path(metadataName)
 	if r.node == nil && r.schema == nil {
@@ -138,7 +138,8 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	// The record of the last run is removed. Otherwise tables that the snapshot lacks would count as dropped, and the node would wait for
 	// a newer schema.
 	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
-	// Without the record of its past runs, the node learns from peers that have seen it run later that it lacks rows.
+	// The node's record of its past runs is removed too. Peers remember those runs, so the node will learn from them that it was restored
+	// and lacks rows.
 	if err == nil && r.replaces() {
 		err = remove(fsys, r.path(metadata.LifeName))
 	}
@@ -150,7 +151,8 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 		err = errors.Join(remove(fsys, log), fsys.SyncDir(r.dir))
 	}
 	if err == nil {
-		// The schema-only parcel is removed first. If a crash left it alone, the next start would make this node a new one.
+		// The SSTable that carries only the schema is removed before the SSTable that carries the node's identity. If a crash left only
+		// the schema, the next start would make this node a new one.
 		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base))
 	}
 	if err == nil {

@@ -85,7 +85,7 @@ func (gs *gossipService) SwitchGossip(on bool) error {
 func (gs *gossipService) endpoints() []gossip.Endpoint {
 	if gs.peers != nil {
 		all := gs.peers.gossip.Endpoints()
-		// Two states are left out, because Cassandra does not have them.
+		// Two kinds of gossip values are left out of the result, because Cassandra does not have them.
 		for i := range all {
 			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool {
 				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms

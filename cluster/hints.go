@@ -39,7 +39,7 @@ type hintKeeper struct {
 	loop *loop.Loop
 }
 
-// keptHints adapts a hint.Keeper to coordinator.Hints. It stores no hints for the data centers in without.
+// keptHints adapts a hint.Keeper to coordinator.Hints. It stores no hints for the data centers that the field without lists.
 type keptHints struct {
 	*hint.Keeper
 	without *sync.Map
@@ -79,8 +79,8 @@ func (hs *hintService) showHandoff() {
 	hs.settings.Show("max_hint_window", window)
 }
 
-// changeHints changes a setting of hinted handoff, by running f on the hint goroutine. A node without peers stores no hints, so it calls
-// reported instead, which updates only the settings that the node reports.
+// changeHints changes a setting of hinted handoff, by running f on the hint goroutine. A node without peers stores no hints. There
+// changeHints runs the second callback instead, which updates only the settings that nodetool shows.
 func (hs *hintService) changeHints(f func(k *hint.Keeper), reported func(h *admin.Handoff)) error {
 	switch {
 	case hs.opts.Peers == nil:
@@ -210,7 +210,7 @@ func (hs *hintService) openHints() (coordinator.Hints, error) {
 	if err != nil {
 		return nil, fmt.Errorf("hints: %w", err)
 	}
-	// The clock's saved state is lost, so the node's counter is advanced past the newest hint.
+	// The clock's saved state was lost, so the clock is advanced past the time of the newest stored hint.
 	if hs.lastRan.UnixMicro() == 0 {
 		hs.clock.Pass(k.Newest().Add(time.Millisecond).UnixMicro())
 	}

@@ -58,8 +58,8 @@ type moves struct {
 	departed chan struct{}
 }
 
-// newMoverData creates the mover.Data that copies and removes this node's data during moves. whole returns an error if this node has lost
-// rows that the receiver of a stream wants.
+// newMoverData creates the mover.Data that copies and removes this node's data when token ranges move. The callback must return an error
+// if this node has lost rows that the receiver of a stream asks for.
 func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	streams := stream.New(stream.Options{
 		Settings: mb.opts.Streams, Engine: mb.engine, Now: time.Now, NewID: mb.uuids.Next, Log: mb.opts.Log,
@@ -110,7 +110,7 @@ func (mb *membership) refuseWhileMoving(t *schema.Table) error {
 	if p == nil || s.meta.AtRest() {
 		return nil
 	}
-	// Each range that moves ends at one of the tokens in ends.
+	// The slice ends collects the tokens at which a moving range can end.
 	var ends []token.Token
 	for _, x := range s.topology.Nodes() {
 		ends = append(ends, x.Tokens...)

@@ -201,7 +201,7 @@ func (mb *membership) RemoveNode(ctx context.Context, id string) error {
 	return mb.removeDead(ctx, x.ID, false)
 }
 
-// findDead returns the node for which the function is returns true. It returns an error if there is no such node, or if that node is up.
+// findDead returns the node that matches the given predicate. It returns an error if there is no such node, or if that node is up.
 func (mb *membership) findDead(is func(*ring.Node) bool) (*ring.Node, error) {
 	nodes := mb.nodes()
 	i := slices.IndexFunc(nodes, is)

@@ -39,8 +39,8 @@ func (p MigrationPort) State() (*metadata.State, <-chan struct{}) {
 	return s.meta, s.replaced
 }
 
-// Propose stores next as the migration's record in the metadata log. It returns false if another change came first. After an error the
-// outcome is unknown.
+// Propose replaces the migration's record in the metadata log with the given record. It returns false if another change of the record came
+// first. After an error the outcome is unknown.
 func (p MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -118,7 +118,7 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 }
 
 // Bar blocks new writes, imports and restores in some keyspaces for the duration d. It waits for the running writes, and fails if an
-// import or a restore is running there. Each call replaces the block of the previous call.
+// import or a restore is running in those keyspaces. Each call replaces the block that the previous call has set.
 func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
 	if err := p.n.migrationBar.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
 		return err
@@ -208,8 +208,8 @@ func (n *core) beginRestore(keyspace string, table schema.UUID, job string) (end
 	}, nil
 }
 
-// refuseWhileMigrating returns an error if a keyspace is being migrated. TRUNCATE and changes of tables have no
-// timestamp that could order them against the copy.
+// refuseWhileMigrating returns an error if a keyspace is being migrated. A TRUNCATE or a schema change has no timestamp, so it could not
+// be ordered against the rows that the migration is copying.
 func refuseWhileMigrating(s *metadata.State, keyspace, what string) error {
 	if m := &s.Migration; m.Moves(keyspace) && m.Phase != metadata.Aborting {
 		return cql.Invalidf("Keyspace %s is being migrated, so %s must wait for helenus migrate finish", keyspace, what)

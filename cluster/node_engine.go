@@ -22,8 +22,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
-// clocksDiffer is how far a coordinator's clock may be ahead and still decide what an answer purges. All replicas then purge
-// the same, and their digests are equal.
+// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock, and still decide which tombstones the replica leaves
+// out of its answer. All replicas then leave out the same tombstones, and their digests are equal.
 const clocksDiffer = 2 * time.Second
 
 // openEngine opens the node's data in four phases: it replays the storage engine, connects the replica and the coordinator to it,
@@ -220,9 +220,10 @@ func (n *Node) watchLosses(o *storage.Options) error {
 	return nil
 }
 
-// loadSystemTables reads the tables that the node keeps for itself. It does without their damaged parts.
+// loadSystemTables reads the system tables in which the node stores its own state. It skips data that are damaged.
 func (n *Node) loadSystemTables() error {
-	// The timestamps of these tables are counts. A snapshot has them and not the clock's own file, which may also be lost.
+	// The timestamps in these tables come from the node's own counter, so the counter must be advanced past them. The clock's state file
+	// is not enough: snapshots do not include it, and it may be lost.
 	n.clock.Pass(max(n.engine.MaxTimestamp(paxosID), n.engine.MaxTimestamp(schema.TableID("system", "batches"))))
 	load := func() error { return errors.Join(n.Views.loadViews(), n.events.Load(n.life), n.Repairs.loadRepaired()) }
 	for err := load(); err != nil; err = load() {

@@ -30,7 +30,8 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	defer n.disks.lendReserve(gone...)()
 	n.Truncator.noteDrops(drops)
 	old := n.state.Load().snapshot
-	// The changes are logged last, when nodetool status shows them too.
+	// The changes of node states are logged when this function returns, so that nodetool status already shows them when the log line
+	// appears.
 	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next)
 	if old != next.Schema {
 		if remade := remadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.metadata().Generation {
@@ -38,7 +39,8 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 		}
 		n.Views.forgetViews(n.engine, next, old.Epoch)
 		n.engine.SetGeneration(next.Generation)
-		// The engine gets the schema before it is published, because whoever sees the new schema must find its tables.
+		// The engine gets the new schema before the schema is published, because any request that sees the new schema must find its tables
+		// in the engine.
 		n.engine.SetSchema(next.Schema)
 	}
 	for _, d := range drops {

@@ -26,8 +26,8 @@ type PeerOptions struct {
 	Listener net.Listener
 	// Dial connects to peers. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Seeds are the addresses at which a node looks for its cluster. Only a seed creates a new cluster. It first listens for the duration
-	// Listen, and goes ahead only if no member of an existing cluster has called it.
+	// Seeds are the addresses at which a node looks for its cluster. Only a seed creates a new cluster. Before it does so, the seed waits
+	// for the time in the field Listen, and goes ahead only if no member of an existing cluster has contacted it.
 	Seeds  []netip.AddrPort
 	Listen time.Duration
 	// SeedSource, if set, replaces Seeds. It is resolved at the start, and again while some members cannot be reached.
@@ -96,7 +96,7 @@ type peers struct {
 	// late holds the handlers of the dataVerbs, by verb. They are set once the storage engine is open.
 	late [256]atomic.Pointer[messaging.Handler]
 	meta *metadata.Service // nil before start
-	// resolving lets Close wait for followSeeds, which ends when the node's context life is cancelled.
+	// resolving lets Close wait for the goroutine of followSeeds, which ends when the node's background context (core.life) is cancelled.
 	resolving sync.WaitGroup
 }
 
@@ -154,7 +154,7 @@ func (p *peers) followSeeds(n *core) {
 	}
 }
 
-// Close announces the shutdown and closes the network. The node's context life must have been cancelled before.
+// Close announces the shutdown and closes the network. The caller must already have cancelled the node's background context, core.life.
 func (p *peers) Close() error {
 	if p.resolving.Wait(); p.meta != nil {
 		p.meta.Farewell()

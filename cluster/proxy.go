@@ -46,8 +46,8 @@ func (px *proxy) NewTrace(client, request string, parameters map[string]string) 
 	return px.tracer.Start(client, request, parameters)
 }
 
-// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. first is the text of the next trace
-// event.
+// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. The string parameter is the text of the
+// next trace event.
 func (px *proxy) coordinatorOf(ctx context.Context, first string) *coordinator.Coordinator {
 	return tracing.Coordinator(ctx, px.coord.Within(cql.Remaining(ctx)), first)
 }
@@ -127,8 +127,8 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	}
 	t := px.times.timeWrite(ms, !px.HasPeers())
 	defer func() {
-		// The error is replaced only if all tables of the write were dropped. Otherwise the remaining tables may have got their part of
-		// it.
+		// The error is replaced by "table does not exist" only if all tables of the write were dropped. Otherwise the write may have been
+		// applied to the remaining tables.
 		if t.end(err); err != nil && lists.All(ms, func(m request.Mutation) bool { return !px.engine.Serves(m.Table) }) {
 			err = px.orUnknown(ms[0].Table, err)
 		}

@@ -37,7 +37,8 @@ func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql
 	}
 	t, rows := transaction.Reading(rd)
 	indexed := rd.Index != nil || rd.Nearest != nil || slices.ContainsFunc(rd.Filter, func(f request.Filter) bool { return f.IndexOf(rd.Table) != nil })
-	// A transaction cannot use an index. This one reads no rows, and only waits for earlier transactions. A plain read follows.
+	// A transaction cannot use an index. So the transaction here reads no rows, and only waits for earlier transactions to finish. An
+	// ordinary read then uses the index.
 	if indexed {
 		t, rows = transaction.Reading(&request.Read{Table: rd.Table, Keys: rd.Keys, Slices: []row.Slice{}, Now: rd.Now})
 	}

@@ -21,8 +21,8 @@ import (
 // answer for the missing rows.
 const refillWait = 3 * time.Second
 
-// refillService finds out which rows this node has lost, and fetches them from other replicas. The salvager records the ranges with lost
-// rows as gaps, and the filler fetches the rows of the gaps.
+// refillService finds out which rows this node has lost, and fetches them from other replicas. A gap is a token range of a table in which
+// rows were lost. The salvager records the gaps, and the filler fetches their rows.
 type refillService struct {
 	*core
 	members  *membership
@@ -135,8 +135,8 @@ func (rf *refillService) startRefills() {
 		rf.opts.Log.Warn("Cannot record the node's first start", slog.Any("reason", err))
 	}
 	rf.background.Go(rf.keepPaxosSmall)
-	// Fetch the other nodes' history of tables. A node that was down needs their repair times to replay its batch log, and a new node
-	// needs their truncations.
+	// Fetch the other nodes' records of truncations, drops and repairs. A node that was down needs the repair times to replay its batch
+	// log, and a new node needs the truncations.
 	rf.background.Go(func() {
 		for _, err := rf.fetchTableEvents(rf.life); err != nil; _, err = rf.fetchTableEvents(rf.life) {
 			if backoff.Sleep(rf.life, time.Second) != nil {

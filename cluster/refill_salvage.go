@@ -15,8 +15,9 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// salvager replaces the damaged SSTables of a node, and records the ranges in which rows were lost as gaps. A node without peers keeps an
-// SSTable with damaged rows until the operator runs nodetool scrub, because no other node has those rows or waits for this one.
+// salvager replaces the damaged SSTables of a node, and records the token ranges in which rows were lost (the gaps). A node without peers
+// keeps an SSTable with damaged rows until the operator runs nodetool scrub, because it could not fetch those rows from another node, and
+// no other node waits for it.
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
@@ -84,8 +85,8 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	if !s.HasPeers() {
 		return nil
 	}
-	// A held gap stays open even if no other replica has its rows. The gap of a lost disk is not held, because an operator who lets the
-	// node give up disks wants it to go on.
+	// If held is set, the range stays marked as incomplete even when no other replica has its rows. It is not set for a lost disk, because
+	// an operator who lets the node give up disks wants the node to keep serving.
 	held := !l.DiskLost && t.Keyspace != "system"
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
 }

@@ -175,7 +175,7 @@ func (rs *repairService) announce(run *repairRun, format string, args ...any) {
 	rs.addLine(run, format, args...)
 }
 
-// advance adds to the progress of a repair. part is the fraction of one table that has just been repaired.
+// advance adds to the progress of a repair. The amount is the fraction of one table that has just been repaired.
 func (r *repairs) advance(run *repairRun, part float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -28,7 +28,8 @@ const (
 	// pausedMark is an empty file in the node's folder that says that the schedule is paused.
 	pausedMark = "repairs-paused"
 	// restShare sets the pause after each step of a scheduled repair, as a multiple of the time that the node has worked on the step. So a
-	// busy node does less repair work. Waiting does not count as work, so distant replicas do not lengthen the pauses.
+	// busy node does less repair work. Time spent waiting for other replicas does not count as work, so distant replicas do not lengthen
+	// the pauses.
 	restShare = 9
 	// usualGrace is the number of seconds that the schedule uses instead of gc_grace_seconds for a table in which that option is 0.
 	usualGrace = 864000
@@ -37,8 +38,8 @@ const (
 // unscheduled lists the keyspaces that the schedule skips. They hold histories and traces, which expire.
 var unscheduled = []string{onlyWhenNamed, "system_traces"}
 
-// lookSoon makes the scheduler notice a schema change within a second. The cost of Look grows with the number of tables, so all changes
-// within that second share one call.
+// lookSoon makes the repair scheduler notice a schema change within a second. The scheduler's method Look gets slower as the number of
+// tables grows, so all changes within that second share one call of it.
 func (s *schedule) lookSoon() {
 	if !s.due {
 		s.due = true
@@ -105,13 +106,13 @@ func (rs *repairService) ownedRepairRanges() map[autorepair.Part]time.Duration {
 // graceOf returns the gc_grace_seconds by which the repairs of a table are scheduled. The table is repaired twice within that time.
 func graceOf(t *schema.Table) int32 { return cmp.Or(t.Options.GCGraceSeconds, usualGrace) }
 
-// tablesOfPart returns the tables that a part stands for.
+// tablesOfPart returns the tables that belong to p, which is one unit of the repair schedule.
 func tablesOfPart(s *schema.Snapshot, p autorepair.Part) []*schema.Table {
 	return slices.DeleteFunc(tablesOf(s, p.Keyspace), func(t *schema.Table) bool { return graceOf(t) != p.Grace })
 }
 
-// lastRepairs returns, for each range that this node must repair, the oldest of the last repairs of its tables. The times are by the
-// monotonic clock.
+// lastRepairs returns, for each range that this node must repair, when the least recently repaired table of that range was repaired. The
+// times are by the monotonic clock.
 func (rs *repairService) lastRepairs() map[autorepair.Part]time.Time {
 	out := map[autorepair.Part]time.Time{}
 	for p := range rs.ownedRepairRanges() {
@@ -132,7 +133,7 @@ func (rs *repairService) partReady(p autorepair.Part) bool {
 	return x != nil && !slices.ContainsFunc(x.Replicas(p.Range.End), func(r *ring.Node) bool { return !rs.alive(r) })
 }
 
-// repairPart repairs the tables of a part in its range.
+// repairPart repairs one unit of the repair schedule, which is some tables of one keyspace in one token range.
 func (rs *repairService) repairPart(ctx context.Context, p autorepair.Part, late bool) error {
 	if rs.life.Err() != nil {
 		return rs.life.Err()

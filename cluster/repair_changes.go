@@ -19,12 +19,12 @@ import (
 // DefaultFullRepair is the default of auto_repair_full_interval.
 const DefaultFullRepair = 30 * 24 * time.Hour
 
-// baselines is a replica's answer to a repairNote whose State is beginning. It maps table ids to baselines, and omits the tables that have
-// none.
+// baselines is a replica's answer to the message that begins a scheduled repair. For each table id it gives a baseline: the last scheduled
+// repair, and the lowest timestamp that the replica has received since. Tables without a baseline are omitted.
 type baselines map[schema.UUID]arrivals.Baseline
 
-// beginRound starts a scheduled repair on this replica, and returns the replica's baselines as JSON. It handles a repairNote whose State
-// is beginning. Such a note has exactly one range.
+// beginRound starts a scheduled repair on this replica. It returns, as JSON, each table's last scheduled repair and the lowest timestamp
+// received since (see baselines). The note must have the State beginning, and exactly one range.
 func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]byte, error) {
 	out := baselines{}
 	for _, id := range note.Tables {
@@ -63,8 +63,8 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 	}
 }
 
-// changedSince returns the lowest timestamp of the data in which the replicas of a table can differ, or 0 if all data must be compared. It
-// also returns 0 unless the last full comparison began between due and now.
+// changedSince returns the lowest timestamp of the data in which the replicas of a table can differ, or 0 if all data must be compared.
+// The result is also 0 if a full comparison is needed again, that is, unless the last one began between the two given times.
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {
@@ -74,16 +74,16 @@ func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 		}
 		since = min(since, b.Oldest)
 	}
-	// New cells of these tables cannot be judged alone. A counter's value includes its older shards, and a row of a strict view is visible
-	// only with its row marker, which may be older.
+	// For counter tables and strict views, comparing only the new cells is not enough. A counter's value includes its older shards, and a
+	// row of a strict view is visible only with its row marker, which may be older.
 	if since != arrivals.Nothing && (t.Counter || t.IsStrict()) {
 		return 0
 	}
 	return max(since, 0)
 }
 
-// fullAfter returns how long a range may go without a full comparison. The result lies between half of interval and all of it, and differs
-// by range, so that a node does not read all its ranges in full at the same time.
+// fullAfter returns how long a range may go without a repair that compares all its data. The result is between interval/2 and interval. It
+// differs from range to range, so that a node does not read all its ranges in full at the same time.
 func fullAfter(interval time.Duration, r token.Range) time.Duration {
 	end, _ := r.End.MarshalText() // it cannot fail
 	return interval - interval/2/1024*time.Duration(crc32.ChecksumIEEE(end)%1024)

@@ -247,8 +247,8 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 	return fmt.Sprintf("Preview complete\n%s: %d rows or deletions are not on all replicas; %d bytes would be sent to other nodes, and %d come here", c.ks, differ, sent, fetched), nil
 }
 
-// enter registers a command as running. It fails if another running repair covers some of the same data. But if that repair is a scheduled
-// one and this command is not, enter cancels the scheduled repair and waits for its end.
+// enter registers a repair command as running. It fails if another running repair covers some of the same data. The exception is an
+// operator's command that meets a scheduled repair: enter then cancels the scheduled repair and waits for its end.
 func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFunc) error {
 	r := &c.rs.repairs
 	r.mu.Lock()

@@ -44,8 +44,8 @@ func (c *repairCommand) writeEnd(ctx context.Context, err error) {
 	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, columns))
 }
 
-// jobHistory records the ends of repair jobs in repair_history, in the background. The jobs that end during one write share the next
-// write, so no job waits for a distant node.
+// jobHistory writes the outcomes of repair jobs to the table repair_history, in the background, so that no job waits for a distant node.
+// The jobs that end while one write is in flight are all recorded by the next write.
 type jobHistory struct {
 	c       *repairCommand
 	writing sync.WaitGroup
@@ -55,7 +55,8 @@ type jobHistory struct {
 	busy bool
 }
 
-// writeJobs records the start of some jobs. As in Cassandra, a session has one row per table, which shows its last range.
+// writeJobs records in repair_history that some repair jobs have started. As in Cassandra, a session has one row per table, and that row
+// shows only the session's last range.
 func (c *repairCommand) writeJobs(ctx context.Context, jobs []*repairJob) *jobHistory {
 	if c.o.Preview {
 		return &jobHistory{c: c}

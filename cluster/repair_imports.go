@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wake"
 )
 
-// importRepairs repairs a table with materialized views after an import. A view holds rows that were derived from every replica, and the
-// rows from a stale replica are removed only when that replica is repaired. The need for the repair is recorded in the table's events, so
-// it survives failures and restarts.
+// importRepairs repairs a table that has materialized views after SSTables were imported into it. A view holds rows that were derived from
+// every replica of the table. View rows that came from a stale replica are removed only when that replica is repaired. The need for the
+// repair is stored on disk (see package tableevents), so it survives failures and restarts.
 type importRepairs struct {
 	repairs *repairService
 	failed  chan struct{} // wakes run
@@ -23,8 +23,8 @@ func newImportRepairs(rs *repairService) *importRepairs {
 	return &importRepairs{repairs: rs, failed: make(chan struct{}, 1)}
 }
 
-// now repairs a table at once, if an import has made that necessary. If the repair fails, now returns a warning for the operator, and the
-// method run retries in the background.
+// now repairs a table at once, if an import has made that necessary. If the repair fails, the result is a warning for the operator, and
+// importRepairs.run retries in the background.
 func (ir *importRepairs) now(t *schema.Table) (warning string) {
 	err := ir.repair(t)
 	if err == nil {

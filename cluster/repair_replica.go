@@ -32,7 +32,8 @@ const (
 	syncing   int32 = 3
 	finalized int32 = 4
 	abandoned int32 = 5
-	// beginning opens a scheduled repair, and asks for the replica's baselines. Cassandra has no such state.
+	// beginning is the state that opens a scheduled repair. The replica answers it with the type baselines, which says what has changed
+	// since the previous repair. Cassandra has no such state.
 	beginning int32 = 100
 )
 
@@ -91,8 +92,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	if note.State != finalized {
 		return nil
 	}
-	// The repair is recorded by the slowest clock of the cluster. A tombstone that any node creates during or after the repair must not
-	// count as repaired.
+	// The repair's start time is taken from the slowest clock in the cluster. A tombstone that any node creates during or after the repair
+	// must not count as repaired.
 	lowest, _ := rs.clock.Lowest()
 	if begun := lowest.Add(-note.Took); begun.Before(note.Begun) {
 		note.Begun = begun
@@ -104,7 +105,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			continue
 		}
 		done := autorepair.Repaired{Ranges: ranges, At: note.Begun}
-		// The repair is stored first, because recording it in the ledger allows tombstones to be purged.
+		// Write the repair to disk before adding it to the in-memory ledger of repairs. Once the repair is in the ledger, compactions may
+		// purge tombstones, so a restart must not forget the repair.
 		if err := rs.events.NoteRepairs(id, done); err != nil {
 			return err
 		}
@@ -124,8 +126,9 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	return errors.Join(err, rs.keepRepaired(note, 2*grace))
 }
 
-// markCovered marks as repaired the SSTables that full repairs have covered entirely, but only if the table already has repaired SSTables.
-// Otherwise, once incremental repairs stop, new tombstones would never be compacted with the data that they hide.
+// markCovered marks SSTables as repaired if full repairs have covered all their data. It does so only in a table that already has repaired
+// SSTables. Repaired and unrepaired SSTables are compacted separately, so without this step, new tombstones would never meet the data that
+// they hide once incremental repairs stop.
 func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error {
 	split, p := false, rs.state.Load().placements.Of(t.Keyspace)
 	if err := rs.eachLive(t, func(f *table.File) { split = split || f.RepairedAt() != 0 }); err != nil || !split || p == nil {
@@ -191,7 +194,8 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 func (rs *repairService) loadRepaired() error {
 	return rs.eachRepaired(func(_ []byte, r autorepair.Repaired, tables []schema.UUID) error {
 		for _, id := range tables {
-			// An older version has stored its repairs only in system.repairs, so the table events learn them here.
+			// Older versions stored their repairs only in system.repairs, so each repair is also added to the node's log of table events
+			// here.
 			rs.events.Recall(id, r)
 			rs.ledger.Record(id, r)
 		}
@@ -284,10 +288,10 @@ func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, stat
 }
 
 // conclude reports the outcome of the repair to the replicas. The repair counts as successful only if no data have moved between nodes
-// since the state before, because a new replica may have copied a range that was not repaired yet.
+// since the given earlier metadata state. Otherwise a new replica may have copied a range that was not repaired yet.
 func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *state, succeeded bool) {
 	state := abandoned
-	// Tombstones that the repair has brought must be durable everywhere before any replica purges its own.
+	// The tombstones that the repair has copied must be on disk on all replicas, before any replica may purge its copy of them.
 	if succeeded && c.notify(ctx, sessions, syncing) == nil && !c.rs.movedSince(before.meta) {
 		state = finalized
 	}

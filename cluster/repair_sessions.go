@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// maxSweepParts is the approximate limit on the parts of one coordinator.Sweep, which holds them all in memory. A part is one range of one
-// table.
+// maxSweepParts is roughly how many pairs of a table and a token range one coordinator.Sweep may compare. It is limited because the Sweep
+// keeps all those pairs in memory.
 const maxSweepParts = 16384
 
 // sweepWindow returns how many bytes of rows a repair, rebuild or move of this node may have in flight (see coordinator.Sweep.Window).
@@ -100,7 +100,7 @@ func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, ta
 	return c.rs.coord.Sweep(ctx, what)
 }
 
-// newSweep returns a sweep with the command's options and no parts.
+// newSweep returns a coordinator.Sweep that has the command's options, but no tables or ranges to compare yet.
 func (c *repairCommand) newSweep(tally *coordinator.Tally) *coordinator.Sweep {
 	p, whole := c.rs.opts.Partitioner, 0.0
 	for _, r := range c.ranges {
@@ -123,8 +123,8 @@ func (c *repairCommand) newSweep(tally *coordinator.Tally) *coordinator.Sweep {
 	return what
 }
 
-// finishRounds carries out nodetool repair --paxos-only. Instead of comparing rows, it finishes the undecided Paxos rounds in each part of
-// what.
+// finishRounds carries out nodetool repair --paxos-only. Instead of comparing rows, it finishes the undecided Paxos rounds in each table
+// and range that the given Sweep lists.
 func (c *repairCommand) finishRounds(ctx context.Context, what *coordinator.Sweep, jobOf []*repairJob) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(what.Threads)

@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// Inspector collects the vitals and the checkup facts of all nodes, and answers the same questions from other nodes. It does no work
-// between two questions.
+// Inspector collects the key figures (vitals) and the data for nodetool checkup from all nodes. It also answers such requests from other
+// nodes. It does no work in the background.
 type Inspector struct {
 	rep     *reporter
 	repairs *repairService

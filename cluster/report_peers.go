@@ -15,8 +15,8 @@ import (
 func (s systemSource) Gossip() []gossip.Endpoint  { return s.rep.gossiper.endpoints() }
 func (s systemSource) Streams() []stream.Progress { return s.rep.members.data.Streams.Sessions() }
 
-// internode returns a row of connection statistics for each peer. The function tell fills in the row's figures, summed over the lanes of
-// that peer's connections.
+// internode returns a row of connection statistics for each peer. The callback fills in the row's figures, summed over all connections to
+// that peer.
 func (s systemSource) internode(tell func(*messaging.PeerStats, map[string]int64)) (out []system.Internode) {
 	p := s.rep.peers
 	if p == nil {

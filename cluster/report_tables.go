@@ -41,7 +41,7 @@ func (s systemSource) Snapshots() (out []admin.Snapshot) {
 	}
 	for _, x := range all {
 		if last := len(out) - 1; last >= 0 && out[last].Tag == x.Tag && out[last].Keyspace == x.Keyspace && out[last].Table == x.Table {
-			// A dropped table of the same name has a snapshot with the same tag, so the two share one row.
+			// A dropped table and a new table of the same name both have a snapshot with this tag. Their sizes are added up in one row.
 			out[last].Size, out[last].True = out[last].Size+x.Size, out[last].True+x.True
 			continue
 		}

@@ -39,9 +39,8 @@ type schemaService struct {
 	indexes sync.Map
 }
 
-// ApplySchema changes the schema. make computes the change from the current snapshot, and is called again if another
-// change commits first. On return the change is visible on this node and, unless a warning says otherwise, on all nodes
-// that are up.
+// ApplySchema changes the schema. The callback computes the change from the current snapshot, and is called again if another change
+// commits first. On return the change is visible on this node and, unless a warning says otherwise, on all nodes that are up.
 func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
 	var changing *schema.Table
 	res, err := ss.propose(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
@@ -166,8 +165,8 @@ func (ss *schemaService) buildIndexes(old, next *schema.Snapshot) {
 			continue
 		}
 		for _, x := range t.Indexes {
-			// The definitions are compared too, because a node that skips changes may miss a DROP INDEX between two indexes of the same
-			// name.
+			// The definitions of the indexes are compared, and not only their names. A node that skips schema changes may miss that an
+			// index was dropped and another one was created with the same name.
 			if o := was.Index(x.Name); o == nil || !o.SameEntries(x) {
 				b := &indexBuild{name: x.Name, done: make(chan struct{})}
 				ss.indexes.Store(b, nil)

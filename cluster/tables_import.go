@@ -88,7 +88,8 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			log.Info("Imported", slog.Int("sstables", count))
 		}
 	}
-	// Streams are released first. The repair after an import waits for a running move, so the move must not wait for the import.
+	// Allow streaming again before the repair that follows the import. That repair waits for any running move of token ranges, so the move
+	// must not wait for the import.
 	if release(); r.Imported > 0 {
 		r.Warning, err = ops.afterImport(ctx, t)
 	}
@@ -228,8 +229,8 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *foreign.Data, o forei
 	return nil
 }
 
-// importOnce imports the SSTables in a table folder of Cassandra, unless the table has imported the same SSTables before. The first copies
-// may be compacted away by now, and a second import would bring back rows that were truncated or purged since.
+// importOnce imports the SSTables in a table folder of Cassandra, unless the table has imported the same SSTables before. The files of the
+// earlier import may have been compacted away by now, and a second import would bring back rows that were truncated or purged since.
 func (ops *tableOps) importOnce(ctx context.Context, t *schema.Table, dir string, o transfer.ImportOptions) (int, error) {
 	id, err := folder.Identify(ops.opts.FS, dir, t.ID)
 	if err != nil {

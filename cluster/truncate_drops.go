@@ -33,9 +33,9 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 	return list
 }
 
-// remadeSince returns the tables that were dropped and created again WITH the same ID after an epoch of the schema. had reports whether
-// the node had a table at that epoch. A node that skips the changes in between must drop the earlier table first, because the two tables
-// may have nothing but the id in common.
+// remadeSince returns the tables that were dropped and then created again with the same id, after the given epoch of the schema. The
+// callback reports whether the node had a table at that epoch. A node that skips the changes in between must drop the earlier table first,
+// because the two tables may have nothing but the id in common.
 func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (ids []schema.UUID) {
 	if s.Schema.Epoch <= epoch+1 { // a drop and a creation are two changes
 		return nil
@@ -48,8 +48,8 @@ func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (i
 	return ids
 }
 
-// without returns a copy of schema s that lacks some tables and their views, and has the given epoch. Callers pass the epoch that the node
-// had before. A start after a crash then finds again that these tables were recreated, and finishes their drops.
+// without returns a copy of schema s that lacks some tables and their views, and has the given epoch. Callers pass the node's previous
+// epoch. After a crash, the next start then detects again that these tables were recreated, and finishes dropping the earlier ones.
 func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Snapshot {
 	var changes []schema.Change
 	removed := map[schema.UUID]bool{}
@@ -103,7 +103,7 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 	if last == nil {
 		return nil
 	}
-	// The last run may have ended after the metadata log took a snapshot, but before the engine saw the drop in it.
+	// The previous run may have ended when a drop had reached a snapshot of the metadata log, but had not reached the storage engine yet.
 	for id, made := range s.Reused {
 		if last.Had(id) && tr.HasPeers() && s.Generation == last.Generation && tr.events.Records().Drop(id).Epoch < last.Epoch {
 			drops = append(drops, tableevents.Drop{Table: id, Epoch: made - 1, Generation: s.Generation, Exact: false})

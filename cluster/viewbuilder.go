@@ -31,8 +31,8 @@ type viewBuilder struct {
 
 	// noting is held while a view's record in system.built_views is written. It also guards voided.
 	noting sync.Mutex
-	// voided counts, for each view, how often the view was marked as not built. A build does not count if this number has changed while it
-	// ran.
+	// voided counts, for each view, how often the view was marked as not built. If this number changes while a build runs, the build must
+	// run again.
 	voided map[schema.UUID]int
 
 	mu   sync.Mutex             // guards the other maps
@@ -97,8 +97,8 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
-// forgetViews resets the build state of each view that was created after an epoch of the schema with the id of an earlier view. Call it
-// before the engine gets the schema of s, because after that no start would notice that the id was reused.
+// forgetViews resets the build state of each view that reuses the id of an earlier view, and that was created after the given epoch of the
+// schema. Call it before the engine gets the schema of s, because after that no start would notice that the id was reused.
 func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {
 	if len(s.Reused) == 0 {
 		return
@@ -118,7 +118,7 @@ func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch u
 		vb.seen, forgotten = nil, true
 	}
 	if forgotten {
-		// The error is ignored, because a failed commit log accepts no rows of the new view either.
+		// The error is ignored, because a commit log that has failed cannot accept any rows of the new view either.
 		_ = e.Sync()
 	}
 }
@@ -216,7 +216,7 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 }
 
 // fillView derives a view's rows from this node's base rows. If data move between nodes meanwhile, it repeats the work after the move.
-// Streamed rows update no view, and the build on their old owner may not have reached them.
+// That is needed because streaming does not update views, and the node that sent the rows may not have built their view rows yet.
 func (vb *viewBuilder) fillView(ctx context.Context, t *schema.Table) error {
 	for {
 		before := vb.metadata()
@@ -296,7 +296,7 @@ func (vb *viewBuilder) renewViews(t *schema.Table) error {
 		views = []*schema.Table{t}
 	}
 	for _, v := range views {
-		// The truncation syncs this record, so after a crash the next start finishes the build.
+		// The truncation of the view also makes this "not built" record durable. So after a crash the next start builds the view again.
 		vb.voidView(vb.engine, v.ID)
 		err := vb.engine.Truncate(v.ID, nil)
 		if err == nil {

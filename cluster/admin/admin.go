@@ -114,16 +114,16 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
-	// desk gives root and the node's user a secret that replaces a login (see pass.go). It is set before the first request, and is nil if
-	// the endpoint gives out no such secret.
+	// desk is the Unix socket from which root and the node's user fetch a secret that replaces a login (see pass.go). The field is set
+	// before the first request. It is nil if the endpoint gives out no such secret.
 	desk *desk
 	// closing is cancelled when Close begins.
 	closing   context.Context
 	consumers atomic.Int32
 }
 
-// New returns a server that is not serving yet. node must be safe for concurrent use. It implements the interface of each group of verbs,
-// such as Repairer, or is a Parts whose elements implement them.
+// New returns a server that is not serving yet. The argument node must be safe for concurrent use. It must either implement the interface
+// of each group of verbs, such as Repairer, or be a Parts whose elements implement those interfaces.
 func New(node any, o Options) *Server {
 	s := &Server{node: node, opts: o, requests: make(chan struct{}, maxRequests), verbs: map[string]Handler{}}
 	for _, v := range Specs {

@@ -20,7 +20,8 @@ type Archiver interface {
 	SnapshotSSTables(tag string) (SSTables, error)
 	// HoldSnapshot protects the snapshots with a tag from being cleared for the duration d. A duration of 0 ends the protection.
 	HoldSnapshot(tag string, d time.Duration)
-	// HoldTransactions waits until no transaction is running in the cluster, and keeps new transactions from writing until the hold ends.
+	// HoldTransactions pauses the writes to transactional tables in the whole cluster, for the time that h gives. It returns when no
+	// transaction is running.
 	HoldTransactions(ctx context.Context, h Hold) error
 	// OpenSnapshotFile returns a file of a snapshot and its size.
 	OpenSnapshotFile(f SnapshotFile) (io.ReadCloser, int64, error)
@@ -98,7 +99,8 @@ type Tag struct {
 // Hold is the argument of holdtransactions. It identifies a period in which transactional tables accept no writes.
 type Hold struct {
 	ID uint64 `json:"id,string"`
-	// Seconds is the longest time that the hold lasts. A request with 0 ends the hold, and fails if the hold has already ended.
+	// Seconds is the longest time for which writes stay paused. A request with 0 resumes the writes, and fails if they have already
+	// resumed.
 	Seconds int `json:"seconds,omitempty"`
 }
 

@@ -45,8 +45,9 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) bool {
 
 // admitVisitor returns an HTTP status and an error if a request for the console must be refused.
 //
-// A check of the origin alone would not stop DNS rebinding, where a foreign page points its own host name at this machine and so passes as
-// same-origin. Such a page is refused because it lacks the token or, if there is no token, because its Host header is not local.
+// A check of the Origin header alone would not stop DNS rebinding, where a foreign page points its own host name at this machine and so
+// passes as same-origin. Such a page is refused because it lacks the admin token or, if no token is configured, because its Host header is
+// not local.
 func (s *Server) admitVisitor(r *http.Request, v Visitor) (status int, err error) {
 	switch {
 	case s.opts.OnlyTLS && !v.Encrypted:

@@ -29,9 +29,10 @@ type MigrationStep struct {
 	// Keep is "helenus" or "origin". It names the cluster whose value wins if a list or a counter differs between the clusters after the
 	// switch.
 	Keep string `json:"keep,omitempty"`
-	// Force lets the step finish continue without the origin.
+	// Force lets helenus migrate finish go ahead even if the origin cluster cannot be reached.
 	Force bool `json:"force,omitempty"`
-	// FromSnapshots makes the step copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through CQL.
+	// FromSnapshots makes helenus migrate copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through
+	// CQL.
 	FromSnapshots bool `json:"from_snapshots,omitempty"`
 	// AcceptInexact is the operator's consent to switch although some copied rows have state that CQL does not show and that had to be
 	// guessed.
@@ -50,7 +51,7 @@ type Shipment struct {
 	Job    string        `json:"job"`
 	Tables []schema.UUID `json:"tables"`
 	// Spans lists, by keyspace, the token ranges of which the sender is a replica. Any rows that the sender has outside these ranges are
-	// leftovers, which may have been deleted on their real replicas since.
+	// leftovers, and may since have been deleted on their real replicas.
 	Spans map[string][]Span `json:"spans"`
 	// Ring is a hash of this cluster's ring, which must not change before the files are imported.
 	Ring uint64 `json:"ring,string"`

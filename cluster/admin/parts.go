@@ -4,7 +4,8 @@ package admin
 // part that implements that interface carries out the verbs of the group.
 type Parts []any
 
-// partOf returns the part of a node that implements the interface N. A node that is not of the type Parts is its own only part.
+// partOf returns the element of a Parts that implements the interface N. If node is not a Parts, partOf checks whether node itself
+// implements N.
 func partOf[N any](node any) (part N, ok bool) {
 	parts, several := node.(Parts)
 	if !several {

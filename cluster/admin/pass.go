@@ -19,25 +19,28 @@ import (
 // port forwarder for other users. So these two users fetch a secret, the pass, from a Unix socket, on which the kernel identifies the
 // caller. They then send the pass with each HTTP request.
 const (
-	// DeskHeader is the header in each answer that names the abstract Unix socket from which the pass can be fetched.
+	// DeskHeader is an HTTP header in each answer. It names the abstract Unix socket from which root and the node's user can fetch the
+	// secret that replaces a login.
 	DeskHeader = "Helenus-Pass-Socket"
-	// PassHeader carries the pass in a request.
+	// PassHeader is the HTTP header in which a request carries the secret that replaces a login.
 	PassHeader = "Helenus-Pass"
 
 	deskPrefix = "@helenus-admin-"
 	passTime   = 5 * time.Second
-	// maxPass is the maximum length in bytes of the line that the socket sends, which holds the endpoint's address and the pass.
+	// maxPass is the maximum length in bytes of the line that the Unix socket sends. The line holds the endpoint's address and the secret
+	// that replaces a login.
 	maxPass = 256
 )
 
-// desk is the Unix socket that gives the pass to root and to the node's user. Each start of the endpoint creates a new pass.
+// desk is the Unix socket that gives root and the node's user a secret, the pass, which replaces a login. Each start of the endpoint
+// creates a new pass.
 type desk struct {
 	net.Listener
 	name, pass string
 }
 
-// openDesk creates a pass and opens the Unix socket that gives it out. The socket's name is random, so that no other process can bind it
-// first. openDesk returns nil on systems that cannot identify the caller of a Unix socket.
+// openDesk creates the secret that replaces a login, and opens the Unix socket that gives it out. The socket's name is random, so that no
+// other process can bind it first. openDesk returns nil on systems that cannot identify the caller of a Unix socket.
 func openDesk() (*desk, error) {
 	if !namesCallers {
 		return nil, nil
@@ -50,7 +53,7 @@ func openDesk() (*desk, error) {
 	return d, nil
 }
 
-// serve sends the endpoint's address and the pass to each caller that is root or the node's user, until ctx ends.
+// serve sends the endpoint's address and the secret that replaces a login to each caller that is root or the node's user, until ctx ends.
 func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 	defer context.AfterFunc(ctx, func() { _ = d.Close() })()
 	for ctx.Err() == nil {

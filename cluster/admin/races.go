@@ -30,8 +30,9 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 	return whileAble(ctx, s.node, v.Name, v.traits, func(ctx context.Context) (any, error) { return v.inTime(ctx, body) })
 }
 
-// whileAble runs call if the node is in the state that the traits in needs require: not drained and, for the trait reachable, visible to
-// other nodes. A drain that begins meanwhile cancels the call. A verb with neither of these traits always runs.
+// whileAble runs the callback only if the node's state allows the verb. A verb with the trait undrained needs a node that is not drained,
+// and a verb with the trait reachable also needs a node that its peers can see. A drain that begins meanwhile cancels the callback. A verb
+// with neither trait always runs.
 func whileAble[R any](ctx context.Context, node any, name string, needs traits, call func(context.Context) (R, error)) (none R, _ error) {
 	n, ok := partOf[Changer](node)
 	if !ok || needs&(undrained|reachable) == 0 {
@@ -60,8 +61,9 @@ func (n Names) names() Names { return n }
 
 func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
 
-// pastDrops runs call, which carries out a verb. If the call fails, and a table that the arguments name or one of its indexes was dropped
-// or replaced meanwhile, pastDrops runs the call once more. The caller then gets the answer that fits the new schema.
+// pastDrops runs a callback that carries out a verb. If the callback fails, pastDrops checks whether a table named in the arguments, or
+// one of its indexes, was dropped or replaced meanwhile. If so, it runs the callback once more, so that the caller gets the answer that
+// fits the new schema.
 func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	n, changes := partOf[Changer](node)
 	a, names := arguments.(naming)

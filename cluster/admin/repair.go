@@ -166,7 +166,7 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 type RepairSummary struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// Oldest and Newest are the earliest and the latest among the times at which the table's ranges were last repaired, in Unix
+	// Oldest and Newest compare the last repairs of the table's ranges: they are the times of the least and the most recent one, in Unix
 	// milliseconds. 0 means never.
 	Oldest int64 `json:"min_repaired"`
 	Newest int64 `json:"max_repaired"`

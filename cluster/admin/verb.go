@@ -14,8 +14,8 @@ import (
 type traits uint8
 
 const (
-	// harmless marks a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires logins, all
-	// other verbs need one.
+	// harmless marks a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires logins, only
+	// harmless verbs can be called without a login.
 	harmless traits = 1 << iota
 	// logged marks a verb whose calls are logged, because they change something.
 	logged

@@ -97,7 +97,7 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	}
 }
 
-// end finishes a delivery. all says that the node has received every hint.
+// end finishes a delivery of hints to a node. The parameter all is true if the node has received every hint.
 func (k *Keeper) end(id schema.UUID, all bool) {
 	delete(k.sending, id)
 	if !all {

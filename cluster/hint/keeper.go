@@ -43,8 +43,8 @@ type Options struct {
 	// Throttle is hinted_handoff_throttle in bytes per second, shared by all senders to one node. Negative means no
 	// limit.
 	Throttle int64
-	// BufferBytes bounds the hints of all nodes that are not on disk yet. Further hints are dropped. A flush begins
-	// early when a quarter of it is used.
+	// BufferBytes limits the total size of the hints that are not on disk yet, for all nodes together. Further hints are dropped. A flush
+	// begins early when the buffered hints reach a quarter of this limit.
 	BufferBytes int64
 	Disabled    bool // hinted_handoff_enabled: false
 	Log         *slog.Logger
@@ -250,7 +250,8 @@ func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 		}
 	}
 	version := k.opts.Folder.Version()
-	// Do not append to a file that is being delivered. Delivery takes the oldest file first, so that concerns only a node's sole file.
+	// Do not append to a file that is being delivered. Delivery takes the oldest file first, so the newest file is being delivered only if
+	// it is the node's only file.
 	delivering := k.sending[id] && files == 1
 	fresh := f == nil || f.found || f.size >= k.opts.FileBytes || delivering || f.version < version
 	if fresh {

@@ -69,8 +69,8 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 	return nil
 }
 
-// archivedFiles yields the path of each file in restore_directories. If a restore_command is set, it runs the command for each file, and
-// yields the path of the copy that the command has written into the folder named by the parameter to.
+// archivedFiles yields the path of each file in restore_directories. If a restore_command is set, archivedFiles runs the command to copy
+// each file into the given folder, and yields the path of the copy instead.
 func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, dir := range a.RestoreDirs {

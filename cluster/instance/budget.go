@@ -23,14 +23,14 @@ type Budget struct {
 	memtables int64
 	// cache is for cached pages of SSTables.
 	cache int64
-	// sstables is for Bloom filters, index summaries and all else that open SSTables keep in memory. The cache shrinks to make room for
-	// them.
+	// sstables is the memory for Bloom filters, index summaries and everything else that open SSTables keep in memory. The page cache
+	// shrinks to make room for these data.
 	sstables int64
-	// requests is for the messages of requests in flight.
+	// requests is the memory for the messages of client requests in flight.
 	requests int64
-	// work is for the data that requests compute, read and return.
+	// work is the memory for the data that client requests compute, read and return.
 	work int64
-	// large is for large messages while they are being received.
+	// large is the memory for large messages while they are being received.
 	large    int64
 	prepared int64
 	// compactors is how many tables are compacted at once.
@@ -56,12 +56,13 @@ const (
 	compactionPart = 8
 )
 
-// Bounds of the parts.
+// These constants are lower and upper bounds for the sizes in a Budget.
 const (
 	minLimit   = 64 << 20
 	smallLimit = 512 << 20
 	codeSize   = 32 << 20 // the resident part of the binary
-	// maxMemtables also bounds the commit log that a start has to replay, at about 500 MB/s.
+	// maxMemtables limits the memory of all memtables. So it also limits how much commit log a start has to replay, which goes at about
+	// 500 MB/s.
 	maxMemtables = 1 << 30
 	maxCache     = 8 << 30
 	maxRequests  = 256 << 20
@@ -109,7 +110,7 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 		if group > 0 && group < machine {
 			b.limit = group / 4 * 3
 		}
-		// Explicit sizes raise the default limit.
+		// The default memory limit is raised if the sizes that the operator has set explicitly need more.
 		b.limit = max(b.limit, minLimit, fixed+fixed/2)
 	}
 	rest := b.limit - cfg.RowCacheBytes // the row cache is subtracted before dividing
@@ -123,7 +124,8 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 		part(&b.cache, smallCachePart, maxCache)
 	}
 	part(&b.cache, cachePart, maxCache)
-	// If the explicit sizes of memtables and cache exceed their default parts, the excess is subtracted first.
+	// If the operator has given memtables and cache more than their default shares, the excess is subtracted before the share for open
+	// SSTables is computed.
 	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, maxCache), 0))
 	part(&b.requests, requestPart, maxRequests)
 	part(&b.work, workPart, maxWork)
@@ -134,7 +136,8 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 	if b.compactors <= 0 {
 		b.compactors = min(max(runtime.GOMAXPROCS(0), 2), 8, int(max(b.limit/compactionPart/compactionCost, 1)))
 	}
-	// A very small limit cannot spare all of codeSize. That is safe, because the operating system drops pages of code that are not in use.
+	// With a very small memory limit, less than codeSize is set aside for the binary. That is safe, because the operating system drops
+	// pages of code that are not in use.
 	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
 	// The heap limit must leave room for the explicit sizes, or the garbage collector would run all the time.
 	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8))

@@ -98,7 +98,8 @@ func (t *nativeTransport) Start() error {
 	return nil
 }
 
-// connect opens an in-memory connection to the running CQL server, on behalf of a user of the web console at the address from.
+// connect opens an in-memory connection to the running CQL server, on behalf of a user of the web console. The parameter is that user's
+// address.
 func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
 	t.mu.Lock()
 	srv := t.server.Load()

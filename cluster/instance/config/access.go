@@ -111,7 +111,9 @@ func accessSettings() []setting {
 }
 
 // class returns a setting whose value is one of the supported Java classes. The first class is the default. Any other class is an error,
-// because ignoring it would be insecure. use may be nil. It applies the class, and must delete each parameter that it handles, because the
+// because ignoring it would be insecure.
+//
+// The callback applies the chosen class to the Config, and may be nil. It must delete each parameter that it handles, because the
 // remaining parameters are reported as having no effect.
 func class(name string, use func(c *Config, class string, parameters map[string]string) error, supported ...string) setting {
 	s := block(name, func(c *Config, v *yaml.Node) error {

@@ -44,7 +44,8 @@ type Config struct {
 	ReplaceAddress          string // address of a dead node to replace
 	StableName              string
 	StayInDefaultRack       bool
-	// AuthReplicas is the limit up to which the replication factor of system_auth follows the number of nodes. With 0 it is not changed.
+	// AuthReplicas makes the replication factor of system_auth equal to the number of nodes, but at most AuthReplicas. With 0 the
+	// replication factor is left alone.
 	AuthReplicas             int
 	PhiConvictThreshold      float64
 	Internode                Internode
@@ -135,7 +136,7 @@ type Config struct {
 	notices, unused []string
 	// rackDC is the path of the cassandra-rackdc.properties file that was read, or is empty.
 	rackDC string
-	// unnamed lists which of the keys dc and rack that file lacks.
+	// unnamed lists which of the keys dc and rack are missing in cassandra-rackdc.properties.
 	unnamed []string
 }
 

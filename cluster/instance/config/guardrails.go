@@ -34,8 +34,8 @@ func guardrailSettings() (list []setting) {
 	return list
 }
 
-// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. The field system is the number of system keyspaces
-// or tables, which the older setting counted and the guardrail does not.
+// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. The older setting included the system keyspaces or
+// tables in its count, and the guardrail does not. The field named system holds that difference.
 var oldGuardrails = map[string]struct {
 	name, unit string
 	system     int

@@ -18,7 +18,8 @@ import (
 //go:embed ignored.txt
 var ignoredText string
 
-// A paragraph of ignored.txt begins with a mark. The ordinary mark is '-', and these two marks have special meanings.
+// Each paragraph of ignored.txt begins with a character that classifies its settings. The ordinary character is '-', and the two below
+// have special meanings.
 const (
 	// markSafety marks settings that cause a warning even if they have Cassandra's default value.
 	markSafety = '!'
@@ -57,7 +58,7 @@ func groupOf(name string) ignoredGroup {
 			return g
 		}
 	}
-	// Only system_views.settings has such a name. In cassandra.yaml the option belongs in a block.
+	// Names of the form block_option appear only in system_views.settings. In cassandra.yaml the option is nested in its block.
 	if block, _, ok := strings.Cut(name, "_options_"); ok {
 		return ignoredGroup{instead: "set it in the block " + block + "_options"}
 	}
