@@ -53,7 +53,7 @@ func (m *Messenger) enter(c net.Conn) bool {
 	return true
 }
 
-// crowd returns the index of the first connection from the remote IP address that has the most connections.
+// crowd finds the remote IP address that has the most connections, and returns the index of its first connection.
 func crowd(all []net.Conn) (first int) {
 	machine := func(c net.Conn) netip.Addr {
 		a, _ := c.RemoteAddr().(*net.TCPAddr)
@@ -177,7 +177,7 @@ func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err
 	return true, nil
 }
 
-// isOther reports whether a host other than the given one has the peer's address.
+// isOther reports whether the peer's address belongs to another host than the given one.
 func (p *peer) isOther(host [16]byte) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

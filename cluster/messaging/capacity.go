@@ -57,7 +57,8 @@ func (c *capacity) give(n int64) {
 	c.used -= n
 }
 
-// turnstile queues the connections that wait for receive capacity. It admits those whose requests fit, in the order of their arrival.
+// turnstile queues the connections that wait for room in the receive queues. It admits a connection when there is room for its request, in
+// the order of arrival.
 type turnstile struct {
 	waiting atomic.Int32
 	mu      sync.Mutex // guards queue
@@ -70,8 +71,8 @@ type turn struct {
 	in  chan struct{}
 }
 
-// wait calls try now and whenever capacity is released, and returns true as soon as try does. It returns false if done is closed first.
-// try is called under the turnstile's lock.
+// wait calls the callback at once, and again whenever capacity is released. It returns true as soon as the callback does, and false if the
+// channel is closed first. The callback runs under the turnstile's lock.
 func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	me := &turn{try: try, in: make(chan struct{})}
 	t.mu.Lock()
@@ -94,7 +95,7 @@ func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 			return false
 		}
 	}
-	// The waiter was admitted while done was being closed.
+	// The connection got its capacity just as the wait was being cancelled.
 	return true
 }
 

@@ -39,8 +39,8 @@ type decoder struct {
 	within bool
 }
 
-// next returns the next message and the number of bytes consumed. After errMore, the caller adds bytes and calls again.
-// Consumed bytes must not change before errMore. Any other error is fatal for the stream.
+// next returns the next message and the number of input bytes that it has consumed. After the error errMore, the caller adds bytes and
+// calls again. The caller must not change the consumed bytes until next has returned errMore. Any other error is fatal for the stream.
 func (d *decoder) next(in []byte) (m message, n int, err error) {
 	for len(d.frame) == 0 {
 		payload, k, whole, err := d.open(in[n:])
@@ -72,8 +72,8 @@ func (d *decoder) next(in []byte) (m message, n int, err error) {
 	return m, n, nil
 }
 
-// open checks the frame at the start of in. It returns the frame's payload without the clock, the frame's size on the wire, and whether
-// the frame holds whole messages.
+// open checks the frame at the start of the input. It returns the frame's payload without the sender's clock, the frame's size on the
+// wire, and whether the frame holds whole messages.
 func (d *decoder) open(in []byte) (payload []byte, n int, whole bool, err error) {
 	if len(in) < frameHeader {
 		d.need = frameHeader
@@ -107,7 +107,7 @@ func (d *decoder) open(in []byte) (payload []byte, n int, whole bool, err error)
 	return payload[clockSize:], n, v>>34&1 != 0, nil
 }
 
-// unpack decompresses a payload whose uncompressed size is raw bytes.
+// unpack decompresses a payload, given its uncompressed size in bytes.
 func (d *decoder) unpack(payload []byte, raw int) ([]byte, error) {
 	if cap(d.scratch) < raw {
 		d.scratch = make([]byte, min(max(raw, 2*cap(d.scratch)), maxPayload))

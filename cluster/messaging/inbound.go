@@ -19,7 +19,7 @@ type inbound struct {
 	// member is set if the peer belongs to this node's cluster.
 	member bool
 	r      reader
-	// count holds the statistics since the last flush, which adds them to total.
+	// count holds the statistics since the connection last wrote its replies. They are then added to the field total.
 	count InboundStats
 	now   int64 // a recent clock reading, for deadlines
 
@@ -85,7 +85,8 @@ func (c *inbound) run() error {
 // take dispatches a message by its kind.
 func (c *inbound) take(m *message) error {
 	if m.kind != kindRequest {
-		// This is a reply that was too large for the lane of its request.
+		// This is a reply to one of this node's own requests. It was too large for the request's connection, so the peer has sent it on
+		// its own connection for large messages.
 		c.p.answer(m, c.now)
 		return nil
 	}
@@ -191,7 +192,7 @@ func (c *inbound) release() {
 	c.mu.Unlock()
 }
 
-// await waits until ok succeeds in reserving capacity.
+// await waits until the callback has succeeded in reserving capacity.
 func (c *inbound) await(ok func() bool) error {
 	c.flush()
 	begun := c.m.clock()

@@ -28,8 +28,8 @@ type Limits struct {
 }
 
 // Within returns the limits for a node that may use the given number of bytes of memory. Each queue size that is not set becomes a
-// fraction of the memory, but no more than its default. A peer's reserve is as large as the memory for clients' requests, so those
-// requests alone cannot fill it.
+// fraction of the memory, but no more than its default. The reserve for one peer is as large as the memory for all clients' requests, so
+// those requests alone cannot fill it.
 func (l Limits) Within(memory int64) Limits {
 	usual := Limits{}.withDefaults()
 	own, peer, all := min(memory/64, usual.Send), min(memory/8, usual.SendPeer), min(memory/4, usual.SendAll)

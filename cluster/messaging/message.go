@@ -22,7 +22,7 @@ import (
 type Message struct {
 	Verb Verb
 	// To is the host id of the receiver. The request is not sent if another host has the address. If To is zero, the receiver must be the
-	// host that Options.HostAt names. The exception is a verb that non-members may use too, which then goes to whichever host has the
+	// host that Options.HostAt names, unless the verb is open to nodes outside the cluster. Such a request goes to whichever host has the
 	// address.
 	To [16]byte
 	// Body must not be changed after the message is sent.

@@ -60,9 +60,9 @@ type Messenger struct {
 	stats    stats
 	patience atomic.Pointer[Patience]
 
-	// began is the time from which the method clock counts.
+	// began is the zero point of Messenger.clock.
 	began time.Time
-	// ticked is the value of clock when the ticker last ran.
+	// ticked is the result of Messenger.clock when the periodic deadline check last ran.
 	ticked atomic.Int64
 	// send and receive are the reserves that all peers share.
 	send, receive reserve
@@ -153,9 +153,9 @@ func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	}
 }
 
-// Call sends a request to a peer, or passes it to this node's own handler if to is this node's address. done is called exactly once, from
-// another goroutine, and must not block. A nil done means that no answer is wanted. The error is a *Failure, ErrTimeout or ErrUnreachable,
-// or wraps one of them.
+// Call sends a request to a peer, or passes it to this node's own handler if the address is this node's own. done is called exactly once,
+// from another goroutine, and must not block. A nil done means that no answer is wanted. The error is a *Failure, ErrTimeout or
+// ErrUnreachable, or wraps one of them.
 func (m *Messenger) Call(to netip.AddrPort, msg Message, done func(reply []byte, err error)) {
 	if to == m.opts.Address {
 		m.callSelf(&msg, done)

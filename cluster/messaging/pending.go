@@ -95,7 +95,7 @@ func (p *pending[T]) remove(at uint32) T {
 	return value
 }
 
-// expire removes the expired values and appends them to over.
+// expire removes the values whose deadline has passed, and appends them to the given slice.
 func (p *pending[T]) expire(now int64, over []T) []T {
 	last := now / int64(wheelStep)
 	if p.count > 0 {

@@ -97,8 +97,8 @@ func (r *reader) fill() error {
 	}
 	r.w += n
 	r.now = r.m.clock()
-	// If the read returned at once, the data may have been waiting since the previous read. Data may also have been waiting while the
-	// whole process was paused, which shows as a late ticker.
+	// Work out for how long the socket went unread. If the read returned at once, the data may have been waiting since the previous read.
+	// Data may also have been waiting while the whole process was paused, which shows as a delay of the Messenger's periodic timer.
 	r.away = 0
 	if r.now-asked < int64(time.Millisecond) {
 		r.away = time.Duration(asked - last)

@@ -20,8 +20,8 @@ func (c *inbound) answer(id uint64, body []byte, err error) {
 	}
 }
 
-// reply sends an answer. A large one uses this node's outbound large lane if possible, so that it does not delay small
-// ones.
+// reply sends an answer. If possible, a large answer goes over this node's own outbound connection for large messages, so that it does not
+// delay small answers.
 func (c *inbound) reply(s *served, body []byte, err error) {
 	o := outgoing{
 		header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, to: c.host,

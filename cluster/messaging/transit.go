@@ -17,8 +17,9 @@ type transit struct {
 	until int64
 }
 
-// late returns how long a frame was queued. sent is the sender's clock in microseconds, which wraps around. now is the receiver's clock in
-// nanoseconds. The result is capped at away, the time for which the socket went unread, because the sender's clock may have stalled.
+// late returns how long a frame was queued. Its parameters are the sender's clock in microseconds, which wraps around, the receiver's
+// clock in nanoseconds, and the time for which the socket went unread. The result is capped at that last time, because the sender's clock
+// may have stalled.
 func (t *transit) late(sent uint32, now int64, away time.Duration) time.Duration {
 	d := uint32(now/1000) - sent
 	switch {

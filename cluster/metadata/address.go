@@ -34,8 +34,8 @@ func (p place) displaced() place {
 
 func placeOf(n *ring.Node) place { return place{n.Internode, n.Native} }
 
-// at returns a copy of the state in which each node has the addresses at which it was found. It returns s itself if no address changes. No
-// two entries of found may have the same internode address.
+// at returns a copy of the state in which each node has the addresses that the map gives for it. It returns s itself if no address
+// changes. No two entries of the map may have the same internode address.
 func (s *State) at(found map[schema.UUID]place) *State {
 	nodes, taken := s.Topology.Nodes(), map[netip.AddrPort]bool{}
 	for _, n := range nodes {

@@ -33,8 +33,8 @@ type Command struct {
 	Migration *MigrationChange `json:"migration,omitempty"`
 }
 
-// change is the effect of a command. Its method apply edits a shallow copy of the state, so it must replace shared parts instead of
-// modifying them. If apply returns an error, the state stays unchanged and the proposer gets the error.
+// change is the effect of a command. Its method apply edits a shallow copy of the state, so it must replace the maps and slices that it
+// changes instead of modifying them. If apply returns an error, the state stays unchanged and the proposer gets the error.
 type change interface {
 	fmt.Stringer
 	apply(next *State) error

@@ -36,8 +36,8 @@ type card struct {
 }
 
 // precedes reports whether the process described by c started before another process with the same host id. The later process then runs
-// from a copy of the folder. The two may be on machines with different clocks, so their uptimes decide. Their start times decide only if
-// the uptimes are unknown, or so close that network delay could explain the difference.
+// from a copy of the node's folder. The two may be on machines with different clocks, so their uptimes decide. Their start times decide
+// only if the uptimes are unknown, or so close that network delay could explain the difference.
 func (c *card) precedes(other *card) bool {
 	switch {
 	case c == nil:
@@ -66,8 +66,8 @@ type discovery struct {
 	Format format.Version `json:"format,omitempty"`
 
 	Card *card `json:"card,omitempty"`
-	// Seen is the caller's latest beat (a time at which the caller ran) that the answering node knows of. Twin is set if a process with
-	// the caller's host id started earlier and still answers at that address.
+	// Seen is the latest time at which the answering node knows the caller to have run. Twin is set if another process with the caller's
+	// host id started earlier and still runs. It is the address of that process.
 	Seen int64          `json:"seen,omitempty"`
 	Twin netip.AddrPort `json:"twin,omitzero"`
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// If the log has only one voter, that node commits entries even while all other nodes are down. It then cannot know that it runs from an
-// older copy of its folder, and its log forks from the logs of the other nodes. Raft cannot repair a fork, so a new generation of the log
-// is started. It starts from the other nodes' state, unless the voter has seen more schema changes and at least as many nodes.
+// If the log has only one voter, that voter commits entries even while all other nodes are down. If it was started from an older copy of
+// its folder, it cannot notice that, and its log forks from the logs of the other nodes. Raft cannot repair a fork, so a new generation of
+// the log is started. The new generation starts from the other nodes' state, unless the voter has seen more schema changes and at least as
+// many nodes.
 
 // witnessed records whether another member has confirmed, since this node started, that this node's folder is not an older copy. A node
 // that has no peers does not save that to disk.
@@ -25,7 +26,7 @@ func (m *Machine) witnessed(is bool) {
 	switch m.life.Unwitnessed = !is; {
 	case len(m.state.Topology.Nodes()) < 2:
 	case is:
-		// The error is ignored, because the next beat saves the file again and reports a failure.
+		// The error is ignored, because the file is saved again periodically, and that save reports a failure.
 		_ = m.life.save()
 	default:
 		m.persist(m.life.save)

@@ -132,10 +132,9 @@ func (m *Machine) candidates() map[uint64]bool {
 	return are
 }
 
-// wantedVoters picks the voters: one in a cluster of up to two nodes, three in a cluster of up to four nodes, and otherwise five. It
+// wantedVoters picks the Raft voters: one in a cluster of up to two nodes, three in a cluster of up to four nodes, and otherwise five. It
 // spreads them over data centers and racks, prefers current voters, and always keeps the leader. A voter that has been silent for too long
-// (missed) keeps its vote only while no candidate can replace it. If five voters would have to include such a silent voter, only three are
-// picked.
+// keeps its vote only while no candidate can replace it. If five voters would have to include such a silent voter, only three are picked.
 func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate func(id uint64) bool) []uint64 {
 	var left []*ring.Node
 	present := 0
@@ -155,7 +154,7 @@ func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate fu
 		count = 3
 	}
 	dcs, racks := map[string]int{}, map[[2]string]int{}
-	// better compares two candidates for the next vote.
+	// better compares two nodes as candidates for the next voter.
 	better := func(a, b *ring.Node) int {
 		flag := func(ok bool) int {
 			if ok {

@@ -122,8 +122,8 @@ func (m *Machine) enter(s *search, c *census) {
 	}
 }
 
-// named returns the nodes that this node may be meant to replace. With --replace-address, these are the node at that address and the
-// displaced nodes that had it before. Without that flag, they are the nodes that have this node's stable name.
+// named returns the nodes that this node may be meant to replace. With --replace-address, these are the node at that address and the nodes
+// that have lost that address to another node. Without the flag, they are the nodes that have the same Options.StableName as this node.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
 	if !at.IsValid() {
@@ -144,8 +144,8 @@ func (m *Machine) named(c *census) (all []schema.UUID) {
 	return all
 }
 
-// earlierAttempt looks for a node that began to join, no longer answers, and blocks this node's join. Such a node has this node's address,
-// is the node that this node should replace, or was replacing that same node.
+// earlierAttempt looks for a node that began to join, no longer answers, and blocks this node's join. It blocks the join in three cases:
+// it has this node's address, it is the node that this node should replace, or it was itself replacing that node.
 func (m *Machine) earlierAttempt(c *census) (schema.UUID, bool) {
 	named := m.named(c)
 	for _, j := range c.Joiners {
@@ -192,7 +192,7 @@ func (m *Machine) notAccepted(s *search, seed netip.AddrPort, err error) {
 }
 
 func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
-	// The log has arrived in the meantime, and it lists this node.
+	// The leader has sent the metadata log in the meantime, and the log lists this node as a member.
 	if m.self() != nil {
 		s.done(nil)
 		return
@@ -210,7 +210,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 	m.env.Call(seed, messaging.Message{Verb: messaging.LogPropose, Body: b, Timeout: joinTimeout}, func(b []byte, err error) {
 		var o Outcome
 		switch {
-		// The log arrived before the answer, so the join is already complete.
+		// The metadata log arrived before the seed's answer, so the join is already complete.
 		case m.joined == nil:
 		case err != nil || json.Unmarshal(b, &o) != nil:
 			m.joined = nil

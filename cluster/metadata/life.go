@@ -33,8 +33,8 @@ const (
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Strided is set if the beats from To up to the next gap are multiples of beatStride apart. Older versions did not space their beats
-	// in this way.
+	// Strided is set if the times that the node has saved as proof that it ran (its beats), from To up to the next gap, are multiples of
+	// beatStride apart. Older versions did not space their beats in this way.
 	Strided bool `json:"strided,omitempty"`
 }
 
@@ -50,7 +50,8 @@ type history struct {
 
 func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
-// lacks reports whether a beat lies outside this history, which means that the node made it while running from another copy of the folder.
+// lacks reports whether this history does not cover a time at which the node is known to have run. That means that the node was then
+// running from another copy of its folder.
 func (h *history) lacks(beat int64) bool {
 	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
 		return true
@@ -102,12 +103,12 @@ type life struct {
 	started time.Time
 	// wall is the time of the wall clock at the start of this run, in Unix microseconds.
 	wall int64
-	// beating is set once this run has made a beat.
+	// beating is set once this run has saved a time as proof that the node runs.
 	beating bool
 }
 
-// openLife reads the file LifeName. A file that is damaged or belongs to another node is treated as missing. The peers' answers then
-// reveal the folder as an older copy.
+// openLife reads the file that records when this node ran (LifeName). A file that is damaged or belongs to another node is treated as
+// missing. The peers then remember runs that the node does not, so it treats its folder as an older copy.
 func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, error) {
 	l := &life{fs: fsys, path: path.Join(dir, LifeName)}
 	b, err := l.read()
@@ -173,8 +174,8 @@ func (l *life) beat(now time.Time, random *rand.Rand) error {
 	return nil
 }
 
-// lose records that the folder is an older copy, because its history lacks the given beat. It also extends the history to cover that beat,
-// so that the same loss is not detected again.
+// lose records that the node's folder is an older copy, because its history lacks the given time at which the node ran. It also extends
+// the history to cover that time, so that the same loss is not detected again.
 func (l *life) lose(beat int64) error {
 	l.Gaps = slices.DeleteFunc(slices.Clone(l.Gaps), func(g span) bool { return g.has(beat) })
 	l.Lost, l.Relearn, l.Beat, l.beating = true, true, max(l.Beat, beat, l.began), false
@@ -187,8 +188,8 @@ func (l *life) lose(beat int64) error {
 	return l.save()
 }
 
-// lackLog records that the node must relearn the log from its peers, because the folder has a state but no log, and the node may have had
-// a log before.
+// lackLog records that the node must copy the metadata log from its peers. It is for a folder that has a state but no log, although the
+// node may have had a log before.
 func (l *life) lackLog() error {
 	if l.Relearn && l.Silent != 0 {
 		return nil
@@ -197,8 +198,8 @@ func (l *life) lackLog() error {
 	return l.save()
 }
 
-// see records a peer's latest beat. If the peer's history lacks the beat that was recorded before, that earlier beat is kept, because the
-// peer still has to learn from it that its folder is an older copy.
+// see records the latest time at which a peer is known to have run. If the peer's own history does not cover the time that was recorded
+// before, see keeps that earlier time instead. The peer still has to learn from it that its folder is an older copy.
 func (l *life) see(peer schema.UUID, h *history) {
 	if !h.lacks(l.Seen[peer]) {
 		l.Seen[peer] = h.Beat

@@ -150,8 +150,8 @@ func (l *Log) Recover() error {
 	return nil
 }
 
-// recovered returns the snapshot with which the next generation of the log begins. It holds the state s, and names the node that owns d as
-// the only voter.
+// recovered returns the snapshot with which the next generation of the log begins. The snapshot holds the state s, and its only voter is
+// the node whose log file is d.
 func recovered(s *State, d *disk) (*raftpb.Snapshot, error) {
 	next := *s
 	next.Generation++

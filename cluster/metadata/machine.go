@@ -100,12 +100,13 @@ type Machine struct {
 	node   *raft.RawNode
 	state  *State // nil until the node has a cluster
 	leader uint64
-	// members is the Raft membership as of the index applied, which is the index of the last entry that was applied.
+	// members is the Raft membership after the last entry that was applied. The field applied is the index of that entry.
 	members *raftpb.ConfState
 	applied uint64
 	// alone is set if this node has always been the only member. All its entries are then committed.
 	alone bool
-	// quiet counts the ticks since the leader's last message. An election starts when quiet reaches patience.
+	// quiet counts the ticks since the leader's last message. An election starts when that count reaches the timeout in the field
+	// patience.
 	quiet, patience int
 	ticking         bool
 	// lastSeen counts, on the leader, the ticks since each member's last message.
@@ -113,7 +114,8 @@ type Machine struct {
 	// reshaped is the highest index that may hold a membership change. The next change must wait until that index is
 	// applied, or Raft turns it into an empty entry.
 	reshaped uint64
-	// leaving counts, on the leader, the runs of govern since each member left the cluster.
+	// leaving is used on the leader. For each member that has left the cluster, it counts how often the method govern has checked the Raft
+	// membership since then.
 	leaving map[uint64]int
 	// governed is set if nothing has changed since the method govern last checked the Raft membership.
 	governed bool
@@ -131,12 +133,13 @@ type Machine struct {
 	// broken is set after a failure that retrying cannot fix. The node then takes no further part in the log.
 	broken error
 	stall  stall
-	// running is set while the method ready runs.
+	// running is set during a call of Machine.ready, so that nested calls can be detected.
 	running bool
 
 	life *life
 	roll *roll
-	// view caches the result of View: the state viewed, with the addresses at which the nodes were last found.
+	// view caches the result of the method View, which is the metadata with the addresses at which the nodes were last found. viewed is
+	// the State from which that result was computed. The cache is valid while viewed is still the current State.
 	view, viewed *State
 	searching    *search // nil unless the node was new at its start
 	// founded is set if this run of the node founded the cluster.
@@ -231,7 +234,7 @@ func (m *Machine) startRaft() error {
 		Logger: raftLogger{m.opts.Log},
 	})
 	m.patience = m.drawPatience()
-	// Drop the steps that wait for the disk, because they belong to the previous Raft instance.
+	// Drop the pending disk writes, because they belong to the previous Raft instance.
 	m.stall.steps = nil
 	return err
 }
@@ -363,7 +366,7 @@ func (m *Machine) ready() {
 	m.startTicking()
 }
 
-// handle sends the messages of a raft.Ready and applies its committed entries. The method keep must have persisted the Ready first.
+// handle sends the messages of a raft.Ready and applies its committed entries. Machine.keep must have written the Ready to disk first.
 func (m *Machine) handle(rd raft.Ready) error {
 	if rd.SoftState != nil && rd.Lead != m.leader {
 		m.leader = rd.Lead
@@ -455,7 +458,7 @@ func (m *Machine) install(s *raftpb.Snapshot) error {
 	if err := m.restore(s); err != nil {
 		return err
 	}
-	// The snapshot has newer addresses.
+	// Forget the addresses from which members have sent messages, because the snapshot has newer addresses.
 	clear(m.heard)
 	m.publish(old, eventsBetween(old, m.state))
 	for _, o := range m.state.outcomes.all() {

@@ -45,8 +45,8 @@ type Migration struct {
 	Login  schema.UUID `json:"login,omitzero"`
 	// Held makes clients' writes wait on all nodes, for example while the two clusters swap the deciding role.
 	Held bool `json:"held,omitempty"`
-	// Pass numbers the comparisons of all rows. It is incremented whenever the two clusters may differ in rows that no node is tracking,
-	// which starts a new comparison.
+	// Pass is the number of the current comparison of all rows in the two clusters. It is incremented whenever the clusters may differ in
+	// rows that no node is tracking, which starts a new comparison.
 	Pass uint64 `json:"pass,omitempty"`
 	// Ring is a hash of the ring by which the nodes have divided the work of copying and comparing.
 	Ring uint64 `json:"ring,omitempty"`
@@ -88,8 +88,8 @@ type Migration struct {
 
 // SnapshotCopy tracks a copy that is made from snapshots of the SSTables on the origin's nodes.
 type SnapshotCopy struct {
-	// Tag is the name that the snapshots must have. It is "" until the Tables have been emptied in this cluster and every write is
-	// mirrored. So a snapshot with this name contains every write that the mirror has not brought here.
+	// Tag is the name that the snapshots must have. It is "" until the Tables have been emptied in this cluster and every write goes to
+	// both clusters. So a snapshot with this name contains every write that has not reached this cluster directly.
 	Tag    string        `json:"tag,omitempty"`
 	Tables []schema.UUID `json:"tables"`
 	// Nodes lists the origin's nodes at the time when Tag was chosen. Unsent holds the addresses of the nodes that have not sent their

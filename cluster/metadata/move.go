@@ -75,7 +75,8 @@ type Lost struct {
 	Successor schema.UUID `json:"successor,omitzero"`
 	// Forced removes the node without copying its ranges.
 	Forced bool `json:"forced,omitempty"`
-	// Final is set once a move has switched its reads without the node. The node must then never come back.
+	// Final is set once a move has switched its reads to the new replicas without waiting for the dead node. That node must then never
+	// come back.
 	Final bool `json:"final,omitempty"`
 }
 
@@ -181,8 +182,8 @@ func (m *Motion) UncleanSince(node schema.UUID) uint64 {
 
 func switched(m *Move) bool { return m.Phase >= Switched }
 
-// arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the ring in
-// which each running move is on the other side of its switch.
+// arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the
+// opposite ring for each running move: it has the new tokens if reads still use the old ones, and the old tokens if reads have switched.
 func (s *State) arrange(nodes []*ring.Node) {
 	for i := 0; invariant.Enabled && i < len(nodes); i++ {
 		for _, other := range nodes[:i] {
@@ -197,8 +198,7 @@ func (s *State) arrange(nodes []*ring.Node) {
 	s.Topology, s.other = s.ringOf(nodes, switched), other
 }
 
-// ringOf builds a ring from the nodes. A move for which done returns true is treated as complete, and every other move is treated as not
-// begun.
+// ringOf builds a ring from the nodes. The callback says which moves to treat as complete. Every other move is treated as not begun.
 func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology {
 	for _, m := range s.Moves {
 		for _, c := range m.Tokens {
@@ -220,7 +220,8 @@ func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology
 
 func sameNode(a, b *ring.Node) bool { return a == b || reflect.DeepEqual(a, b) }
 
-// edited returns a copy of nodes in which edit has been applied to a copy of the node with the given id.
+// edited returns a copy of the list of nodes, in which the callback has changed the node with the given id. The callback works on a copy
+// of that node.
 func edited(nodes []*ring.Node, id schema.UUID, edit func(*ring.Node)) []*ring.Node {
 	nodes = slices.Clone(nodes)
 	for i, n := range nodes {

@@ -131,9 +131,9 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	return nil
 }
 
-// doubts reports whether a Raft message must be dropped because this node's folder may be an older copy. The node takes part in an
-// election only with peers that have answered its Discover request, because the answer would reveal an older copy. A leader's commit index
-// beyond the end of this node's log also proves that the node has lost entries.
+// doubts reports whether a Raft message must be dropped because this node may have been started from an older copy of its folder. The node
+// takes part in an election only with peers that have answered its Discover request, because their answer would reveal such a copy. A
+// leader's commit index beyond the end of this node's log also proves that the node has lost entries.
 func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 	switch msg.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote, raftpb.MsgPreVoteResp, raftpb.MsgVoteResp:
@@ -185,7 +185,7 @@ func (m *Machine) tick() {
 	}
 	if m.leader == m.id {
 		for _, ids := range [][]uint64{m.members.GetVoters(), m.members.GetLearners()} {
-			// This also counts for members that have never answered this leader.
+			// Count one more tick of silence for every member, including the members from which this leader has never received a message.
 			for _, id := range ids {
 				m.lastSeen[id]++
 			}

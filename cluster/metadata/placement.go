@@ -64,8 +64,8 @@ type Shifts map[string][]ring.Shift
 // Shifts returns the ranges whose replicas a move changes.
 func (s *State) Shifts(m *Move) Shifts { return s.shifts(m, switched) }
 
-// shifts returns the ranges whose replicas the move m changes. It treats each other move as complete if done returns true for it, and
-// otherwise as not begun.
+// shifts returns the ranges whose replicas the move m changes. The callback says which other moves to treat as complete. The remaining
+// moves are treated as not begun.
 func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	if m.Keyspace != "" {
 		return Shifts{m.Keyspace: s.between(s.Topology, s.Topology, s.Placed[m.Keyspace], m.Replication)}
@@ -84,8 +84,7 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	return out
 }
 
-// between returns the ranges whose replicas differ between the ring before, with the replication from, and the ring after, with the
-// replication to.
+// between returns the ranges whose replicas change when a keyspace goes from one ring and replication to another ring and replication.
 func (s *State) between(before, after *ring.Topology, from, to map[string]string) []ring.Shift {
 	// Errors are ignored here, because Placement reports a strategy that cannot be parsed.
 	x, _ := ring.ParseStrategy(from)
@@ -123,7 +122,7 @@ func (s *State) ShiftsBy(c schema.Change) Shifts {
 	return Shifts{ks.Name: s.between(s.Topology, s.Topology, s.replication(ks), to)}
 }
 
-// Nodes returns the nodes that the function role selects from any of the shifts, sorted by ID and without duplicates.
+// Nodes returns the nodes that the callback selects from any of the changing ranges, sorted by ID and without duplicates.
 func (all Shifts) Nodes(role func(*ring.Shift) []*ring.Node) (out []*ring.Node) {
 	for _, list := range all {
 		for i := range list {

@@ -16,13 +16,13 @@ import (
 type Placements struct {
 	state    *State
 	distinct []*ring.Placement
-	// The values of byKeyspace and byReplication are indexes into distinct plus 1, so that 0 means no entry.
+	// The values of byKeyspace and byReplication are positions in the slice distinct, counted from 1, so that 0 means no entry.
 	byKeyspace    persistent.Map[string, int]
 	byReplication map[string]int
 }
 
-// Placements returns the placements of all keyspaces in s. self is the only replica of keyspaces that use LocalStrategy. Placements that
-// are still valid are reused from old, which may be the zero value.
+// Placements returns the placements of all keyspaces in s. The given node is the only replica of keyspaces that use LocalStrategy. The
+// second parameter holds earlier placements, which are reused if they are still valid. It may be the zero value.
 func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) {
 	p := Placements{state: s, byReplication: map[string]int{}}
 	var known persistent.Map[string, *schema.Keyspace]

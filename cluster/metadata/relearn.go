@@ -41,9 +41,9 @@ type position struct {
 	at netip.AddrPort
 }
 
-// reunion describes a generation of the log that was started because no node had a log. Silent holds, by Raft id, the time since which
-// each node had been out of Raft at that moment. A node that has stayed out of Raft ever since cannot have forgotten a vote or an entry of
-// that generation.
+// reunion describes a generation of the log that was started because no node had a log. Its field Silent holds, by Raft id, when each node
+// had stopped taking part in Raft. A node that has stayed out of Raft since that time cannot have forgotten a vote or an entry of this
+// generation.
 type reunion struct {
 	Generation uint64           `json:"generation"`
 	Silent     map[uint64]int64 `json:"silent"`
@@ -109,8 +109,8 @@ func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 // silent reports whether this node must stay out of Raft for now.
 func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 
-// older handles the discovery that this node's folder is an older copy, and starts to relearn the log. beat is a time at which the node
-// ran but which the folder does not cover, or 0 if no such time is known.
+// older handles the discovery that this node's folder is an older copy, and starts to copy the log from the peers. The parameter is a time
+// at which the node ran but which the folder does not record, or 0 if no such time is known.
 func (m *Machine) older(beat int64) {
 	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
 	// A failure to save is not fatal, because after a crash the peers reveal the older copy again.
@@ -179,8 +179,8 @@ func (m *Machine) relearn(round int) {
 	}
 }
 
-// conclude ends a round of relearning. If this node now has the most advanced log, and has heard from enough voters, it takes part in Raft
-// again. Otherwise conclude schedules another round.
+// conclude ends one attempt to copy the log from the peers. If this node now has the most advanced log, and has heard from enough voters,
+// it takes part in Raft again. Otherwise conclude schedules another attempt.
 func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	// The nodes may be in different generations of the log, if they were restored from snapshots that were taken at different times.
 	all := append(heard, m.position())
@@ -304,7 +304,8 @@ func (m *Machine) adopt(round int, p *position) bool {
 	if p.Generation == m.state.Generation {
 		term = max(term, m.disk.hard.GetTerm())
 	}
-	// This node has applied more entries than the other node, and its state must not go back. So keep the own state as the snapshot.
+	// This node has applied more entries than the other node, and its state must not go back. So use this node's own state as the
+	// snapshot.
 	if p.Generation == m.state.Generation && p.Applied < m.applied {
 		own, err := m.ownLog()
 		if err != nil {
@@ -320,8 +321,8 @@ func (m *Machine) adopt(round int, p *position) bool {
 	return true
 }
 
-// rebase restarts Raft from a snapshot and the entries after it. It records that the node has voted for itself in term, so that the node
-// cannot vote for another node in that term.
+// rebase restarts Raft from a snapshot and the entries after it. It records that the node has voted for itself in the given term, so that
+// the node cannot vote for another node in that term.
 func (m *Machine) rebase(log *raftpb.Message, term uint64) error {
 	if len(log.GetSnapshot().GetData()) == 0 {
 		return errors.New("a log without a state")

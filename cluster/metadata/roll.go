@@ -18,8 +18,8 @@ const (
 	// callEvery is how often a missing member is called. A node with an empty folder listens for such calls before it founds a new
 	// cluster.
 	callEvery = 100 * time.Millisecond
-	// maxCalls limits the calls in one tick. witnesses is the number of members to which a node reports each beat, its periodic proof that
-	// it runs.
+	// maxCalls limits the Discover requests in one tick. witnesses is the number of members to which a node periodically reports that it
+	// is running.
 	maxCalls, witnesses = 8, 3
 	// openingTime limits the first round of calls after a start. That round may take several calls in a row, because each answer can name
 	// more addresses.
@@ -46,8 +46,8 @@ type roll struct {
 	met map[uint64]bool
 	// busy holds the addresses that were called a moment ago. The value is true if the address must be called again afterwards.
 	busy map[netip.AddrPort]bool
-	// aliases holds the addresses, such as seeds, at which a member has answered that gives a different address as its own. It is cleared
-	// at each beat.
+	// aliases holds the addresses, such as seeds, at which a member has answered although it advertises a different address. The set is
+	// cleared periodically, every beatEvery.
 	aliases map[netip.AddrPort]bool
 	// opened is the callback for the end of the first round, and is nil once that round is over. calls counts the calls that are under
 	// way.
@@ -111,7 +111,8 @@ func (r *roll) finishOpening() {
 	done(r.m.halted)
 }
 
-// start begins the periodic beats and the search for missing members. It does nothing until the cluster has other nodes.
+// start begins to record and report periodically that this node runs, and to search for missing members. It does nothing until the cluster
+// has other nodes.
 func (r *roll) start() {
 	if r.ticking || r.opening() || r.m.opts.NoPeers || r.m.self() == nil || len(r.m.state.Topology.Nodes()) < 2 {
 		return
@@ -163,7 +164,7 @@ func (r *roll) missing() (at []netip.AddrPort) {
 	return at
 }
 
-// announce makes a beat, which records that this node runs now, and reports the beat to count members. It calls done when they have
+// announce records on disk that this node runs now, and reports that time to the given number of members. It calls done when they have
 // answered or timed out.
 func (r *roll) announce(count int, done func()) {
 	life, others := r.m.life, r.others()
@@ -309,7 +310,7 @@ func (r *roll) remember(host schema.UUID, p place) {
 		delete(life.Moved, host)
 	default:
 		life.Moved[host] = p
-		// The error is ignored, because the next beat saves the file again and reports a failure.
+		// The error is ignored, because the file is saved again periodically, and that save reports a failure.
 		_ = life.save()
 	}
 }
@@ -345,8 +346,9 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	})
 }
 
-// follow drops each found address that a change in the log contradicts. The log's address may be the newer one, and if it is not, the next
-// call finds the node again. Log entries about this node or about its address are ignored, because this node knows its own address best.
+// follow forgets the address at which a node was found, if a change in the log gives that node a different address. The log's address may
+// be the newer one, and if it is not, the next Discover request finds the node again. Log entries about this node or about its address are
+// ignored, because this node knows its own address best.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {
 		for id, p := range r.found {

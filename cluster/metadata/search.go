@@ -88,7 +88,7 @@ func (m *Machine) rivalled() error {
 // search runs one round of a new node's search for its cluster: it asks the seeds, and the nodes that have called. Rounds repeat until one
 // of those nodes belongs to a cluster, or this node may found the cluster.
 func (m *Machine) search(s *search) {
-	// The answer to the registration was lost, but the log has arrived and lists this node.
+	// The seed's answer to the registration was lost, but the metadata log has arrived and lists this node as a member.
 	if m.self() != nil {
 		s.done(nil)
 		return
@@ -118,8 +118,8 @@ func (m *Machine) search(s *search) {
 	})
 }
 
-// consider founds a cluster if this node has the best claim and has waited long enough. Otherwise it schedules the next round. called is
-// set if a member has called this node and has not been asked yet.
+// consider founds a cluster if this node ranks first among the new nodes that could found it, and has waited long enough. Otherwise it
+// schedules the next round of the search. The last parameter is true if a member has contacted this node and has not been asked yet.
 func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discovery, called bool) {
 	own, wait := m.claim(), m.opts.Listen
 	first := own != noClaim && !s.exists && !called

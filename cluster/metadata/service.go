@@ -100,7 +100,7 @@ func (s *Service) reached(next *State) {
 	}
 }
 
-// Then calls then once this node has fully applied epoch, which may be at once. It returns false if too many callbacks
+// Then runs the callback once this node has fully applied the given epoch, which may be at once. It returns false if too many callbacks
 // are waiting.
 func (s *Service) Then(epoch uint64, then func()) bool {
 	s.mu.Lock()

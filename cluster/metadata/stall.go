@@ -53,7 +53,8 @@ func (m *Machine) wait(err error) {
 // persistAgain retries the steps that are waiting for the disk. Once all have succeeded, it lets Raft continue.
 func (m *Machine) persistAgain() {
 	s := &m.stall
-	// A node that is relearning the log must send nothing. It will get a new Raft instance, which drops these steps.
+	// A node that is copying the log from its peers must send no Raft messages. It will get a new Raft instance, which drops these pending
+	// writes.
 	if m.life.Relearn && len(s.steps) > 0 {
 		m.env.AfterFunc(writeAgain, m.persistAgain)
 		return

@@ -223,7 +223,7 @@ func (s *State) takeBack(n *ring.Node) error {
 	}
 	if len(n.Tokens) == 0 {
 		s.forget(n.ID)
-		// forget has already deleted this node's entry in s.Lost, if it had one.
+		// The method forget has already deleted this node's entry in s.Lost, if it had one.
 		l = nil
 	}
 	if p := s.predecessor(n.ID); p != nil {

@@ -12,8 +12,8 @@ import (
 // ContentType is the HTTP content type of the output of Write.
 const ContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-// writer writes metric families in Prometheus's text format. Every list of labels that it takes begins with a comma, except the field
-// common, which is written first.
+// writer writes metric families in Prometheus's text format. Every list of labels that is passed to its methods begins with a comma. The
+// labels in its field named common have no leading comma, because they are written first.
 type writer struct {
 	out    *bufio.Writer // keeps the first error
 	jmx    bool
@@ -36,7 +36,7 @@ func label(name, value string) string {
 }
 
 // header writes the HELP and TYPE lines of a metric family, unless that family is already the current one. If the suffix of the name
-// suggests another type than kind, the family is declared as untyped.
+// suggests another type than the given one, the family is declared as untyped.
 func (w *writer) header(name, kind, help string) {
 	if name == w.family {
 		return

@@ -19,8 +19,8 @@ var errForeign = errors.New("other clients may have written to rows of the origi
 // ignoresAll reports whether the operator has confirmed, with --ignore-client all, that no other client writes to the migrating keyspaces.
 func ignoresAll(m *metadata.Migration) bool { return slices.Contains(m.Ignored, "all") }
 
-// reliesOnComparison reports whether entering the phase would lose a write that only the origin has. Going back to Verifying loses no such
-// write, because the origin then decides again.
+// reliesOnComparison reports whether entering the given phase would lose a write that only the origin has. Going back to Verifying loses
+// no such write, because the origin then serves the reads again.
 func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata.Verifying }
 
 // awaitCensus waits until the migration record has a census (a count of the origin's writes) for the comparison pass in state, or needs no
@@ -35,7 +35,7 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 		if taken(r.record()) {
 			return nil
 		}
-		// Try the origin before the hold begins, so that no client's write is held for an origin that cannot answer.
+		// Check that the origin answers before clients' writes are paused, so that they are not paused for nothing.
 		if _, err := r.origin.Counts(ctx); err != nil {
 			return err
 		}
@@ -48,7 +48,8 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 			return err
 		})
 		if err != nil {
-			// Pause so that the clients can catch up. The error is ignored because persist checks ctx itself.
+			// Wait, so that the clients can catch up after their writes were paused. The error is ignored because the retry loop in
+			// persist checks ctx itself.
 			_ = backoff.Sleep(ctx, 4*held)
 		}
 		return err
@@ -56,8 +57,8 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 }
 
 // takeCensus counts the writes that other clients have sent to the origin: it subtracts what this cluster's nodes have sent from what the
-// origin has counted. Client writes must be on hold (m.Held). Reconciliations may write during a hold, so the nodes are asked both before
-// and after the origin, and the census fails if a write was under way in between.
+// origin has counted. Clients' writes must be paused (m.Held). The nodes may still write to the origin to reconcile rows. So they are
+// asked for their counts both before and after the origin is asked, and takeCensus fails if a write was under way in between.
 func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.Census, error) {
 	ask := question{Ask: askSent, Version: m.Version}
 	before, err := r.askAll(ctx, ask)
@@ -87,9 +88,9 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	return c, nil
 }
 
-// noteTruncation reports whether the origin has truncated a table between the census in m and the census now. If that happens after the
-// switch, only this cluster still has the rows, so it sets m.Emptied. Migration.Truncations usually reveals a truncation first, but a node
-// that runs an older version drops that field from the record.
+// noteTruncation reports whether the origin has truncated a table, by comparing the origin's counts in m.Census with the given newer
+// counts. If that happens after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied. Migration.Truncations
+// usually reveals a truncation first, but a node that runs an older version drops that field from the record.
 func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
 	if truncated && m.Phase == metadata.Deciding {
@@ -98,9 +99,9 @@ func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	return truncated
 }
 
-// checkCensus returns an error if other clients have truncated a table at the origin since the comparison pass began, or if entering the
-// phase could lose what they have written there. Client writes must be on hold. If comparing all rows again can help, checkCensus
-// increments m.Pass.
+// checkCensus returns an error if other clients have truncated a table at the origin since the current comparison of all rows began, or if
+// entering the given phase could lose what they have written there. Clients' writes must be paused. If comparing all rows again can help,
+// checkCensus increments m.Pass.
 func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if ignoresAll(m) {
 		return nil
@@ -130,7 +131,8 @@ func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadat
 	return nil
 }
 
-// doubtOf compares two censuses and returns the reason why all rows must be compared again. It returns "" if there is no such reason.
+// doubtOf compares two counts of the origin's writes, and returns the reason why all rows must be compared again. It returns "" if there
+// is no such reason.
 func doubtOf(was, now *metadata.Census, ignoreConditional bool) string {
 	switch {
 	case was == nil || was.Pass != now.Pass:

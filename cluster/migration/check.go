@@ -22,7 +22,7 @@ import (
 )
 
 // check examines the origin, creates its schema in this cluster, and returns notes on what cannot be migrated exactly. It changes nothing
-// if something forbids the migration. first holds the initial values for the migration record.
+// if something forbids the migration. The first result holds the initial values for the migration record.
 func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *metadata.Migration, notes []string, err error) {
 	if s.Active() {
 		return nil, nil, errors.New("a migration is under way: see helenus migrate status")
@@ -128,7 +128,8 @@ func (s *Service) checkCluster(ctx context.Context, c liveOrigin) error {
 	return cmp.Or(err, s.checkClocks(ctx, c))
 }
 
-// checkSameOrigin returns an error unless the addresses in a lead to the same origin that the running migration m uses.
+// checkSameOrigin returns an error unless the addresses in the operator's command lead to the same origin that the running migration m
+// uses.
 func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m *metadata.Migration) error {
 	if a.Keyspaces != nil && !slices.Equal(slices.Sorted(slices.Values(a.Keyspaces)), m.Keyspaces) {
 		return fmt.Errorf("the migration of %s is under way: finish or abort it first", strings.Join(m.Keyspaces, ", "))

@@ -25,8 +25,8 @@ type originClock struct {
 	skew trouble
 
 	mu sync.Mutex // guards the rest
-	// At the local time measured, every clock of the origin showed floor or a later time. measured has a monotonic reading. Both fields
-	// are zero until the first measurement.
+	// floor is a time that every clock of the origin had reached at the local time in the field measured, which has a monotonic reading.
+	// Both fields are zero until the first measurement.
 	floor, measured time.Time
 }
 
@@ -45,8 +45,9 @@ func (c *originClock) earliestLocked() time.Time {
 	return c.floor.Add(passed - passed/driftPart)
 }
 
-// note records the time of the origin's slowest clock, as reported by a request that has just ended after the duration took. If an earlier
-// reading gives a tighter lower bound, note keeps that reading, unless the origin's clock has since been set back.
+// note records the time of the origin's slowest clock, as reported by a request that has just ended. The second parameter is how long that
+// request took. If an earlier reading gives a tighter lower bound, note keeps that reading, unless the origin's clock has since been set
+// back.
 func (c *originClock) note(slowest time.Time, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,7 +75,7 @@ func (s *Service) checkClocks(ctx context.Context, c source) error {
 }
 
 // measureClocks updates r.originClock, and returns an error unless this node's clock agrees with the origin's clocks. When the clocks
-// begin or cease to agree, it asks for a new pass, because rows may have been compared with a wrong time.
+// begin or cease to agree, it asks for a new comparison of all rows, because rows may have been compared with a wrong time.
 func (r *run) measureClocks(ctx context.Context) error {
 	began := time.Now()
 	slowest, skew, err := r.readClocks(ctx, r.origin)
@@ -104,8 +105,9 @@ func (p *passage) EarliestBallot() int64 {
 	return 0
 }
 
-// awaitClock waits until the clocks of the cluster that will decide next have passed the clocks of the cluster that has decided so far. A
-// conditional write takes its timestamp from the clock, so without this wait it could lose against an earlier conditional write.
+// awaitClock runs before the two clusters swap the role of deciding conditional writes. It waits until the clocks of the cluster that
+// takes over have passed the clocks of the other cluster. A conditional write takes its timestamp from the clock, so without this wait it
+// could lose against an earlier conditional write.
 func (p *passage) awaitClock(ctx context.Context) error {
 	before := time.UnixMicro(p.clock.Timestamp())
 	earliest, latest, err := p.origin.Clocks(ctx)

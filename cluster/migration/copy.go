@@ -88,7 +88,7 @@ type batch struct {
 // being written.
 func (r *run) copyRows(ctx context.Context, rd request.Read, written func(*batch) error) error {
 	g, ctx := errgroup.WithContext(ctx)
-	// A read error is kept in unread, so that the rows which were read before the error are still written.
+	// A read error is only recorded here and returned later, so that the rows which were read before the error are still written.
 	var unread error
 	batches := make(chan *batch, 8)
 	g.Go(func() error {

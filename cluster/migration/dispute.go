@@ -16,8 +16,8 @@ import (
 // failed in this cluster, or from an acknowledged write that only the origin has. The row does not show which of the two happened. Such a
 // row is called disputed: it stays unchanged in both clusters until the operator chooses which cluster's version to keep.
 
-// disputedAfter is how often the same difference must be found again, outside of a hold, before a row counts as disputed. Until then, a
-// slow write may explain the difference.
+// disputedAfter is how often the same difference in a list or a counter must be found again before the operator is asked to choose a
+// version. Until then, a slow write may explain the difference. Comparisons that are made while clients' writes are paused do not count.
 const disputedAfter = 2
 
 var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +
@@ -33,8 +33,8 @@ func (m *reconciler) disputes(ours, theirs *row.Row) bool {
 		slices.ContainsFunc(m.sc.columns(), func(c *schema.Column) bool { return isList(c) && !m.sameColumn(c, ours, theirs) }))
 }
 
-// choose records in m which cluster's version of the disputed rows the operator has chosen with --keep. It returns an error if the step or
-// the phase does not allow that choice.
+// choose records in m which cluster's version the operator has chosen with --keep, for the rows whose lists or counters differ. It returns
+// an error if the step or the phase does not allow that choice.
 func choose(m *metadata.Migration, step string, side metadata.MigrationSide) error {
 	switch {
 	case side == "" || side == m.Keep:
@@ -56,8 +56,8 @@ func choose(m *metadata.Migration, step string, side metadata.MigrationSide) err
 	return nil
 }
 
-// forgetChoice clears the operator's choice of --keep. If the origin was chosen, the keys of the disputed rows were closed although the
-// rows still differ, so a new pass must find those rows again.
+// forgetChoice clears the operator's choice of --keep. If the origin was chosen, the nodes have stopped tracking the rows whose lists or
+// counters differ. A new comparison of all rows must then find those rows again.
 func forgetChoice(m *metadata.Migration) {
 	if m.Keep == metadata.OriginSide {
 		m.Pass++

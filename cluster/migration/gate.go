@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// gate counts the operations that are under way, such as writes and SERIAL reads, so that a hold or a truncation can wait until they have
-// ended.
+// gate counts the operations that are under way, such as writes and SERIAL reads. The migration uses it to wait for those operations when
+// it pauses clients' writes or truncates a table.
 type gate struct {
 	mu sync.Mutex // guards the rest
 	// flying is the number of operations that have entered and not yet left.
@@ -31,8 +31,8 @@ func (g *gate) change(f func()) {
 	}
 }
 
-// unless calls ok under the lock, and returns nil if ok returns true. Otherwise it returns a channel that is closed at the gate's next
-// change.
+// unless runs the callback under the lock, and returns nil if the callback returns true. Otherwise it returns a channel that is closed at
+// the gate's next change.
 func (g *gate) unless(ok func() bool) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -62,28 +62,29 @@ func (g *gate) awaitRequests(ctx context.Context) bool {
 	}
 }
 
-// longestWait is the longest time that a request waits for a hold to end, or for this node to become ready after its start.
+// longestWait is the longest time that a request waits while the migration has paused clients' writes, or while this node is not ready
+// after its start.
 const longestWait = 3 * time.Second
 
 // purpose says why a request enters the gate.
 type purpose uint8
 
 const (
-	// toAnswer is for a question from another node, which does not wait for a hold.
+	// toAnswer is for a request from another node, which goes ahead even while clients' writes are paused.
 	toAnswer purpose = iota
 	toRead
 	toChange
 )
 
-// waits reports whether a request must wait for the end of a hold. Writes and SERIAL reads always wait. A plain read waits only after this
-// node has agreed to let the origin decide again, because other nodes may learn of that change earlier and then acknowledge writes that
-// only the origin has.
+// waits reports whether a request must wait while the migration has paused clients' writes. Writes and SERIAL reads always wait. A plain
+// read waits only after this node has agreed to switch back to the origin. Other nodes may learn of that switch earlier, and then
+// acknowledge writes that only the origin has.
 func (r *run) waits(m *metadata.Migration, why purpose) bool {
 	return m.Held && (why == toChange || why == toRead && r.leaving.Load() == m.Version)
 }
 
-// enter admits a request to the gate, after waiting for a hold to end if necessary. The caller must call s.gate.leave when the request is
-// done. If the migration has ended, enter admits nothing and returns nil.
+// enter counts a request as under way. If the migration has paused such requests, enter first waits for the pause to end. The caller must
+// call s.gate.leave when the request is done. If the migration has ended, enter counts nothing and returns nil.
 func (s *Service) enter(ctx context.Context, why purpose) (*passage, error) {
 	var late <-chan time.Time
 	for {

@@ -21,11 +21,12 @@ import (
 type guesses struct {
 	mu      sync.Mutex // guards the rest
 	pending map[string]int64
-	// made counts the guesses that reconciliations have added to pending since this node started.
+	// made counts the inexact rows that reconciliations have written since this node started.
 	made int64
 }
 
-// manyGuesses is the number of guessed (inexact) rows after which a node stops comparing a row a second time to avoid another guess.
+// manyGuesses limits an extra check. Before a node writes an inexact row, it may compare the row a second time. It stops doing so once it
+// has written this many inexact rows.
 const manyGuesses = 1000
 
 func (g *guesses) areMany() bool {
@@ -62,7 +63,7 @@ func (r *run) noteGuess(ctx context.Context, t *schema.Table) error {
 }
 
 // announceGuesses adds this node's pending counts of inexact rows to the metadata log. The counts only make the reported numbers more
-// exact, so announceGuesses does not interrupt a hold for them, and does not retry after an error.
+// exact. So announceGuesses does not change the record while clients' writes are paused, and does not retry after an error.
 func (r *run) announceGuesses(ctx context.Context) {
 	g := &r.guesses
 	g.mu.Lock()
@@ -78,7 +79,7 @@ func (r *run) announceGuesses(ctx context.Context) {
 	}
 	// The error is ignored, because lost counts only make the reported numbers less exact.
 	_, _ = r.update(ctx, r.record().ID, func(m *metadata.Migration) error {
-		// A table without a count in the record has been emptied since these guesses were made.
+		// A table that has no count in the record was emptied after these inexact rows were written, so its pending count is dropped.
 		maps.DeleteFunc(pending, func(name string, _ int64) bool { return m.Guessed[name] == 0 })
 		if m.Held {
 			return errChanged

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// holdTime is how long one attempt may hold the clients' writes. After longestHold, any node ends the hold, in case the node that
-	// began it has died.
+	// holdTime is how long one attempt to change the phase may pause the clients' writes. After longestHold, any node resumes the writes,
+	// in case the node that paused them has died.
 	holdTime    = 1500 * time.Millisecond
 	longestHold = 1800 * time.Millisecond
 	// tryTime is how long a step of the operator keeps retrying a change of phase.
@@ -37,7 +37,7 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 			if err == nil || r.record().Phase == to {
 				return held, nil
 			}
-			// Pause so that the clients can catch up.
+			// Wait, so that the clients can catch up after their writes were paused.
 			pause = 2 * held
 		}
 		if errors.Is(err, errForeign) || errors.Is(err, errTruncated) || IsDispute(err.Error()) || r.record().Phase != from || backoff.Sleep(ctx, pause) != nil {
@@ -47,9 +47,9 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 	return 0, err
 }
 
-// hold makes the clients' writes wait on all nodes, runs work, and returns how long the writes were held. work may change the migration
-// record that it gets, even if it then fails. The log entry that ends the hold includes those changes. If another entry has changed the
-// record meanwhile, the changes are dropped and hold returns an error.
+// hold pauses the clients' writes on all nodes, runs the callback, and returns how long the writes were paused. The callback may change
+// the migration record that it gets, even if it then fails. The log entry that resumes the writes includes those changes. If another entry
+// has changed the record meanwhile, the changes are dropped and hold returns an error.
 func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func(context.Context, *metadata.Migration) error) (time.Duration, error) {
 	began, lasting := time.Now(), context.WithoutCancel(ctx)
 	ctx, cancel := context.WithTimeout(ctx, holdTime)
@@ -66,7 +66,7 @@ func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func
 	}
 	edited := m
 	failed := work(ctx, &edited)
-	// A node that has restarted or joined since the nodes answered has changed the record's version, so this update then fails.
+	// If a node has restarted or joined since all nodes answered, it has changed the record's version, and this update fails.
 	_, err = r.update(lasting, m.ID, func(next *metadata.Migration) error {
 		if next.Version != m.Version {
 			return errChanged
@@ -87,7 +87,8 @@ func setPhase(m *metadata.Migration, to metadata.MigrationPhase) {
 	}
 }
 
-// leavePhase runs during a hold. It checks that both clusters have equal rows and that the change is safe, and then sets the phase of m.
+// leavePhase runs while clients' writes are paused. It checks that both clusters have equal rows and that the change is safe, and then
+// sets the phase of m.
 func (r *run) leavePhase(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if m.Keep == metadata.OriginSide && (reliesOnComparison(to) || m.Emptied) {
 		forgetChoice(m)
@@ -117,8 +118,8 @@ func (r *run) drainAll(ctx context.Context, m *metadata.Migration) error {
 	if _, err := r.askAll(ctx, question{Ask: askQuiet, Version: m.Version}); err != nil {
 		return err
 	}
-	// After the switch, the nodes first close their keys one node at a time. If two nodes reconciled the same counter at once, both would
-	// add the missing amount at the origin.
+	// After the switch, the nodes first reconcile their differing rows one node at a time. If two nodes reconciled the same counter at
+	// once, both would add the missing amount at the origin.
 	drain := question{Ask: askDrain, Version: m.Version}
 	if state, _ := r.port.State(); m.Phase == metadata.Deciding {
 		for _, n := range members(state) {
@@ -131,8 +132,8 @@ func (r *run) drainAll(ctx context.Context, m *metadata.Migration) error {
 	return err
 }
 
-// answerInHold is a node's side of a hold: it answers askQuiet, askDrain, askClock or askSent. It fails if the migration record has
-// changed since the hold began, because the answer would then prove nothing.
+// answerInHold answers the questions that a node gets while clients' writes are paused: askQuiet, askDrain, askClock and askSent. It fails
+// if the migration record has changed since the pause began, because the answer would then prove nothing.
 func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	if p.record().Version != q.Version {
 		return errChanged
@@ -166,15 +167,16 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	return p.checkCanClose()
 }
 
-// isVerified reports whether this node has compared its primary ranges in the current pass, and nothing has called for a new pass since.
-// If so, every row that may differ in those ranges, or through this node's writes, has an open key.
+// isVerified reports whether this node has finished the current comparison of its primary ranges, and nothing has called for a new
+// comparison since. If so, the node tracks every row that may still differ, in those ranges or because of its own writes (see openKeys).
 func (r *run) isVerified() bool {
 	sure := r.doubts.Load() == r.announced.Load()
 	state, _ := r.port.State()
 	return sure && r.verified.Load() == state.Migration.Pass && state.Migration.Ring == ringHash(state)
 }
 
-// checkCanClose returns an error unless this node has finished the comparison pass and could reconcile all its open keys right now.
+// checkCanClose returns an error unless this node has finished the comparison of all rows, and could right now reconcile all rows that may
+// still differ.
 func (r *run) checkCanClose() error {
 	if err := r.originClock.skew.get(); err != nil {
 		return err
@@ -189,7 +191,8 @@ func (r *run) checkCanClose() error {
 	return cmp.Or(err, r.checkHints())
 }
 
-// endLongHolds ends any hold that lasts for longestHold, so that writes continue if the node that began the hold has died.
+// endLongHolds resumes the clients' writes whenever they have been paused for longestHold. That is needed if the node that paused them has
+// died.
 func (r *run) endLongHolds(ctx context.Context) {
 	for r.await(ctx, func(s *metadata.State) bool { return s.Migration.Held }) == nil {
 		m := *r.record()

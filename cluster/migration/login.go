@@ -25,7 +25,8 @@ const loginName = "origin.login"
 type logins struct {
 	fs  vfs.FS
 	dir string
-	// offered is the login whose id a step is about to put into the metadata log. used is the login whose id the log has now.
+	// offered holds the credentials whose id an operator's command is about to put into the metadata log. used holds the credentials whose
+	// id the log has now.
 	offered, used atomic.Pointer[savedLogin]
 }
 

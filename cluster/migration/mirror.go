@@ -53,7 +53,7 @@ func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 		return s.node.Read(ctx, rd, cl)
 	}
 	if !cl.IsSerial() {
-		// A hold need not wait for a plain read, because both clusters have all acknowledged writes at the moment of a switch.
+		// A switch between the clusters need not wait for a plain read, because both clusters have all acknowledged writes at that moment.
 		s.gate.leave()
 		return p.decider().Read(ctx, rd, cl)
 	}
@@ -72,7 +72,7 @@ func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 }
 
 // serialRows is the result of a SERIAL read. Such a read may complete an unfinished conditional write at any time until it is closed, so
-// it leaves the gate only in Close.
+// it counts as a running request until Close.
 type serialRows struct {
 	row.Iterator
 	end func()
@@ -84,8 +84,8 @@ func (s serialRows) Close() {
 	s.end()
 }
 
-// passage is the view that one request or one reconciliation has of the migration. It fixes which of the two clusters decides for as long
-// as that work lasts.
+// passage is the view that one request or one reconciliation has of the migration. It fixes, for as long as that work lasts, which of the
+// two clusters answers reads and decides conditional writes.
 type passage struct {
 	*run
 	originDecides bool
@@ -108,8 +108,9 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	if p.originDecides {
 		first, second = second, first
 	}
-	// While the origin decides, only the origin gets an increment. If this cluster applied it too, it could count twice, because the total
-	// that is copied from the origin includes it. A deletion of counters goes to both clusters, because CQL would not show its tombstone.
+	// Before the switch, a counter increment goes only to the origin. If this cluster applied it too, it could count twice, because the
+	// total that is copied from the origin includes it. A deletion of counters goes to both clusters, because CQL would not show its
+	// tombstone.
 	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
@@ -135,8 +136,8 @@ func (p *passage) Decide(ctx context.Context, w *exec.Mirrored, here func() erro
 		// An error is not returned: the client's write has succeeded at the origin, and the reconciliation copies its cells.
 		missed = here()
 	}
-	// The keys are opened even if the result says "not applied". Cassandra may report that for a write which an earlier Paxos round has
-	// applied.
+	// The rows are marked for another comparison even if the result says "not applied". Cassandra may report that for a write which an
+	// earlier Paxos round has applied.
 	p.note(w, true, cmp.Or(err, missed))
 	return columns, rows, err
 }
@@ -154,7 +155,7 @@ func stored(cl cql.Consistency) cql.Consistency {
 // that only one cluster has, so its row is compared afterwards.
 const lateAfter = time.Second
 
-// note opens the keys of the rows in which a write may have left the two clusters different, so that those rows are compared again.
+// note marks for another comparison the rows in which a write may have left the two clusters different.
 func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	if !compares(p.record()) {
 		return
@@ -181,8 +182,8 @@ func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	}
 }
 
-// notePaxos marks a whole partition for comparison when this node sees its first Paxos round in the current pass. That round may have
-// completed an earlier proposal that no node of this cluster knows of.
+// notePaxos marks a whole partition for another comparison, the first time that this node sees a Paxos round on it since the current
+// comparison of all rows began. That round may have completed an earlier proposal that no node of this cluster knows of.
 func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency) {
 	if m := p.record(); compares(m) {
 		if sc := partitionScope(t, bytes.Clone(key)); p.open.isFirst(sc, m.Pass) {

@@ -73,7 +73,8 @@ func (r *run) pause(ctx context.Context) {
 	}
 }
 
-// tryAgain wakes the work that is pausing after an obstacle, and waits until this node's status no longer shows that obstacle.
+// tryAgain wakes the work that is pausing after an error which needs the operator. It then waits until this node's status no longer shows
+// that error.
 func (r *run) tryAgain(ctx context.Context) error {
 	for was := r.working.last.Load(); isObstacle(r.working.get()) && r.working.last.Load() == was; {
 		select {

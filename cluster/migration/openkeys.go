@@ -21,20 +21,21 @@ const (
 	// replayTime is how often the batch logs of both clusters look for batches to replay. They replay a batch that is older than twice the
 	// write timeout.
 	replayTime = 10 * time.Second
-	// restTime is the pause between two reconciliations of the same key. Without it, each write to a hot row would cause reads at the
+	// restTime is the pause between two reconciliations of the same row. Without it, each write to a hot row would cause reads at the
 	// origin.
 	restTime = 200 * time.Millisecond
-	// longestRest is the upper limit of the growing pause between two comparisons of a disputed row.
+	// longestRest limits the growing pause between two comparisons of a row whose list or counter differs, and that waits for the
+	// operator's choice.
 	longestRest = time.Minute
-	// keyBytes is the memory that an open key takes apart from its key values.
+	// keyBytes is the memory that an openKey takes, apart from the values of its primary key.
 	keyBytes = 320
-	// A key is reported as stuck after stuckAfter reconciliations that have changed nothing.
+	// A row that differs between the clusters is reported as stuck after stuckAfter reconciliations that have changed nothing.
 	stuckAfter = 5
-	// reconcilers is the number of open keys that a node reconciles at once.
+	// reconcilers is the number of differing rows that a node reconciles at once.
 	reconcilers = 16
 )
 
-// reason says what must happen before a key can be compared.
+// reason says what must happen before a row that may differ between the clusters can be compared.
 type reason struct {
 	// serial is the consistency level of a read that must first complete the partition's unfinished Paxos proposals. It is 0 if no such
 	// read is needed.
@@ -52,10 +53,10 @@ type openKey struct {
 	number uint64
 	// due is the time at which the wait for in-flight writes ends. The key is not compared earlier.
 	due time.Time
-	// busy is set while the key is being reconciled. again is set if a write has come since that reconciliation began, and keeps the key
-	// open.
+	// busy is set while the row is being reconciled. again is set if a write has come since that reconciliation began, so that the row
+	// must be compared once more.
 	busy, again bool
-	// rested is the end of the pause before the next reconciliation. A hold ignores the pause.
+	// rested is the time before which the row is not reconciled again. It is ignored while clients' writes are paused.
 	rested time.Time
 	// last is a hash of the differing rows that the last reconciliation found. same counts how often that hash was found again since.
 	last uint64
@@ -69,7 +70,8 @@ type openKeys struct {
 	limit  int64
 	random func() uint64
 	wake   chan struct{}
-	// draining counts the holds that are waiting for this node to close all its keys.
+	// draining counts the requests from other nodes that are waiting, while clients' writes are paused, for this node to reconcile all
+	// rows that may differ.
 	draining atomic.Int32
 
 	// mu guards the fields below, and all fields of each openKey except its scope.
@@ -78,8 +80,8 @@ type openKeys struct {
 	bytes int64
 	// opened counts all keys that were ever opened.
 	opened uint64
-	// seen holds the partitions for which this node has seen a Paxos round during the pass with the number pass. seenBytes is its size in
-	// memory.
+	// seen holds the partitions for which this node has seen a Paxos round during one comparison of all rows. The field pass is the number
+	// of that comparison, and seenBytes is the size of the set in memory.
 	seen      map[string]bool
 	seenBytes int64
 	pass      uint64
@@ -87,7 +89,7 @@ type openKeys struct {
 
 func sizeOf(id string) int64 { return int64(keyBytes + 2*len(id)) }
 
-// add opens a key, and reports false if there is no room for it.
+// add marks some rows as possibly different between the clusters. It returns false if the memory limit leaves no room for that.
 func (o *openKeys) add(sc scope, why reason) bool {
 	id := sc.id()
 	o.mu.Lock()
@@ -120,8 +122,8 @@ func (k *openKey) merge(why reason) {
 	}
 }
 
-// isFirst records a partition as seen, and reports whether it was not yet seen in this pass. When the set of seen partitions reaches the
-// memory limit, the set is cleared.
+// isFirst records that a Paxos round was seen on a partition. It returns true if that is the first one during the given comparison of all
+// rows. When the set of seen partitions reaches the memory limit, the set is cleared.
 func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	id := sc.id()
 	o.mu.Lock()
@@ -136,8 +138,9 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	return true
 }
 
-// due returns the keys that can be reconciled now, oldest first, and marks them as busy. held says that writes are on hold, so no key
-// pauses. chosen says that the operator has chosen a cluster's version, so disputed keys do not pause.
+// due returns the rows that can be reconciled now, oldest first, and marks them as busy. Normally each row waits between two
+// reconciliations. If the parameter held is true, clients' writes are paused, and no row waits. If chosen is true, the operator has chosen
+// a cluster's version, and rows whose lists or counters differ do not wait.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -151,8 +154,8 @@ func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	return out
 }
 
-// reconcile calls f with a copy of a busy key, and records the result. f returns 0 if the rows are equal in both clusters, and otherwise a
-// hash of the rows. The key is closed only if the rows are equal and no write has come while f ran.
+// reconcile calls f with a copy of k, which must be marked as busy, and records the result. f returns 0 if the rows are equal in both
+// clusters, and otherwise a hash of the rows. k is removed from the set only if the rows are equal and no write has come while f ran.
 func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	o.mu.Lock()
 	was := *k
@@ -165,7 +168,7 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	defer o.mu.Unlock()
 	k.busy, k.err, k.rested = false, err, time.Now().Add(restTime)
 	switch {
-	// A dispute may last for weeks, so the pause between comparisons grows.
+	// The row may wait for the operator's choice for weeks, so the pause between comparisons grows.
 	case errors.Is(err, errDisputed):
 		k.last, k.same = found, max(k.same+1, disputedAfter)
 		k.rested = k.rested.Add(min(time.Duration(k.same)*time.Second, longestRest))
@@ -184,8 +187,8 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	}
 }
 
-// state returns the number of open keys, and the time from which all of them can be compared. If an error or a dispute keeps a key open,
-// it also returns that error.
+// state returns the number of rows or row ranges that may still differ, and the time from which all of them can be compared. If one of
+// them cannot be reconciled, because of an error or because it waits for the operator's choice, state also returns that error.
 func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -215,15 +218,15 @@ func (o *openKeys) empty() bool {
 	return len(o.keys) == 0
 }
 
-// reopen marks rows for another comparison. If the open keys have reached their memory limit, it asks for a new pass instead, which will
-// find the rows.
+// reopen marks rows for another comparison. If the set of marked rows has reached its memory limit, reopen asks for a new comparison of
+// all rows instead.
 func (r *run) reopen(sc scope, why reason) {
 	if !r.open.add(sc, why) {
 		r.doubts.Add(1)
 	}
 }
 
-// closeKeys reconciles the open keys until ctx ends.
+// closeKeys reconciles the rows that may differ between the clusters, until ctx ends.
 func (r *run) closeKeys(ctx context.Context) {
 	var g errgroup.Group
 	g.SetLimit(reconcilers)

@@ -19,7 +19,8 @@ import (
 // question is a request from one node of this cluster to another node about the migration.
 type question struct {
 	Ask string `json:"ask"`
-	// Version is the version of the migration record that began the hold. It is set in the questions that are asked during a hold.
+	// Version is the version of the migration record that has paused the clients' writes. It is set in the questions that are asked during
+	// that pause.
 	Version uint64 `json:"version,omitempty"`
 	// ID is the id of a login. For askReach, Login and Origin are the credentials and the addresses to try.
 	ID     schema.UUID       `json:"id,omitzero"`
@@ -43,11 +44,12 @@ const (
 	askServing = "serving"
 	// askReady asks whether a comparison pass can begin.
 	askReady = "ready"
-	// askVerified asks whether the node could close its open keys now, so that a hold is worth trying.
+	// askVerified asks whether the node could now reconcile all rows that may still differ, so that it is worth pausing the clients'
+	// writes.
 	askVerified = "verified"
 	// askQuiet is answered when the node's running writes have ended.
 	askQuiet = "quiet"
-	// askDrain is answered when the node has closed all its open keys.
+	// askDrain is answered when the node has reconciled all rows that may still differ between the clusters.
 	askDrain = "drain"
 	// askClock is answered when the other cluster's next timestamps will be later than all timestamps so far.
 	askClock = "clock"
@@ -57,7 +59,7 @@ const (
 	//
 	// askIdle is answered when the node no longer copies, reconciles or imports rows.
 	askIdle = "idle"
-	// askRetry makes the node retry at once the work that an obstacle has stopped.
+	// askRetry makes the node retry at once the work that has stopped on an error which needs the operator.
 	askRetry = "retry"
 	// askForget makes the node delete the login, because the migration has ended.
 	askForget = "forget"

@@ -71,7 +71,8 @@ func (s share) read(piece int) *request.Read {
 	return rd
 }
 
-// done returns the fraction of the share that lies before the position at within a piece. A nil position means the beginning of the piece.
+// done returns the finished fraction of this node's work, given the current piece (one table in one range) and the position within it. A
+// nil position means the beginning of the piece.
 func (s share) done(piece int, at *request.Position) float64 {
 	done := float64(piece)
 	if r := s.ranges[piece/len(s.tables)]; at != nil && s.by.Share(r) > 0 {
@@ -84,7 +85,8 @@ func (s share) done(piece int, at *request.Position) float64 {
 type progress struct {
 	mu    sync.Mutex // guards the rest
 	began time.Time
-	// done is the finished fraction of the work, from 0 to 1. first is the value that done had at the time began.
+	// done is the finished fraction of the work, from 0 to 1. first is the fraction that was already finished at the time in the field
+	// began.
 	first, done float64
 	rows        int64
 }

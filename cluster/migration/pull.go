@@ -56,7 +56,7 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 			// The tombstone can have the cell's own timestamp, because a tombstone wins a tie.
 			if c == nil {
 				b.cell(row.Cell{Column: old.Column, Path: old.Path, Timestamp: old.Timestamp, Local: m.now})
-				// The tombstone of a list element is not a guess, because no later write can use the element's id again.
+				// The tombstone of a list element does not make the row inexact, because no later write can use the element's id again.
 				guessed = guessed || !isList(col)
 			} else {
 				b.cell(m.successor(col, old, *c))
@@ -88,7 +88,8 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 }
 
 // marker returns the row marker to write so that the row exists in this cluster for as long as it does at the origin. It returns
-// NoLiveness if our marker can stay. replaced is the number of our cells that are being deleted or given another value.
+// NoLiveness if this cluster's marker can stay. The last parameter is the number of this cluster's cells that are being deleted or given
+// another value.
 func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	marked, stored := ours != nil && ours.Liveness.IsLive(m.now), m.stored.Liveness
 	switch {
@@ -110,7 +111,8 @@ func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	return row.NoLiveness
 }
 
-// successor returns the origin's cell c with a timestamp that lets it replace our cell old, which may be nil.
+// successor returns the origin's cell c, with a timestamp high enough to replace this cluster's existing cell. The existing cell may be
+// nil.
 func (m *reconciler) successor(col *schema.Column, old *row.Cell, c row.Cell) row.Cell {
 	if m.unstamped[c.Column] && m.originDecides {
 		c.Timestamp = max(c.Timestamp, m.newest(col, &c)+1)
@@ -152,9 +154,9 @@ func (m *reconciler) pullCounters(b *changes, ours, theirs *row.Row) {
 	}
 }
 
-// counter returns a counter cell that has the same total as the origin's cell c, and a timestamp later than deleted. The cell repeats the
-// shards that this cluster stores, and one extra shard makes up the difference. So the total is the same whether or not a compaction drops
-// the old cell.
+// counter returns a counter cell that has the same total as the origin's cell c, and a later timestamp than the given deletion. The cell
+// repeats the shards that this cluster stores, and one extra shard makes up the difference. So the total is the same whether or not a
+// compaction drops the old cell.
 func (m *reconciler) counter(c row.Cell, deleted int64) row.Cell {
 	clock, count := m.clock.Timestamp(), row.CounterTotal(c.Value)
 	c.Timestamp = max(c.Timestamp, deleted+1)

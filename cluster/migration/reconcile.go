@@ -32,10 +32,11 @@ func (r *run) judgeOf(ctx context.Context, t *schema.Table) (judge, error) {
 	return judge{unstamped, r.origin.ExactExpiry()}, err
 }
 
-// reconcileKey compares the rows of an open key in both clusters, and reconciles them if they differ. It returns 0 if the key can be
-// closed. Otherwise it returns a hash of the differing rows, which it also does when the error is errDisputed.
+// reconcileKey compares the rows that k names in both clusters, and reconciles them if they differ. It returns 0 if they need no further
+// comparison. Otherwise it returns a hash of the differing rows, which it also does when the error is errDisputed.
 func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
-	// It is safe to read the phase only once, because the deciding cluster changes only while no key is open and no pass is running.
+	// It is safe to read the phase only once. The clusters swap roles only while no row waits for a reconciliation and no comparison of
+	// all rows is running.
 	record := r.record()
 	if err := r.originClock.skew.get(); err != nil {
 		return 0, err
@@ -70,7 +71,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 		}
 		found := fingerprint(k.table, ours, theirs)
 		// After the switch, a write may still be on its way to the origin, and reconciling now would apply an increment or an append
-		// twice. So the row is changed only during this node's turn in a hold, or when the same difference is found a second time.
+		// twice. So the row is changed only in two cases: clients' writes are paused and it is this node's turn to reconcile, or the same
+		// difference is found a second time.
 		safe := m.originDecides || r.open.draining.Load() > 0 || found == k.last && !record.Held
 		if reconciled || !safe {
 			return found, nil

@@ -14,9 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// copyRoles updates this cluster's copies of the origin's roles, and returns a summary of what it has copied. was is the result of an
-// earlier call, or nil. Roles that were created in this cluster are kept. So are changes made in this cluster that are newer than
-// everything that was copied before.
+// copyRoles updates this cluster's copies of the origin's roles, and returns a summary of what it has copied. The last parameter is the
+// summary from an earlier call, or nil. Roles that were created in this cluster are kept. Changes that were made in this cluster are kept
+// too, if they are newer than everything that was copied before.
 func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedRoles) (*metadata.CopiedRoles, error) {
 	tables, err := c.Records(ctx, "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'")
 	if err != nil {
@@ -54,7 +54,8 @@ func (s *Service) refreshRoles(ctx context.Context, c source, id schema.UUID) er
 	return err
 }
 
-// roleCopy holds the state of one call of copyRoles. was describes the previous copy, and now describes the copy being made.
+// roleCopy holds the state of one call of copyRoles. Its field "was" describes the previous copy, and its field "now" describes the copy
+// being made.
 type roleCopy struct {
 	run      *run
 	was, now metadata.CopiedRoles
@@ -119,8 +120,8 @@ func (x *roleCopy) copyRow(ctx context.Context, m *reconciler, ours, theirs *row
 	return m.writeHere(ctx, ms)
 }
 
-// stampRoom bounds how far reconciliations can raise the timestamp origin.Unstamped, which stands in for a timestamp that the origin does
-// not report. Each reconciliation adds 1.
+// stampRoom bounds how far above origin.Unstamped a copied cell's timestamp can be. Unstamped stands in for a timestamp that the origin
+// does not report, and each reconciliation of the cell adds 1 to it.
 const stampRoom = 1 << 20
 
 // wasCopied reports whether a row names at least one role, and all the roles that it names were copied by an earlier call of copyRoles.

@@ -132,8 +132,8 @@ func (c *cursor) step() {
 	}
 }
 
-// eachPair merges two iterators, and calls f for each row that at least one of them has. f gets nil for the iterator that lacks the row.
-// at is a cursor that stands at the row.
+// eachPair merges two iterators, and calls f for each row that at least one of them has. f gets a cursor that stands at the row, and the
+// row from each iterator, with nil for an iterator that lacks it.
 func eachPair(t *schema.Table, here, there row.Iterator, f func(at *cursor, ours, theirs *row.Row) error) error {
 	ours, theirs := openCursor(t, here), openCursor(t, there)
 	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {

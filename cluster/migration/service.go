@@ -44,8 +44,8 @@ type Service struct {
 	random func() uint64
 	dialer origin.Dialer
 	logins logins
-	// current is nil until the node has reached the origin and confirmed that it knows the newest phase. Until then, starting holds the
-	// last error.
+	// current is nil until the node has reached the origin and confirmed that it knows the newest phase. Until then, the field starting
+	// holds the last error.
 	current  atomic.Pointer[run]
 	starting trouble
 	// gate counts the running requests of clients. copiers counts the running reconciliations and copies, which write the origin's rows to
@@ -60,11 +60,12 @@ type run struct {
 	originClock originClock
 	open        openKeys
 	guesses     guesses
-	// leaving is the version of the migration record during the last hold in which this node agreed to let the origin decide again.
+	// leaving is the version that the migration record had when this node last agreed, during a pause of clients' writes, to switch back
+	// to the origin.
 	leaving atomic.Uint64
-	// retry wakes the work that is pausing after an obstacle.
+	// retry wakes the work that is pausing after an error which needs the operator.
 	retry chan struct{}
-	// verified is the number of the last pass in which this node has compared all its ranges.
+	// verified is the number of the last comparison of all rows (Migration.Pass) that this node has finished for its ranges.
 	verified atomic.Uint64
 	// doubts counts the events on this node that call for a new comparison pass. announced counts how many of them a new pass in the
 	// metadata log already covers. The node does not count as verified while the two differ.
@@ -128,8 +129,9 @@ func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, t
 
 var errChanged = errors.New("the migration has changed meanwhile")
 
-// update applies edit to the migration record, commits the result to the metadata log, and returns it. If another change is committed
-// first, edit is called again. edit must replace the record's maps and slices instead of modifying them, because they are shared.
+// update changes the migration record with a callback, commits the result to the metadata log, and returns it. If another change is
+// committed first, the callback is called again. The callback must replace the record's maps and slices instead of modifying them, because
+// they are shared.
 func (s *Service) update(ctx context.Context, id schema.UUID, edit func(*metadata.Migration) error) (metadata.Migration, error) {
 	for {
 		next := *s.record()
@@ -201,8 +203,8 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 		return
 	}
 	defer r.origin.Close()
-	// The node has forgotten its open keys, so all rows must be compared again. Committing that entry also proves that the node knows the
-	// newest phase.
+	// After a restart the node has forgotten which rows may differ, so all rows must be compared again. Committing the log entry for that
+	// also proves that the node knows the newest phase.
 	if !persist(ctx, &s.starting, func() error { return r.newPass(ctx, m.ID) }) {
 		return
 	}
@@ -230,13 +232,13 @@ func (r *run) newPass(ctx context.Context, id schema.UUID) error {
 	return err
 }
 
-// compares reports whether the migration is in a phase in which rows are compared and kept equal. The earlier phases need no open keys,
-// because the first pass is still to come.
+// compares reports whether the migration is in a phase in which rows are compared and kept equal. In the earlier phases the nodes need not
+// track differing rows, because the first comparison of all rows is still to come.
 func compares(m *metadata.Migration) bool {
 	return m.Phase == metadata.Verifying || m.Phase == metadata.Deciding
 }
 
-// followPhases runs the truncations, the copy or the pass that the record asks for.
+// followPhases does the work that the migration record asks for: truncating tables, copying rows, or comparing all rows.
 func (r *run) followPhases(ctx context.Context) {
 	for ctx.Err() == nil {
 		state, _ := r.port.State()
@@ -271,7 +273,7 @@ func (r *run) watch(ctx context.Context) {
 		r.announceGuesses(ctx)
 		if compares(m) && (r.isFirst(state) || r.doubts.Load() != r.announced.Load()) {
 			if others, err := r.otherClients(ctx, m); err == nil && len(others) > 0 {
-				// The new pass must not begin until those clients have left the origin.
+				// The new comparison must not begin until the clients that talk to the origin directly have disconnected.
 				continue
 			}
 		}

@@ -108,7 +108,7 @@ func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, err
 		return sender == n.ID.String() || sender == n.Native.Addr().String() || sender == "" && len(nodes) == 1
 	})
 	if sender == "" && i < 0 {
-		// The sender uses the tag to find its host id in the snapshot, and then asks again.
+		// The sender uses the snapshot's tag to find the snapshot, reads its own host id from it, and then asks again.
 		return out, nil
 	}
 	if i < 0 {

@@ -76,7 +76,7 @@ func (s *Service) Status(ctx context.Context, _ admin.Nothing) (admin.MigrationS
 }
 
 // otherClients describes the origin's clients that are neither nodes of this cluster nor ignored by the operator. Such a client may write
-// to rows that were already compared, so finding one calls for a new pass.
+// to rows that were already compared, so finding one calls for a new comparison of all rows.
 func (r *run) otherClients(ctx context.Context, m *metadata.Migration) ([]string, error) {
 	if ignoresAll(m) {
 		return nil, nil

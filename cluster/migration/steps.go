@@ -105,14 +105,14 @@ func (s *Service) awaitServing(ctx context.Context) (notes []string) {
 // ban earlier.
 const barTime = 5 * time.Minute
 
-// whileEmpty blocks writes and imports in the keyspaces on all nodes, checks that the keyspaces are empty, and calls commit. They must be
-// empty because the comparison would delete any row that only this cluster has.
+// whileEmpty blocks writes and imports in the keyspaces on all nodes, checks that the keyspaces are empty, and runs the callback. The
+// keyspaces must be empty because the comparison would delete any row that only this cluster has.
 func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit func(context.Context) error) error {
 	if len(keyspaces) == 0 {
 		return commit(ctx)
 	}
 	lasting := context.WithoutCancel(ctx)
-	// lift ends the ban. A node that misses the request ends the ban itself after barTime.
+	// lift allows writes and imports again. A node that misses the request allows them by itself after barTime.
 	lift := func() { _, _ = s.askAll(lasting, question{Ask: askBar}) }
 	ctx, cancel := context.WithTimeout(ctx, barTime/2)
 	defer cancel()
@@ -127,7 +127,7 @@ func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit fun
 		}
 	}
 	if err := commit(ctx); err != nil {
-		// The ban is not lifted, because the log entry may still be committed.
+		// Writes and imports stay blocked, because the log entry that starts the migration may still be committed.
 		return err
 	}
 	lift()
@@ -265,7 +265,7 @@ func answers(ctx context.Context, c source) bool {
 }
 
 // finishAlone ends the migration without the origin's help. Before the switch this may lose writes, so it is allowed only if the origin
-// does not answer. If the copy has not ended, the operator must also accept that rows are missing, by setting incomplete.
+// does not answer. If the copy has not ended, the operator must also have accepted that rows are missing, which the last parameter says.
 func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomplete bool) (notes []string, err error) {
 	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
 		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))

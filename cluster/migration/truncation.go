@@ -19,8 +19,8 @@ import (
 
 var errTruncated = errors.New("the origin has truncated a table")
 
-// noteTruncations stores the origin's truncation stamps now in m. A table's stamp changes whenever the origin truncates the table. If a
-// stamp has changed, noteTruncations makes m copy or compare that table again, and returns errTruncated.
+// noteTruncations stores the origin's current truncation stamps in m. A table's stamp changes whenever the origin truncates the table. If
+// a stamp has changed, noteTruncations changes m so that the table is copied or compared again, and returns errTruncated.
 func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int64) error {
 	tables := tablesOf(s.node.Schema(), m.Keyspaces)
 	truncated := lists.Filter(tables, func(t *schema.Table) bool { return m.Truncations != nil && m.Truncations[t.ID] != now[t.ID] })
@@ -42,7 +42,7 @@ func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int
 	return fmt.Errorf("%w: %s. %s", errTruncated, strings.Join(lists.Map(truncated, nameOf), ", "), next)
 }
 
-// truncationsOf returns the entries of all that belong to the given tables. The result is never nil.
+// truncationsOf returns those entries of the map that belong to the given tables. The result is never nil.
 func truncationsOf(tables []*schema.Table, all map[schema.UUID]int64) map[schema.UUID]int64 {
 	out := map[schema.UUID]int64{}
 	for _, t := range tables {
@@ -72,7 +72,7 @@ func copyAgain(m *metadata.Migration, tables []*schema.Table) {
 	}
 }
 
-// checkTruncations runs during a hold, and returns an error if the origin has truncated a table. It may change m.
+// checkTruncations runs while clients' writes are paused, and returns an error if the origin has truncated a table. It may change m.
 func (r *run) checkTruncations(ctx context.Context, m *metadata.Migration) error {
 	now, err := r.origin.Truncations(ctx)
 	if err != nil {

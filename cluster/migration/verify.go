@@ -17,8 +17,8 @@ import (
 // rowsAtOnce is the number of rows after which a comparison saves its position.
 const rowsAtOnce = 1000
 
-// verify runs this node's part of a pass: it compares all rows of the node's primary ranges in both clusters. A row that still differs
-// after it was reconciled becomes an open key, and is compared again later.
+// verify compares all rows of this node's primary ranges in both clusters. A row that still differs after it was reconciled is remembered
+// (see openKeys), and is compared again later.
 func (r *run) verify(ctx context.Context, state *metadata.State) {
 	sh := r.shareOf(state)
 	r.progress.begin(0, 0)
@@ -26,8 +26,8 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 		_, err := r.askAll(ctx, question{Ask: askReady})
 		return err
 	}
-	// All nodes are asked twice whether they are ready. After its first answer, each node opens the keys of its new writes. After its
-	// second answer, none of its earlier writes is still on its way.
+	// All nodes are asked twice whether they are ready. After its first answer, a node tracks the rows that its new writes may leave
+	// different. After its second answer, none of its earlier writes is still on its way.
 	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record()), r.measureClocks(ctx)) }) ||
 		!r.awaitCensus(ctx, state) || backoff.Sleep(ctx, inFlightTime) != nil || !persist(ctx, &r.working, ready) {
 		return
@@ -50,7 +50,8 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 }
 
 // compare compares the rows that a read selects in both clusters. A row may differ only because it is being written, so a differing row is
-// read again before it is reconciled. A pass sets reached to get progress reports, and only then is the read throttled.
+// read again before it is reconciled. The callback receives progress reports, and is set only for a comparison of all rows. Only with a
+// callback is the read throttled.
 func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
 	j, err := r.judgeOf(ctx, rd.Table)
 	if err != nil {

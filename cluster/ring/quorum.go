@@ -49,8 +49,8 @@ func (p *Placement) BlockFor(c cql.Consistency, dc string) int {
 	return s.Total(t)
 }
 
-// Sufficient checks that the live nodes among replicas can meet the level and returns Cassandra's Unavailable when they
-// cannot. Source: ReplicaPlans.assureSufficientLiveReplicas.
+// Sufficient returns Cassandra's Unavailable error if too few of the replicas are up to meet the consistency level. Source:
+// ReplicaPlans.assureSufficientLiveReplicas.
 func (p *Placement) Sufficient(c cql.Consistency, dc string, replicas []*Node, alive func(*Node) bool) *cql.Error {
 	switch {
 	case c == cql.Any:

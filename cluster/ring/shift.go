@@ -14,7 +14,7 @@ func Has(nodes []*Node, id schema.UUID) bool {
 	return slices.ContainsFunc(nodes, func(n *Node) bool { return n.ID == id })
 }
 
-// without returns the nodes of list that are not in others.
+// without returns the nodes of the first list that are not in the second list.
 func without(list, others []*Node) (out []*Node) {
 	return lists.Filter(list, func(n *Node) bool { return !Has(others, n.ID) })
 }
@@ -24,8 +24,8 @@ func sameNodes(a, b []*Node) bool {
 }
 
 // Beside returns a copy of p for the time in which data move between p and another placement. Reads use p. A write must meet its
-// consistency level in both placements, so that a read from either placement finds it. The nodes in lost will never answer again, so they
-// are not required in the other placement.
+// consistency level in both placements, so that a read from either placement finds it. The second parameter lists dead nodes, which will
+// never answer again and so are not required in the other placement.
 func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
 	q := *p
 	q.other, q.lost = other, lost
@@ -141,7 +141,7 @@ type shifted struct {
 	list  []Shift
 }
 
-// Shifts returns the ranges whose replicas differ between the placements before and after, in token order. The slice is shared.
+// Shifts returns the ranges whose replicas differ between two placements, in token order. The slice is shared.
 func Shifts(by token.Partitioner, before, after *Placement) []Shift {
 	x, ends := before.shifted.Load(), token.Range{Start: by.Min(), End: by.Max()}
 	if x == nil || x.ends != ends || x.after != &after.spans[0] {

@@ -105,12 +105,12 @@ type Placement struct {
 	Epoch    uint64
 	replicas [][]*Node // one list for each entry of Topology.ring, or a single list if all tokens have the same replicas
 	spans    []Span
-	// sets holds the distinct lists in replicas.
+	// sets holds each distinct list of replicas once.
 	sets  [][]*Node
 	other *Placement
-	// lost holds the dead nodes that are not required in the placement other. See Beside.
+	// lost holds the dead nodes from which writes need no answer in the move's second placement. See Beside.
 	lost []*Node
-	// shifted caches the latest result of Shifts with this placement as the one before the change. Copies of the placement share the
+	// shifted caches the latest result of the function Shifts for a change away from this placement. Copies of the placement share the
 	// cache.
 	shifted *atomic.Pointer[shifted]
 	// Switched lists the ranges that are moving and whose reads already use the new replicas.
@@ -195,10 +195,11 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 	return out
 }
 
-// distinct returns the different replica lists among all, in their order.
+// distinct returns the given replica lists without duplicates, in their order.
 func distinct(all [][]*Node) [][]*Node {
 	out := make([][]*Node, 0, len(all))
-	// seen maps a list's hash to its index in out plus 1. If two different lists have the same hash, the second takes the next unused key.
+	// seen maps a list's hash to the list's position in the result, counted from 1. If two different lists have the same hash, the second
+	// takes the next unused key.
 	seen := make(map[uint64]int, len(all))
 	for _, r := range all {
 		var hash uint64
@@ -230,8 +231,8 @@ func simple(t *Topology, i, n int) []*Node {
 	return out
 }
 
-// dcPick tracks the choice of replicas in one data center. A rack is used again only as many times as there are more replicas than racks.
-// Source: NetworkTopologyStrategy.DatacenterEndpoints.
+// dcPick tracks the choice of replicas in one data center. Racks are repeated only if there are more replicas than racks, and only for the
+// surplus replicas. Source: NetworkTopologyStrategy.DatacenterEndpoints.
 type dcPick struct {
 	left       int // copies still to place
 	repeatable int // how many may share a rack with another

@@ -76,9 +76,12 @@ type list struct {
 	writes  []write // in the order of the history
 	byValue map[int64]int
 	longest []int64
-	reader  int   // a transaction that has read longest
-	writers []int // for each value of longest, the transaction that has appended it
-	current []int // the transactions that have read all of longest
+	// reader is a transaction that has read the longest list.
+	reader int
+	// writers holds, for each value of the longest list, the transaction that has appended it.
+	writers []int
+	// current holds the transactions that have read the whole longest list.
+	current []int
 }
 
 // write is one append.

@@ -169,8 +169,8 @@ func (l *link) read() (kind byte, payload []byte, err error) {
 	return h[0], l.buf, nil
 }
 
-// receive returns the next message, and passes the pieces of files that come before it to sink. If a piece is damaged, receive still reads
-// up to the message and then returns errChecksum, so that the connection stays usable.
+// receive returns the next message. File contents that arrive before the message are passed to the callback. If such contents are damaged,
+// receive still reads up to the message and then returns errChecksum, so that the connection stays usable.
 func (l *link) receive(sink func(component string, offset int64, b []byte) error) (*message, error) {
 	var damaged error
 	for {

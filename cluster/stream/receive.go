@@ -36,8 +36,8 @@ type receiving struct {
 	endTurn func()
 }
 
-// Pull copies the data in wants from another node. It calls committed with the index in wants of each table whose files have become live,
-// so that a retry can leave that table out.
+// Pull copies the wanted tables and ranges from another node. When the files of a table have become live, it passes that table's position
+// in the list to the callback, so that a retry can leave the table out.
 func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUID, plan Plan, wants []Want, committed func(i int)) (err error) {
 	if !s.opts.Engine.HasFiles() {
 		return ErrNoFiles
@@ -198,7 +198,7 @@ type writtenFile struct {
 }
 
 // fetch requests and receives the queued files. It sends requests ahead, so that the sender does not wait between two files. Each file
-// takes one element from room, which limits how many files are outstanding.
+// takes one element from the channel named room, which limits how many files are outstanding.
 func (r *receiving) fetch(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, written chan<- writtenFile, room <-chan struct{}) error {
 	var sent []asked
 	for len(queue)+len(sent) > 0 && ctx.Err() == nil {

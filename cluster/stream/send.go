@@ -30,10 +30,10 @@ type sending struct {
 	plan Plan
 	ctx  context.Context //nolint:containedctx // it ends with the session
 	stop context.CancelFunc
-	// files is read-locked while a file is being sent, and write-locked to change tables.
+	// files is a lock. It is read-locked while a file is being sent, and write-locked while the field tables is changed.
 	files sync.RWMutex
 	// tables holds the files of each wanted table, or nil for a table that was dropped. The slice is non-nil exactly while the session
-	// holds one of the Service's slots.
+	// counts towards the limit maxSending.
 	tables []*transfer.Outgoing
 }
 

@@ -193,8 +193,8 @@ func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	return d*side > 0 || d == 0 && !b.Inclusive
 }
 
-// wanted reports whether a row lies in the read's slices, comes after position, and matches the read's filters. position is nil if the
-// read starts at the beginning of the partition.
+// wanted reports whether a row lies in the read's slices, comes after the given position, and matches the read's filters. The position is
+// nil if the read starts at the beginning of the partition.
 func wanted(r *request.Read, key []byte, one *row.Row, position [][]byte) bool {
 	sliced := r.Slices == nil || slices.ContainsFunc(r.Slices, func(s row.Slice) bool { return inSlice(r.Table, s, one.Clustering) })
 	return sliced && follows(r, one, position) && matches(r, key, one)

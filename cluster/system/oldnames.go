@@ -37,8 +37,8 @@ var oldNames = map[string]struct {
 var oldSpelling = strings.NewReplacer(".class_name", "", ".require_", "_", ".accepted_protocols", "_protocol", ".", "_",
 	"partition_size_warn_threshold", "compaction_large_partition_warning_threshold")
 
-// putOldNames calls put with each name that a setting may have had before Cassandra 4.1, and with the value converted to the unit of that
-// name.
+// putOldNames calls the callback with each name that a setting may have had before Cassandra 4.1, and with the value converted to the unit
+// of that name.
 func putOldNames(name, value string, put func(name, value string) bool) {
 	put(oldSpelling.Replace(name), value)
 	if base, ok := strings.CutSuffix(name, "_enabled"); ok {

@@ -14,8 +14,8 @@ import (
 // propertyBlanks are white space in a .properties file.
 const propertyBlanks = " \t\f"
 
-// properties reads a Java .properties file, and calls the function with for each setting, passing the line number. A file that is not
-// valid UTF-8 is read as Latin-1. White space around values is removed. If the file is missing, the error is os.ErrNotExist. Source:
+// properties reads a Java .properties file, and passes each setting with its line number to the callback. A file that is not valid UTF-8
+// is read as Latin-1. White space around values is removed. If the file is missing, the error is os.ErrNotExist. Source:
 // java.util.Properties.load.
 func properties(path string, with func(line int, key, value string) error) error {
 	text, err := readFile(path)

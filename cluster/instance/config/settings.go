@@ -27,7 +27,8 @@ type setting struct {
 	// value returns the value as it would be written in cassandra.yaml, or "" if the node chooses the value itself. The function is nil if
 	// shown gives the same text, and for blocks.
 	value func(c *Config) string
-	// nullable says that an empty value is passed to the function set. For other settings, an empty value keeps the default.
+	// nullable says that an empty value in cassandra.yaml is applied like any other value. If nullable is false, an empty value keeps the
+	// default.
 	nullable bool
 	// nested says that the value is a block.
 	nested bool
@@ -157,14 +158,15 @@ var settings = slices.Concat([]setting{
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
-// otherOldNames covers the settings that have two older names. It maps the second of these names to the one in setting.old.
+// otherOldNames is for the settings that have two older names. The field setting.old holds only one of them, so this map translates the
+// other old name to that one.
 var otherOldNames = map[string]string{
 	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
 	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",
 	"internode_socket_receive_buffer_size_in_bytes": "internode_recv_buff_size_in_bytes",
 }
 
-// find returns the setting with the given name, or nil. old says that name is the setting's old name.
+// find returns the setting with the given name, or nil. The second result is true if the name is the setting's old name.
 func find(name string) (s *setting, old bool) {
 	name = cmp.Or(otherOldNames[name], name)
 	for i := range settings {
@@ -184,8 +186,8 @@ func Honoured(name string) bool {
 	return s != nil
 }
 
-// Set sets a supported setting from text. A dotted name sets an option of a block. from is the environment variable or
-// flag that it comes from, for error messages. ok is false if name is not a supported setting.
+// Set sets a supported setting from text. A dotted name sets an option of a block. The first parameter names the environment variable or
+// flag that the value comes from, for error messages. ok is false if the setting is not supported.
 func (c *Config) Set(from, name, value string) (ok bool, err error) {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Value: value}
 	block, option, dotted := strings.Cut(name, ".")
@@ -210,8 +212,8 @@ func (c *Config) Set(from, name, value string) (ok bool, err error) {
 	return true, nil
 }
 
-// setSeeds parses a seed_provider: as in cassandra.yaml, which has a list with one block; as a single block; or only
-// the seeds, separated by commas.
+// setSeeds parses seed_provider. It accepts three forms: a list with one block, as in cassandra.yaml; a single block; or just the seeds,
+// separated by commas.
 func setSeeds(c *Config, v *yaml.Node, _ bool) (err error) {
 	c.Seeds = nil
 	defer func() { c.Given["seed_provider"] = strings.Join(c.Seeds, ",") }()

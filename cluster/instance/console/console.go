@@ -126,7 +126,7 @@ func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A)
 // ServeCall implements admin.Console.
 func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visitor) {
 	k := &call{Console: c, visitor: v, key: r.Header.Get("Console-Session"), account: new(ram.Ledger).Open(c.opts.Memory)}
-	// A query may replace k.account, so the field must be read only when the function returns.
+	// A query may replace k.account, so the deferred function must read the field only when ServeCall returns.
 	defer func() { k.account.Close() }()
 	defer c.calls.Add(-1)
 	var result any

@@ -41,10 +41,10 @@ type login struct {
 	used time.Time // guarded by sessions.mu
 	idle *time.Timer
 
-	// turn is a lock for the fields below. It holds a value while a call uses them.
+	// turn is a channel that serves as a lock for the fields below. It holds a value while a call of the console uses those fields.
 	turn chan struct{}
 	cql  remote.Session
-	// account is the memory account of the call that holds turn.
+	// account is the memory account of the call that is using this session.
 	account ram.Account
 	// read counts the bytes that this call has read from the connection.
 	read int
@@ -125,8 +125,8 @@ func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Ses
 	}
 	l.account, l.read = account, 0
 	err := f(&l.cql)
-	// After a large answer, closing frees the connection's buffer. After memory was refused, the rest of the answer is still unread, so
-	// the connection cannot be reused.
+	// Close the connection in two cases. After a large answer, closing frees the connection's buffer. If the call has run out of memory,
+	// the rest of the answer is still unread, so the connection cannot be reused.
 	if l.read > keptBytes || account.Err() != nil {
 		l.cql.Close()
 	}

@@ -61,11 +61,10 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 	l.limits.Delete(table)
 }
 
-// Lower moves every recorded repair that is later than the time to back to that time. It returns the affected tables and the largest
-// correction.
+// Lower caps the times of all recorded repairs at the given time. It returns the affected tables and the largest correction.
 //
-// Such a repair was either recorded by a clock that was ahead, or some node's clock is now behind. In both cases new tombstones would
-// otherwise count as repaired.
+// A repair with a later time was either recorded by a clock that was ahead, or some node's clock is now behind. In both cases new
+// tombstones would otherwise count as repaired.
 func (l *Ledger) Lower(to time.Time) (tables []schema.UUID, by time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -111,8 +110,8 @@ func (l *Ledger) At(table schema.UUID, at token.Token) time.Time {
 	return time.Time{}
 }
 
-// Times returns the oldest and the newest of the last repairs of some ranges. oldest is zero if a part was never
-// repaired.
+// Times looks at when each of the given ranges was last repaired, and returns the oldest and the newest of those times. The oldest time is
+// zero if some range was never repaired.
 func (l *Ledger) Times(table schema.UUID, ranges token.Ranges) (oldest, newest time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,7 +134,7 @@ func (l *Ledger) timesLocked(table schema.UUID, ranges token.Ranges) (oldest, ne
 	return oldest, newest
 }
 
-// Shared returns the ranges that this node holds together with others, or will after a move.
+// Shared returns the token ranges that this node replicates together with other nodes, now or after a move that is under way.
 func (l *Ledger) Shared(p *ring.Placement) token.Ranges {
 	return p.Ranges(l.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) > 1 && ring.Has(replicas, l.Self) })
 }
@@ -158,7 +157,8 @@ func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, sha
 	defer l.mu.Unlock()
 	before, ranges := int64(math.MaxInt64), l.Shared(p)
 	if l.copies(p) {
-		before = 0 // the rows that a tombstone hides may still arrive
+		// No tombstone may be purged, because rows that it hides may still arrive from another node.
+		before = 0
 	} else if len(ranges) > 0 && !l.ByTime(t) {
 		oldest, _ := l.timesLocked(t.ID, ranges)
 		before = max(oldest.Add(-Slack(t)).Unix(), 0)

@@ -35,13 +35,13 @@ type Part struct {
 
 // Options connect a Scheduler to its node. All must be set. They are called on the Env's goroutine.
 type Options struct {
-	// Parts returns this node's parts and the repair interval of each. There are none during a move or in a single-node
-	// cluster.
+	// Parts returns the units of repair that this node is responsible for, each with its repair interval. There are none while token
+	// ranges move, or in a single-node cluster.
 	Parts func() map[Part]time.Duration
-	// Ready reports whether all replicas of a part are up.
+	// Ready reports whether all replicas of a Part's token range are up.
 	Ready func(Part) bool
-	// Repair starts to repair a part and calls done on the Env's goroutine. It yields to client traffic unless late is
-	// set.
+	// Repair starts to repair a Part, and calls done on the Env's goroutine. The repair slows down in favor of client traffic, unless the
+	// parameter late is true.
 	Repair func(ctx context.Context, p Part, late bool, done func(error))
 	Log    *slog.Logger
 }
@@ -67,9 +67,10 @@ type Scheduler struct {
 	paused bool
 	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
 	parts  map[Part]*part
-	// begun holds, for each repair interval, when the last repair of a part with that interval began.
+	// begun holds, for each repair interval, the start time of the latest repair among the Parts that have that interval.
 	begun map[time.Duration]time.Time
-	// rested is the time before which no part with an interval below shortInterval is repaired.
+	// rested is the end of the pause after a frequent repair. Until then, no Part whose repair interval is below shortInterval is
+	// repaired.
 	rested  time.Time
 	running *part
 	cancel  context.CancelFunc
@@ -85,12 +86,14 @@ type part struct {
 }
 
 const (
-	// handoverTime delays the repair of a newly owned part, because its previous owner may not know of the change yet.
+	// handoverTime delays the first repair of a range that this node has just become responsible for, because the previous owner may not
+	// know of the change yet.
 	handoverTime = 5 * time.Minute
 	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
 	lookEvery, leastLook = time.Minute, time.Second
-	// Repairs with an interval below shortInterval may never keep up with their schedule. After each such repair, all of them pause for
-	// shortRest times as long as it took. So they neither fill the node's time nor hold back the repairs with longer intervals.
+	// Repairs with an interval below shortInterval may never keep up with their schedule. So after each such repair, the scheduler starts
+	// no other such repair for shortRest times the time that it took. These repairs then cannot use up the node's time, or delay the
+	// repairs with longer intervals.
 	shortInterval, shortRest = time.Hour, 4
 )
 
@@ -143,12 +146,13 @@ func (s *Scheduler) Look() {
 	s.stop = s.env.AfterFunc(again, s.Look)
 }
 
-// take updates this node's parts and returns their shortest interval.
+// take replaces the set of Parts that this node must repair, and returns the shortest of their repair intervals.
 func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least time.Duration) {
 	for key, p := range s.parts {
 		if _, ours := parts[key]; !ours {
 			delete(s.parts, key)
-			// Remember the last repair, because the part may come back to this node. During a move no part has an owner.
+			// Remember when the range was last repaired, because this node may become responsible for it again. While token ranges move,
+			// no node is responsible for any range.
 			if !p.Last.IsZero() && now.Sub(p.Last) < 2*p.Every {
 				s.known[key] = p.Last
 			}
@@ -166,7 +170,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		}
 		p.Every = every
 		p.Due = p.Last.Add(every)
-		// The last repair is unknown, and the previous owner may have used up most of the interval. So the part is due early.
+		// The time of the last repair is unknown, and most of the interval may already have passed under the previous owner. So the range
+		// is due early.
 		if p.Last.IsZero() {
 			p.Due = p.since.Add(every / 4)
 		}
@@ -174,7 +179,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 	return least
 }
 
-// gap returns the time between the starts of two repairs, so that all parts together take a quarter of the interval.
+// gap returns the time between the starts of two repairs. It is chosen so that the repairs of all of this node's ranges are spread over a
+// quarter of their interval.
 func (s *Scheduler) gap(every time.Duration) time.Duration {
 	return every / 4 / time.Duration(len(s.parts))
 }

@@ -36,7 +36,8 @@ type Options struct {
 	Now, Wall func() time.Time
 	// Past is the state that the node's previous run has saved.
 	Past Past
-	// Member is set if the node has peers. Until it has heard one of them, it then trusts only the time at which its previous run ended.
+	// Member is set if the node has peers. Until such a node has heard from a peer, it trusts only the time at which its previous run
+	// ended.
 	Member bool
 }
 
@@ -46,7 +47,8 @@ type Clock struct {
 	state     atomic.Pointer[state]
 	// timestamp and count are the last values that the methods Timestamp and Count have returned.
 	timestamp, count atomic.Int64
-	// saveDue is the count from which the saved Past is out of date. The first use of the clock after that sends a signal on unsaved.
+	// saveDue is the value of the node's counter at which the saved Past becomes out of date. The first use of the clock after that sends
+	// a signal on the channel unsaved.
 	saveDue atomic.Int64
 	unsaved chan struct{} // capacity 1
 
@@ -54,8 +56,8 @@ type Clock struct {
 	peers map[schema.UUID]sample
 	// unreporting holds the peers that run an older version, which does not report its clocks.
 	unreporting map[schema.UUID]bool
-	// unheard is set until a member of a cluster has heard from a peer. pastEnd is the time at which the previous run ended, stored so
-	// that adding the uptime advances it.
+	// unheard is set while this node has peers but has not heard from any of them. pastEnd is the time at which the previous run ended,
+	// stored as an offset: adding the current uptime to it gives a time that advances.
 	unheard bool
 	pastEnd int64
 	born    time.Time
@@ -65,7 +67,8 @@ type Clock struct {
 	changed int64
 }
 
-// state is a reading of the clocks at the monotonic time at. Later readings are derived from it by adding the time that has elapsed.
+// state is a reading of the clocks, together with the monotonic time at which it was taken. Later readings are derived from it by adding
+// the time that has elapsed.
 type state struct {
 	reading
 	at time.Time
@@ -106,7 +109,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	r.wall = c.wallAt(now).UnixMicro()
 	elapsed := now.Sub(s.at).Microseconds()
 	r.own = s.own + elapsed
-	// The wall clock is behind, so let the own reckoning run at half speed. The wall clock then catches up, and no timestamp goes back.
+	// The wall clock has jumped back, so let the node's own estimate of the time run at half speed. The wall clock then catches up, and no
+	// timestamp goes back.
 	if s.step() < 0 && r.own > r.wall {
 		r.own = max(r.own-elapsed/2, r.wall)
 	}
@@ -117,7 +121,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	if s.trusted == s.own {
 		r.trusted = r.own
 	}
-	// A count that is ahead of the trusted time runs 1/16 slower. So it gradually loses its lead, and still measures ages well enough.
+	// While the node's counter is ahead of the trusted time, it runs 1/16 slower. So it gradually loses its lead, and still measures ages
+	// well enough.
 	r.count = max(s.count+elapsed-elapsed/16, r.trusted)
 	return r, now
 }
@@ -177,7 +182,7 @@ func (c *Clock) Timestamp() int64 {
 	r, _ := c.read()
 	c.use(r.count)
 	if last := c.timestamp.Load(); last-r.latest() > 2*tolerance {
-		// Read the clock again, because the first reading may have been taken before last was given out.
+		// Read the clock again, because the first reading may be older than the latest timestamp that another goroutine has received.
 		if r, _ = c.read(); last-r.latest() > 2*tolerance {
 			c.timestamp.CompareAndSwap(last, r.latest())
 		}
@@ -205,8 +210,8 @@ func (c *Clock) Count() int64 {
 	return count
 }
 
-// Pass advances the counter so that all later results of Count are higher than count. Callers use it for counts that they find in stored
-// data.
+// Pass advances the counter so that all later results of Count are higher than the given value. Callers use it for values of the counter
+// that they find in stored data.
 func (c *Clock) Pass(count int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -76,8 +76,8 @@ func (c *Clock) PeerLacksClockReports() bool {
 	return len(c.unreporting) > 0
 }
 
-// look brings the clock up to date, and forgets the nodes that are no longer members. heard is true if a peer has answered, or if the node
-// has no peers.
+// look brings the clock up to date, and forgets the nodes that are no longer members. The parameter heard is true if a peer has answered,
+// or if the node has no peers.
 func (c *Clock) look(members []schema.UUID, heard bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -110,9 +110,11 @@ func (c *Clock) lookLocked() (reading, time.Time) {
 	return c.publishLocked(now, r), now
 }
 
-// confirmedLocked reports whether the wall clock is right although it has jumped away from the node's own reckoning. That is so if most of
-// the peers with a steady clock agree with it, or if a jump ahead has lasted long enough. A peer confirms a jump ahead only if its clock
-// has been steady since before the jump, because a node that started later may have the same wrong time without knowing it.
+// confirmedLocked reports whether the wall clock is right, although it has jumped away from the node's own estimate of the time. The jump
+// is accepted if most of the peers with a steady clock agree with the new time, or if it was a jump ahead and has lasted long enough.
+//
+// A peer can confirm a jump ahead only if its clock has been steady since before the jump. A node that started later may have the same
+// wrong time without knowing it.
 func (c *Clock) confirmedLocked(r reading, uptime int64) bool {
 	ahead, votes := r.step() > 0, 0
 	for _, s := range c.peers {
@@ -127,8 +129,8 @@ func (c *Clock) confirmedLocked(r reading, uptime int64) bool {
 	return votes > 0 || ahead && uptime-c.changed > min(holdFactor*r.step(), longestHold)
 }
 
-// publishLocked makes a reading the base for later readings. It sets the trusted time to the median of the own reckonings of this node and
-// its peers. If their number is even, it takes the earlier of the two middle values.
+// publishLocked stores a reading of the clocks, from which later readings are derived. It sets the trusted time to the median of the times
+// that this node and its peers each estimate for themselves. With an even number of nodes, it takes the earlier of the two middle values.
 func (c *Clock) publishLocked(now time.Time, r reading) reading {
 	uptime := c.uptimeLocked(now)
 	var votes []int64

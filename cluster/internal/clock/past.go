@@ -71,7 +71,8 @@ func (p Past) resume(wall int64) reading {
 	return r
 }
 
-// use records that the clock was used at the given count, and requests a save if the last save is older than saveEvery.
+// use records that the clock was used when the node's counter had the given value. It requests a save if the last save is older than
+// saveEvery.
 func (c *Clock) use(count int64) {
 	if due := c.saveDue.Load(); count >= due && c.saveDue.CompareAndSwap(due, count+saveEvery) {
 		c.expire()

@@ -31,7 +31,8 @@ func (c *Clock) Error() time.Duration {
 }
 
 func (c *Clock) errorLocked(r reading) int64 {
-	// Until a peer is heard, the trusted time lags by the time for which the node was down. That is no error of the wall clock.
+	// Until a peer has answered, the trusted time lags by the time for which the node was down. So a difference does not show that the
+	// wall clock is wrong.
 	if c.unheard {
 		return r.step()
 	}

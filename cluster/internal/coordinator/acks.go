@@ -38,11 +38,12 @@ type Acks struct {
 type quota struct {
 	// dc is the data center whose replicas count. If it is empty, the replicas of all data centers count.
 	dc string
-	// need is the number of answers that are still missing. The request fails when a replica's failure leaves open below need.
+	// need is the number of answers that are still missing. The request fails when so many replicas have failed that fewer than this
+	// number can still answer.
 	need int
 	// open counts the contacted replicas that have neither answered nor failed.
 	open int
-	// If limited is set, only the nodes in among count.
+	// If limited is set, only answers from the nodes that the field among lists are counted.
 	limited bool
 	among   []*ring.Node
 }
@@ -71,8 +72,9 @@ func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring
 	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
 }
 
-// joint makes a write to a moving token wait for both the old and the new replicas. It limits the existing quotas to the replicas in
-// placement p, and adds quotas for the replicas on the other side of the move. It changes nothing if tok is not moving.
+// joint makes a write to a moving token wait for both the old and the new replicas. It restricts the existing quotas (the required numbers
+// of answers) to the replicas in placement p, and adds quotas for the replicas in the move's other placement. It changes nothing if tok is
+// not moving.
 func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	others := p.OtherQuotas(a.Consistency, dc, tok)
 	if len(others) == 0 {

@@ -77,10 +77,10 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 }
 
 // keepers returns the nodes that store a logged batch before it is applied, and the consistency level for storing it. In a data center of
-// one or two nodes, all nodes are keepers, whether they are up or down. In a larger data center the BatchlogStrategy chooses two other
-// live nodes.
+// one or two nodes, all nodes are chosen, whether they are up or down. In a larger data center the BatchlogStrategy chooses two other live
+// nodes.
 //
-// The spares replace keepers that refuse the batch. They are the remaining live nodes, followed by this node.
+// The second result lists the nodes to ask if a chosen node refuses the batch: the remaining live nodes, followed by this node.
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
@@ -108,7 +108,8 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 		return found[:2:2], append(found[2:], c.self), cql.Two, nil
 	case len(found) == 1:
 		return found, nil, cql.One, nil
-	// At ANY, Cassandra falls back to this node alone. One node is still too few, so the error reports one live node.
+	// At the level ANY, Cassandra falls back to storing the batch on this node alone, and then finds that one node too few. So the error
+	// reports one live node.
 	case cl == cql.Any:
 		return nil, nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
 	}
@@ -176,10 +177,10 @@ type batch struct {
 
 	mu      sync.Mutex   // guards the rest
 	keepers []*ring.Node // the nodes that were asked
-	// spares are the nodes that will be asked, in this order, when a keeper refuses the batch.
+	// spares are the nodes that will be asked to store the batch, in this order, when another node refuses to store it.
 	spares []*ring.Node
 	acks   *Acks
-	// left is the number of requests to keepers that have not ended.
+	// left is the number of requests to store the batch that have not ended.
 	left int
 	done func(error) // nil once it was called
 }
@@ -305,8 +306,8 @@ func (c *Coordinator) ReplayBatches() error {
 const ReplayEvery = 10 * time.Second
 
 // outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. If
-// gc_grace_seconds is less than an hour, the batch is still replayed for an hour, unless tombstones of its time may already have been
-// purged on some node.
+// gc_grace_seconds is less than an hour, the batch is still replayed for an hour, unless some node may already have purged tombstones that
+// are as new as the batch.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
 	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)

@@ -84,8 +84,8 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
 		b.replicas = ofEach(b.replicas, b.acks.quotas)
 	}
-	// Too few replicas are up. Either they went down after the check, or the check was for a Paxos majority, which can be smaller than the
-	// level needs.
+	// Too few replicas are up. Either they went down after the availability check, or that check only required a Paxos majority, which can
+	// be fewer replicas than the consistency level needs.
 	if b.need > len(b.replicas) {
 		done(nil, cql.UnavailableError(cl, "", b.need, len(b.replicas)))
 		return
@@ -120,7 +120,7 @@ func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consis
 	return out
 }
 
-// ofEach picks the first replicas of each data center, as many as its quota needs.
+// ofEach picks from each data center as many of the first replicas as the consistency level needs there.
 func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	var out []*ring.Node
 	taken := map[string]int{}
@@ -321,7 +321,8 @@ func (b *block) errorLocked(data bool) error {
 			b.acks.Fail(b.replicas[i], failure(b.replicas[i], err))
 		}
 	}
-	// A range read reports a failure if any replica has failed, because the scan then tries again with fewer spans of the ring.
+	// A range read reports a failure, and not a timeout, if any replica has failed. After a failure the scan tries again with a smaller
+	// part of the ring.
 	if b.acks.Status() == Failed || b.rd.Keys == nil && len(b.acks.failures) > 0 {
 		return b.acks.ReadFailure(data)
 	}
@@ -338,8 +339,9 @@ func (b *block) endLocked(a *answer.Answer, err error) func() {
 	return func() { done(a, err) }
 }
 
-// StartReadAmong reads the first block of one partition at QUORUM, when the replicas are likely to differ. If enough of the responsive
-// nodes are live replicas, it asks only them, and all for data. Otherwise it falls back to StartRead.
+// StartReadAmong reads the first block of rows of one partition at QUORUM, for a caller that expects the replicas to differ. The caller
+// lists the nodes that have just responded to it. If enough of them are live replicas, only they are asked, and each sends data instead of
+// a digest. Otherwise StartReadAmong falls back to StartRead.
 func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd *request.Read, responsive []*ring.Node, done func(*answer.Answer, error)) {
 	replicas := p.Replicas(c.token(rd.Keys[0]))
 	responds := func(n *ring.Node) bool { return c.alive(n) && ring.Has(responsive, n.ID) }

@@ -114,7 +114,7 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 			return nil, false, err
 		}
 		if short := r.p.SufficientToWrite(w.Commit, c.self.DC, c.token(w.Read.Keys[0]), c.alive); short != nil {
-			// Fail before proposing. After a proposal, another node would finish the write.
+			// Fail now, before anything is proposed. Once the write has been proposed, another node would finish it.
 			return nil, false, short
 		}
 		if err := c.CheckProposal(ms); err != nil {

@@ -18,11 +18,14 @@ import (
 const (
 	// askOutline asks for the digest of the replica's answer, its number of elements, and the position at which it ends.
 	askOutline byte = iota
-	// askSums asks for one checksum for each group of elements. The request's only number is the count of groups.
+	// askSums divides the hashes of the replica's rows (the elements) into groups, and asks for one checksum for each group. The request's
+	// only number is the count of groups.
 	askSums
-	// askElements asks for the elements of some groups. The request's numbers are the count of groups, followed by the wanted groups.
+	// askElements asks for the hashes of the rows (the elements) in some groups. The request's numbers are the count of groups, followed
+	// by the wanted groups.
 	askElements
-	// askParts asks for the data of some elements, encoded as an answer. The request's numbers are the wanted elements.
+	// askParts asks for the rows that have the given hashes, encoded as an answer. The request's numbers are those hashes (see
+	// answer.Element).
 	askParts
 	// askAll asks for the whole answer.
 	askAll
@@ -36,8 +39,8 @@ const asIs = 0x80
 // runs an older version fails on such a step.
 const withSince = 0x80
 
-// Compare answers one step of a repair. The reply is empty if the data has grown since the outline step and no longer
-// fits into one reply.
+// Compare answers one step of a repair's comparison. The reply is empty if the data have grown since the first step, askOutline, and no
+// longer fit into one reply.
 func Compare(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table) ([]byte, error) {
 	in := row.Reader{B: body}
 	step, only, since := in.Byte(), in.Byte(), int64(0)
@@ -136,10 +139,11 @@ func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *re
 	return nil, row.ErrEncoding
 }
 
-// maxGroups is the largest number of groups into which a repair divides the elements of one piece.
+// maxGroups is the largest number of groups into which a repair divides the rows that it compares at one time. Each group gets its own
+// checksum.
 const maxGroups = 1 << 12
 
-// group assigns an element to one of n groups.
+// group assigns the hash of a row to one of n groups.
 func group(e answer.Element, n uint64) uint64 { return uint64(e) >> 8 % n }
 
 func appendWords(dst []byte, words []uint64) []byte {
@@ -174,9 +178,9 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 	return p
 }
 
-// restrict makes the outline's digest and count describe only part, which holds the data from the repair's Since timestamp on. Replicas
-// read different SSTables for those data, so their answers end at different positions. The digest therefore covers only the elements, and
-// not the encoded answer.
+// restrict recomputes the outline's digest and count from the given answer, which holds only the data from the repair's Since timestamp
+// on. Replicas read different SSTables for those data, so their answers end at different positions. The digest therefore covers only the
+// hashes of the rows, and not the encoded answer.
 func (p *outline) restrict(part *answer.Answer) {
 	var names []byte
 	for _, e := range part.Elements() {
@@ -217,8 +221,8 @@ func decodeOutline(b []byte, t *schema.Table) (*outline, error) {
 	return p, nil
 }
 
-// reaches reports whether the answer a covers the whole range of rd. The coordinator has cut rd at the end of an earlier answer, so a
-// falls short only if the data have grown since then.
+// reaches reports whether a replica's answer covers the whole range of rd. The coordinator has cut rd at the end of an earlier answer, so
+// the new answer falls short only if the data have grown since then.
 func reaches(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 {
 		return true

@@ -150,7 +150,7 @@ type Coordinator struct {
 	replaying bool
 }
 
-// state is shared between a Coordinator and the copies that With and Within return.
+// state holds the fields that a Coordinator shares with the copies that its methods With and Within return.
 type state struct {
 	self    *ring.Node
 	clock   Clock
@@ -172,7 +172,7 @@ type state struct {
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
 	yields             yields
-	// paces maps a paceKey to the *pace that times the speculative retries of such reads.
+	// paces holds the recent read latencies from which the delay of speculative retries is computed. It maps a paceKey to a *pace.
 	paces   sync.Map
 	layouts [256]atomic.Pointer[row.Layout]
 	repairs atomic.Int64

@@ -11,12 +11,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// differences finds out how the replicas differ in some groups of elements. has[i] is the set of elements that the i-th replica has in
-// those groups. parts holds the data of the elements that at least one replica lacks.
+// differences finds out how the replicas differ in some groups of elements. An element is the hash of one item of data, such as a row.
+// has[i] is the set of elements that the i-th replica has in those groups. The second result holds the data that at least one replica
+// lacks.
 //
-// An element is a hash of its content. A write between two steps therefore changes the element, and would hide an older difference in the
-// same row. So each step is checked against the step before. If a replica has changed, differences asks for more in a single step: for all
-// elements, or for all rows.
+// A write between two steps of the comparison changes the row's hash, and would hide an older difference in the same row. So each step is
+// checked against the step before. If a replica has changed, differences asks for more in a single step: for all elements, or for all
+// rows.
 func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, sums, err := r.elements(rd, differing)
 	if err == nil && differing[0] > 1 && !slices.Equal(sums, r.sums) {
@@ -36,7 +37,8 @@ func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[an
 	return has, parts, err
 }
 
-// elements asks each replica for its elements in some groups. has[i] is the set of elements of the i-th replica, and sums[i] is their sum.
+// elements asks each replica for the hashes of its rows in some groups. has[i] is the set of hashes that the i-th replica has sent, and
+// sums[i] is their sum.
 func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.Element]bool, sums []uint64, err error) {
 	has, sums = make([]map[answer.Element]bool, len(r.nodes)), make([]uint64, len(r.nodes))
 	err = r.all(askElements, groups, rd, func(i int, b []byte) error {
@@ -54,8 +56,8 @@ func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.E
 	return has, sums, err
 }
 
-// whole returns the same results as differences, but needs only one step, so that no write can come between steps. Each replica sends all
-// its rows of the piece.
+// whole returns the same results as differences, but each replica sends all its rows of rd at once. That needs only one step, so no write
+// can come between steps.
 func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, all := make([]map[answer.Element]bool, len(r.nodes)), make([]*answer.Answer, len(r.nodes))
 	err = r.all(askAll, nil, rd, func(i int, b []byte) (err error) {
@@ -72,8 +74,8 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 		return nil
 	})
 	if err != nil {
-		// A node that runs an older version does not know this step. errGrown makes the repair try a smaller piece, which may not need the
-		// step.
+		// A node that runs an older version does not know this step. errGrown makes the repair compare fewer rows at a time, which may not
+		// need the step.
 		if !isSilent(err) {
 			err = errors.Join(err, errGrown)
 		}
@@ -90,8 +92,9 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 	return has, parts, nil
 }
 
-// groups divides about count elements into groups, and compares the replicas' checksums of each group. The first number of the result is
-// the count of groups. The other numbers are the groups in which the replicas differ.
+// groups divides the hashes of the rows into groups, and compares the replicas' checksums of each group. The parameter count is the
+// approximate number of hashes. The first number of the result is the number of groups. The other numbers are the groups in which the
+// replicas differ.
 func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	n := uint64(min(max(count/groupElements, 1), maxGroups))
 	r.sums = make([]uint64, len(r.nodes))
@@ -122,8 +125,8 @@ func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	return differing, nil
 }
 
-// sources picks a source replica for each element that some replica lacks. It prefers this node, and then its
-// data center.
+// sources picks, for each row hash that some replica lacks, a replica from which to fetch the row. It prefers this node, and then this
+// node's data center.
 func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	order := make([]int, len(has))
 	for i := range order {
@@ -145,8 +148,8 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	return from
 }
 
-// fetch reads the data of the elements in from[i] from the i-th replica. changed reports that a replica no longer has some of these
-// elements.
+// fetch reads from each replica i the rows whose hashes are listed in from[i]. The result changed is true if a replica no longer has some
+// of these rows.
 func (r *repair) fetch(rd *request.Read, from [][]uint64) (out []*answer.Answer, changed bool, err error) {
 	var nodes []*ring.Node
 	var names [][]uint64

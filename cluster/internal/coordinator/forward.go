@@ -31,7 +31,7 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	}
 	// An empty request is a probe, with which a coordinator asks whether this node forwards writes.
 	if len(q.Body) == 0 {
-		// The empty report opens the connection that later reports will use.
+		// Send an empty report now, to open the connection to the coordinator that later reports will use.
 		report(nil)
 		reply(nil, nil)
 		return

@@ -21,7 +21,7 @@ type gather struct {
 	rd   *request.Read
 	cl   cql.Consistency
 	kind byte // AskData or AskMatches
-	// need is the number of answers that each piece needs to meet the consistency level.
+	// need is the number of replicas that must answer for each partition or token range, to meet the consistency level.
 	need  int
 	spans []ring.Span
 	begun time.Time
@@ -31,17 +31,18 @@ type gather struct {
 	mu     sync.Mutex // guards the rest
 	pieces []piece
 	calls  []*call
-	// met is the number of leading pieces that have enough answers. The gather is over when met reaches end.
+	// met is the number of pieces (partitions or token ranges) at the start of the list that have enough answers. The read is over when
+	// this number reaches the field end.
 	met int
-	// end is the position of the first piece that cannot get enough answers, and err is the error of that piece. If there is no such
-	// piece, end is len(pieces).
+	// end is the position of the first piece (partition or token range) that cannot get enough answers, and err is the error of that
+	// piece. If there is no such piece, end is len(pieces).
 	end  int
 	err  error
 	stop func() // stops the speculative retry timer; may be nil
 	done func(fetched)
 }
 
-// piece is one partition or one span of the ring that a gather reads.
+// piece is one of the partitions or token ranges that the type gather reads in one round trip.
 type piece struct {
 	// replicas are the live replicas that count for the consistency level, nearest first. replicas[:next] have been asked.
 	replicas []*ring.Node
@@ -53,7 +54,7 @@ type piece struct {
 // call is the request to one replica.
 type call struct {
 	to *ring.Node
-	// pieces lists the pieces that the replica is asked for, as ascending positions in gather.pieces.
+	// pieces lists the partitions or token ranges that the replica is asked for, as ascending positions in gather.pieces.
 	pieces []int
 	ended  bool
 	err    error
@@ -66,7 +67,8 @@ type call struct {
 
 func (x *call) good() bool { return x.ended && x.err == nil }
 
-// The answers to one gather are limited to about waveBytes in total, but each answer may have at least leastBytes.
+// When several replicas are read in one round trip, their answers are limited to about waveBytes in total. The limit for a single answer
+// is never below leastBytes.
 const (
 	waveBytes  = 4 * answer.MaxBytes
 	leastBytes = 64 << 10
@@ -93,7 +95,7 @@ func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *re
 	g.proceedAndUnlock(fresh)
 }
 
-// chooseLocked lists the replicas of each piece.
+// chooseLocked lists the replicas of each partition or token range that is to be read.
 func (g *gather) chooseLocked() {
 	g.end = len(g.rd.Keys) + len(g.spans)
 	g.pieces = make([]piece, g.end)
@@ -114,7 +116,8 @@ func (g *gather) chooseLocked() {
 		n := len(replicas)
 		x := piece{replicas: room[:0:n], calls: calls[:0:n]}
 		room, calls = room[n:], calls[n:]
-		// Neighboring pieces with the same replicas use them in the same order. The requests then have fewer and longer ranges.
+		// Neighboring token ranges with the same replicas ask those replicas in the same order. The requests then have fewer and longer
+		// ranges.
 		if i > 0 && sameNodes(replicas, previous) {
 			x.replicas = append(x.replicas, g.pieces[i-1].replicas...)
 		} else if x.replicas = g.c.appendCandidates(x.replicas, replicas, g.cl); len(quotas) > 1 {
@@ -128,8 +131,8 @@ func (g *gather) chooseLocked() {
 	}
 }
 
-// assignLocked assigns more(x) further replicas to each open piece x, as far as the piece has replicas that were not asked yet. It returns
-// the new calls, which the caller must send.
+// assignLocked chooses further replicas for each partition or token range that still lacks answers. The callback says how many are wanted,
+// and only replicas that were not asked yet are chosen. assignLocked returns the new requests, which the caller must send.
 func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 	of := map[*ring.Node]*call{}
 	for i := g.met; i < g.end; i++ {
@@ -173,8 +176,8 @@ func (g *gather) widenLocked(of map[*ring.Node]*call) {
 	}
 }
 
-// speculateLocked starts the timer for speculative retry. If the answers take longer than usual, each piece that is still open is
-// requested from one more replica.
+// speculateLocked starts the timer for speculative retry. If the answers take longer than usual, each partition or token range that still
+// lacks answers is requested from one more replica.
 func (g *gather) speculateLocked() {
 	if !slices.ContainsFunc(g.pieces[:g.end], func(x piece) bool { return x.next < len(x.replicas) }) {
 		return
@@ -197,8 +200,8 @@ func (g *gather) speculateLocked() {
 	})
 }
 
-// proceedAndUnlock finishes the gather if all pieces before g.end have enough answers. Otherwise it sends the calls in fresh. It releases
-// g.mu in both cases.
+// proceedAndUnlock finishes the read if all partitions or token ranges before position g.end have enough answers. Otherwise it sends the
+// given new requests. It releases g.mu in both cases.
 func (g *gather) proceedAndUnlock(fresh []*call) {
 	for g.met < g.end && g.pieces[g.met].good >= g.need {
 		g.met++
@@ -227,7 +230,7 @@ func (g *gather) send(calls []*call) {
 	}
 }
 
-// readOf returns the read that asks a replica for the pieces of call x.
+// readOf returns the read that asks a replica for all partitions or token ranges that were assigned to the request x.
 func (g *gather) readOf(x *call) *request.Read {
 	rd := *g.rd
 	if rd.MaxBytes = g.maxBytes; rd.Keys != nil {
@@ -278,7 +281,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 	g.proceedAndUnlock(fresh)
 }
 
-// lack returns how many answers a piece will lack even if all its open calls are answered.
+// lack returns how many answers a partition or token range will still lack, even if all replicas that were asked for it answer.
 func (g *gather) lack(x *piece) int {
 	n := g.need
 	for _, c := range x.calls {
@@ -289,7 +292,7 @@ func (g *gather) lack(x *piece) int {
 	return n
 }
 
-// errorOf returns the client's error for a piece that cannot meet the level.
+// errorOf returns the client's error for a partition or token range that cannot meet the consistency level.
 func (g *gather) errorOf(x *piece) error {
 	acks := newAcks(g.p, g.cl, g.c.self.DC, x.replicas)
 	failed := false

@@ -12,7 +12,8 @@ const heldAtMost = 500 * time.Millisecond
 // If the coordinator applied the write first and were lost before another replica had it, the views would differ from the table forever.
 type heldWrite struct {
 	apply func() error
-	// flying is the counter from Depart in which the write counts until it has ended.
+	// flying is the count of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write is included in it until the
+	// write has ended.
 	flying *atomic.Int64
 	// stop cancels the timer that releases the write.
 	stop     func()

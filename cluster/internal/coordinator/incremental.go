@@ -7,12 +7,12 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// fewGroups limits how many groups of rows may differ in a piece for an incremental repair to recheck single partitions. If more groups
-// differ, the repair compares all data of the piece.
+// fewGroups decides how an incremental repair checks a difference. If at most this many groups of rows differ, it compares only the
+// affected partitions in full. Otherwise it compares all data of the current part of the range.
 const fewGroups = 32
 
-// recheck handles a piece whose repaired or unrepaired data differ. That alone proves nothing: one replica can have a
-// row in a repaired SSTable and another in an unrepaired one. So it compares all data of the partitions concerned.
+// recheck handles a part of a range in which the replicas' repaired or unrepaired data differ. That alone proves nothing: one replica can
+// have a row in a repaired SSTable and another in an unrepaired one. So recheck compares all data of the partitions concerned.
 func (r *repair) recheck(rd *request.Read, count int) error {
 	keys := rd.Keys
 	if keys == nil {
@@ -53,7 +53,7 @@ func (r *repair) inFull(keys request.KeyRange) error {
 	all.Range, all.Only = keys, request.AllData
 	begun := r.c.clock.Now()
 	err := r.c.Repair(r.ctx, &all)
-	// The inner repair has already rested for its own work, so its time does not count as work again.
+	// The nested repair has already paused for its own work, so its time must not cause another pause here.
 	r.waited += r.c.clock.Now().Sub(begun)
 	return err
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// finish merges the replies to a gather into one block, and passes the block to done. Read repair blocks, as it does for a single
-// partition: the replicas get the rows that they lack before the client sees the result.
+// finish merges the replicas' replies into one block of rows, and passes the block to done. As for a single partition, read repair is
+// blocking: the replicas get the rows that they lack before the client sees the result.
 func (g *gather) finish(done func(fetched)) {
 	if g.end == 0 {
 		done(fetched{err: g.err})
@@ -32,8 +32,8 @@ func (g *gather) finish(done func(fetched)) {
 	})
 }
 
-// join merges the replies into one block, piece by piece. It stops where a replica's reply was cut short, or when the block has as many
-// rows as the read asks for.
+// join merges the replicas' replies into one block of rows, one partition or token range after the other. It stops where a replica's reply
+// was cut short, or when the block has as many rows as the read asks for.
 func (g *gather) join() (o fetched, err error) {
 	o.block = &answer.Answer{Paid: g.rd.Memory.Tab()}
 	answered := slices.DeleteFunc(g.calls, func(x *call) bool { return !x.good() })
@@ -71,8 +71,8 @@ func (g *gather) join() (o fetched, err error) {
 	return o, nil
 }
 
-// joinPiece adds the partitions of the i-th piece to the block. It reports whether the piece is complete, which it is not if a replica's
-// reply was cut short.
+// joinPiece adds the rows of the i-th requested partition or token range to the result. It returns false if those rows are incomplete,
+// because a replica's reply was cut short.
 func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	calls := slices.DeleteFunc(g.pieces[i].calls, func(x *call) bool { return !x.good() })
 	var rg request.KeyRange
@@ -104,9 +104,9 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	}
 }
 
-// joinPartition decodes the next partition in the reply to call first into p, and merges into p the versions of that partition in the
-// replies to the other calls. If the versions differ, it records a read repair for each stale replica. In a search it marks p as doubted
-// instead.
+// joinPartition merges one partition from several replies into p. The partition is the next one in the reply that the parameter first
+// points to. If the replies have different versions of it, joinPartition records a read repair for each stale replica. In a search by
+// filters or an index, it sets p.Doubted instead, so that the partition is read again.
 func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
 	encoded := first.cursor.Take(p)
 	if err := first.cursor.Err(); err != nil {
@@ -156,8 +156,8 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 	return nil
 }
 
-// errNotRepaired means that a replica has refused a read repair. The scan then tries again with fewer pieces, because the read repair of a
-// single piece can use another replica instead.
+// errNotRepaired means that a replica has refused a read repair. The scan then tries again with fewer partitions or token ranges. Once it
+// reads only one, the read repair can use another replica instead.
 var errNotRepaired = errors.New("a replica has refused a read repair")
 
 // repair sends each replica the mutations that it lacks, and calls done when all replicas have applied them or one has failed.

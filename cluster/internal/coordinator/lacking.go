@@ -38,8 +38,9 @@ type Pruning struct {
 	// Begin is called before each removal.
 	Begin func() error
 
-	// doubted holds the elements that only this node had in the first pass, in pieces with rows of unknown age. The second pass may remove
-	// only these elements. second is set during the second pass.
+	// doubted is for rows whose timestamps do not show their age, which Prune checks in two passes. It holds the hashes of the data that
+	// only this node had in the first pass, wherever such rows were found. The second pass may remove only these data. The flag second is
+	// set during the second pass.
 	doubted map[answer.Element]bool
 	second  bool
 }
@@ -69,8 +70,8 @@ func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyR
 	}, nil
 }
 
-// dropSurplus removes the old data of one piece that only this node has. It is the last step for each piece of Prune. has[0] holds the
-// elements of this node, and the rest of has holds the elements of the other replicas.
+// dropSurplus removes the old data that only this node has, in the part of the range that Prune has just compared. has[0] holds the hashes
+// of this node's rows, and the other entries hold the hashes of the other replicas' rows.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
 	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1

@@ -36,7 +36,8 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	loose, ofRows := candidates(rd)
 	var resumed []byte
 	if a := rd.After; !ofRows && a != nil && a.Clustering != nil && (rd.Keys == nil || slices.ContainsFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, a.Key) })) {
-		// The replica whose static row matches may have no rows left in the partition, and would not find it again.
+		// The page resumes inside a partition, which is handled separately. The replica whose static row matches may have no further rows
+		// in that partition, so the search would not find the partition again.
 		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
 	}
 	again := *rd
@@ -51,9 +52,12 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
-// candidates returns a looser form of rd, with which at least one replica finds every row that matches after merging. The looser read
-// keeps the restrictions on the primary key, and the restrictions on only one other column. It cannot keep two columns, because their
-// newest values may be on different replicas. ofRows reports whether the looser read selects single rows rather than whole partitions.
+// candidates returns a looser form of rd to send to the replicas. If a row matches rd after the replicas' versions are merged, at least
+// one replica finds that row with the looser read.
+//
+// The looser read keeps the restrictions on the primary key, and on only one other column. It cannot keep two columns, because their
+// newest values may be on different replicas. The result ofRows is true if the looser read selects single rows rather than whole
+// partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd
 	out.Filter = nil

@@ -33,8 +33,9 @@ func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, 
 // mostRanges is the largest number of ranges that are requested at the same time from a node that runs an older version.
 const mostRanges = 16
 
-// askRanges requests the next n ranges of a chain in parallel, and adds the replies to the chain. It repeats this with twice as many
-// ranges, until the chain is full or has no ranges left. Then it calls done with the chain's answer.
+// askRanges reads several token ranges from a node that can answer only one range for each request. It requests the next n ranges in
+// parallel, and adds the replies to the answer.Chain. It repeats this with twice as many ranges, until the combined answer is full or no
+// range is left. Then it passes the combined answer to done.
 func askRanges(chain *answer.Chain, n int, ask func(*request.Read, func([]byte, error)), done func([]byte, error)) {
 	if n = min(n, chain.Left(), mostRanges); n == 0 {
 		done(chain.Bytes(), nil)

@@ -53,8 +53,8 @@ func (r *repair) copy() error {
 	return r.send([][]request.Mutation{ms})
 }
 
-// ScanNode calls take with the partitions that one node has in some ranges, which are in order and do not overlap. A wide
-// partition comes in several parts. kind is AskData or AskAsIs.
+// ScanNode passes the partitions that one node has in some ranges to a callback. The ranges must be in order and must not overlap. A wide
+// partition is passed in several calls. kind is AskData or AskAsIs.
 func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Table, ranges []request.KeyRange, kind byte, take func(*answer.Partition) error) error {
 	rest := func() *request.Read {
 		rd := &request.Read{Table: t, Range: request.KeyRange{Start: ranges[0].Start, End: ranges[len(ranges)-1].End}}

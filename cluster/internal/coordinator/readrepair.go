@@ -89,8 +89,8 @@ func (m *readRepair) end(err error) {
 	}
 }
 
-// merged merges the replicas' answers into one. The result shares their bytes and is no larger than their sum, so the memory that was
-// charged for the answers is charged to the result instead.
+// merged merges the replicas' answers into one. The result shares their bytes and is no larger than their sum. So the memory that the
+// request has reserved for the answers covers the result too.
 func (m *readRepair) merged(answers []*answer.Answer) (*answer.Answer, error) {
 	paid, sum := m.rd.Memory.Tab(), 0
 	for _, a := range answers {

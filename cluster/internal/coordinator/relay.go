@@ -26,7 +26,8 @@ type relay struct {
 	ticket uint64
 	begun  time.Time
 	via    *forwarder
-	// flying is the counter from Depart. The write counts in it until the forwarder can no longer pass the write on.
+	// flying is the count of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write is included in it until the
+	// forwarder can no longer pass the write on.
 	flying *atomic.Int64
 
 	mu sync.Mutex // guards the rest
@@ -48,8 +49,9 @@ type leg struct {
 	ended   bool // the write has the replica's result
 }
 
-// spread sends a write to other nodes, which must be up. The nodes of a remote data center get it through a forwarder if possible. spread
-// reorders nodes, and may use the spare capacity of m.Body. The requests are counted in flying, which the caller got from Depart.
+// spread sends a write to other nodes, which must be up. For a remote data center, it sends the write to one node that forwards it, if
+// possible. spread reorders the slice of nodes, and may use the spare capacity of m.Body. The last parameter is the counter of running
+// writes that Depart has returned, and each request is added to it.
 func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) {
 	c := w.c
 	for len(nodes) > 0 {
@@ -157,8 +159,8 @@ func (r *relay) reported(at int, result error) {
 }
 
 // overdue runs when the results of a relayed write should have arrived. If the forwarder has been silent, the coordinator sends the write
-// to the replicas directly. A forwarder that still reports other writes may only be slowed by a full link, which more copies would fill
-// further. Such a forwarder is bypassed only if the client still waits.
+// to the replicas directly. A forwarder that still reports other writes may only be slow because the link between the data centers is
+// saturated, and more copies of the write would make that worse. Such a forwarder is bypassed only if the client still waits.
 func (r *relay) overdue() {
 	c := r.w.c
 	silent := r.via.silentSince(r.begun)

@@ -32,9 +32,9 @@ type Repair struct {
 	// Lane returns a name for a replica. Replicas with the same name are asked one at a time. If Lane is nil, all replicas are asked in
 	// parallel.
 	Lane func(*ring.Node) string
-	// Rest returns the pause after a piece, given how long this node has worked on it. Nil means no pause.
+	// Rest returns how long to pause after each step of the repair, given how long this node has worked on that step. Nil means no pause.
 	Rest func(worked time.Duration) time.Duration
-	// Reached, unless nil, is called after a piece, with the token up to which the range is now repaired.
+	// Reached, unless nil, is called after each step of the repair, with the token up to which the range is now repaired.
 	Reached func(token.Token)
 	// Preview finds the differences without repairing them.
 	Preview bool
@@ -55,7 +55,8 @@ type Repair struct {
 	// source, unless nil, is a replica that has all rows that a pull needs. Its rows are copied without a comparison, if they fit into one
 	// answer.
 	source *ring.Node
-	// hasty makes the first timeout end the repair. heard, unless nil, is called with the time that each answer took.
+	// hasty makes the repair fail at the first timeout, without retrying. heard, unless nil, is called with the time that each answer
+	// took.
 	hasty bool
 	heard func(from *ring.Node, took time.Duration)
 }
@@ -63,7 +64,7 @@ type Repair struct {
 // Tally counts what a repair has done. Its byte counts cover only the messages between nodes.
 type Tally struct {
 	Pieces, Differing atomic.Int64
-	// Elements counts the elements, such as rows, that at least one replica lacked.
+	// Elements counts the items of data, such as rows, that at least one replica lacked.
 	Elements atomic.Int64
 	// Compared counts the bytes of requests and hashes. Fetched counts the bytes of rows that were fetched from other replicas.
 	Compared, Fetched atomic.Int64
@@ -75,25 +76,25 @@ const (
 	// pieceRows is the default number of live rows compared at a time. It is half the limit of an answer, to leave room
 	// for concurrent writes.
 	pieceRows = 5000
-	// groupElements is the number of elements per checksum in a large piece.
+	// groupElements is the number of row hashes that share one checksum when many rows are compared at a time.
 	groupElements = 8
-	// repairTries is the number of attempts per piece. repairPause is the delay between them.
+	// repairTries is the number of attempts to repair one part of a range. repairPause is the delay between two attempts.
 	repairTries = 4
 	repairPause = 500 * time.Millisecond
-	// lackingTries is the number of attempts per piece if a replica answers ErrLacking. The replica needs time to fetch its lost rows, and
-	// the repair's own read may just have found them damaged.
+	// lackingTries replaces repairTries as the number of attempts if a replica answers ErrLacking. That replica needs time to fetch its
+	// lost rows, and it may only just have noticed the loss, through the repair's own read.
 	lackingTries = 20
 )
 
-// errGrown means that a piece grew during the comparison and no longer fits into one reply.
+// errGrown means that the rows being compared have grown during the comparison, and no longer fit into one reply.
 var errGrown = errors.New("a partition grows faster than it can be compared")
 
-// errTruncating means that the rows of a piece may have been read before a truncation. The repair of that piece begins again.
+// errTruncating means that the rows being compared may have been read before a truncation. Their comparison begins again.
 var errTruncating = errors.New("the table is being truncated")
 
-// Repair repairs a range of a table piece by piece. It compares the replicas' hashes, sends each replica what it lacks,
-// and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending
-// replicas receive the repaired rows too.
+// Repair repairs a range of a table in pieces of a few thousand rows. For each piece it compares the replicas' hashes, sends each replica
+// what it lacks, and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending replicas
+// receive the repaired rows too.
 //
 // Source: org.apache.cassandra.repair.RepairJob. Here the depth of the hash trees adapts to the data.
 func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
@@ -139,7 +140,8 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 	}
 }
 
-// rest pauses after a piece. The time in which this node has only waited for others does not count as work.
+// rest pauses after one step of the repair, for a time that depends on how long this node has worked. Time spent waiting for other nodes
+// does not count as work.
 func (r *repair) rest() error {
 	if r.Rest == nil {
 		return nil
@@ -168,27 +170,28 @@ type repair struct {
 	layout *row.Layout
 	// left is the part of the range that has not been repaired yet.
 	left request.KeyRange
-	// within is the position at which to resume a partition that is larger than one piece, or nil. The rest of that partition is repaired
-	// before the range in left.
+	// within is the position at which to resume a partition that is too large to compare in one step, or nil. The rest of that partition
+	// is repaired before the remaining range.
 	within *request.Position
-	// rows is the number of live rows in the next piece. It shrinks when a piece has outgrown one reply.
+	// rows is the number of live rows to compare in the next step. It shrinks when the rows of a step did not fit into one reply.
 	rows int
 	// rechecked is the last partition that recheck has compared in full.
 	rechecked []byte
-	// begun is when the repair of the current piece began. waited is how much of the time since then was spent waiting for other nodes.
+	// begun is when the current step of the repair began. waited is how much of the time since then was spent waiting for other nodes.
 	begun  time.Time
 	waited time.Duration
 	// copied is set once the repair has tried to copy the rows from Repair.source.
 	copied bool
 
-	// p and nodes are the placement and the replicas of the current piece.
+	// p and nodes are the placement and the replicas of the rows that are being compared.
 	p     *ring.Placement
 	nodes []*ring.Node
-	// sums[i] is the sum of the elements that nodes[i] has in the groups that differ.
+	// sums[i] is the sum of the row hashes that nodes[i] has in those groups of rows in which the replicas differ.
 	sums []uint64
 }
 
-// next repairs the next piece of the range. more reports whether a part of the range may be left.
+// next repairs as many rows at the start of the remaining range as are compared at a time. It returns true if more of the range may be
+// left.
 func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
@@ -224,7 +227,8 @@ func (r *repair) next() (more bool, err error) {
 	return r.pass(rd, end, last), nil
 }
 
-// span returns the first part of the remaining range that has one set of replicas. last says that nothing follows it.
+// span returns the first part of the remaining range in which all keys have the same replicas. The third result is true if that part
+// reaches the end of the repair's range.
 func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) {
 	spans := r.p.Spans()
 	for i := range spans {
@@ -242,8 +246,8 @@ func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) 
 	return r.left, nil, true
 }
 
-// pass moves the repair's position past a piece that stopped at end, and reports whether a part of the range may be left. last says that
-// rd reaches the end of the repair's range.
+// pass advances the repair's position to the end of the rows that were just compared, and reports whether more of the range may be left.
+// The parameter last is true if rd reaches the end of the repair's range.
 func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	switch {
 	case end.after != nil:
@@ -260,7 +264,7 @@ func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	return true
 }
 
-// piece repairs the first piece of rd and returns where it ended.
+// piece repairs the first rows of rd, as many as are compared at a time, and returns the position at which it stopped.
 func (r *repair) piece(rd *request.Read) (*outline, error) {
 	outlines := make([]*outline, len(r.nodes))
 	err := r.all(askOutline, nil, rd, func(i int, b []byte) (err error) {
@@ -300,8 +304,9 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns a copy of rd that stops at end. If end lies inside a partition, the copy stops before that partition, and end is changed
-// to say so. But if rd begins with that partition, the copy reads only its rows up to end.
+// until returns a copy of rd that stops where the given outline ends. If that position lies inside a partition, the copy stops before the
+// partition, and the outline is changed accordingly. The exception is an rd that begins with this partition: the copy then reads the
+// partition's rows up to the position.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -324,7 +329,8 @@ func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	return &out
 }
 
-// reconcile finds the elements that each replica lacks and sends them. count is the approximate number of elements.
+// reconcile finds the rows that each replica lacks, and sends them to that replica. The parameter count is the approximate number of row
+// hashes in rd.
 func (r *repair) reconcile(rd *request.Read, count int) error {
 	differing, err := r.groups(rd, count)
 	if err != nil || len(differing) < 2 {
@@ -444,8 +450,9 @@ func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error
 	})
 }
 
-// each calls begin for each node, and passes the replies to take. Nodes of the same lane (see Repair.Lane) are asked one at a time. This
-// node is asked last, because its work blocks, and the other nodes can work meanwhile. each returns the first error.
+// each sends a request to each node through the first callback, and passes the replies to the second callback. It returns the first error.
+// Nodes to which Repair.Lane gives the same name are asked one at a time. This node is asked last, because its work blocks, and the other
+// nodes can work meanwhile.
 func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, error)), take func(i int, b []byte) error) error {
 	type reply struct {
 		i   int

@@ -37,7 +37,7 @@ type round struct {
 	// reading is set if the round serves a read, and so has no change of its own.
 	reading   bool
 	unanimous bool // every replica must take each step
-	// looked is set once a serial read has tried to do without a ballot (see look).
+	// looked is set once a serial read has tried to read without a Paxos ballot (see the method look).
 	looked              bool
 	voterLacksPaxosRead bool // a voter does not know PaxosRead
 	decide              func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
@@ -48,8 +48,8 @@ type round struct {
 	seen     atomic.Int64 // the time of the newest ballot that replicas have reported
 	// contentions counts the retries that competing proposers have caused.
 	contentions int
-	// flying is the counter from Depart in which the requests of the current ballot count as writes. They can carry changes, so a TRUNCATE
-	// must wait for them.
+	// flying is the count of running writes that a TRUNCATE waits for (see Coordinator.Depart). The requests of the current ballot are
+	// included in it, because they can carry changes.
 	flying atomic.Pointer[atomic.Int64]
 }
 
@@ -88,7 +88,8 @@ type votes struct {
 	refused  int
 	silent   int  // voters that did not answer and may have agreed
 	unserved bool // a voter does not know the verb
-	// held delays the call of next until this node's own vote, which brings the data of the read, has been counted.
+	// held makes the step wait for this node's own vote, even if a majority has already agreed, because that vote brings the rows of the
+	// read.
 	held bool
 	next func(*votes) // nil once it was called
 }
@@ -149,7 +150,8 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 	})
 }
 
-// take counts one voter's reply, and calls s.next once the outcome of the step is known. A nil from means that all requests were sent.
+// take counts one voter's reply, and calls s.next once the outcome of the step is known. A call with a nil node reports that all requests
+// were sent.
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
 	// The votes must not change any more, because round.lost reads them without the lock.
@@ -364,8 +366,8 @@ func (r *round) finish(change []byte) {
 	})
 }
 
-// commit sends a decided change to nodes. It calls next with the number of acknowledgements, once there are need of
-// them or all requests have ended.
+// commit sends a decided change to some nodes. When the needed number of nodes has acknowledged it, or all requests have ended, commit
+// passes the number of acknowledgements to the callback.
 func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func(ok int)) {
 	q.Table, q.Key = r.rd.Table.ID, r.rd.Keys[0]
 	body := q.Append(nil)
@@ -424,9 +426,9 @@ func (r *round) read() {
 	r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
 }
 
-// propose is the propose step of the round. It evaluates the condition on the rows in a, and proposes the resulting change. If there is
-// nothing to write, it proposes an empty change, so that an older proposal which a minority has accepted can never be finished. noneOpen
-// says that no such proposal can exist.
+// propose is the propose step of the round. It evaluates the condition on the rows that were read, and proposes the resulting change. If
+// there is nothing to write, it proposes an empty change, so that an older proposal which a minority has accepted can never be finished.
+// The parameter noneOpen is true if no such older proposal can exist.
 func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	ms, applied, err := r.decide(a, r.ballot.Time)
 	if err != nil {

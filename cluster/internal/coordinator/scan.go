@@ -25,8 +25,8 @@ type scan struct {
 	p   *ring.Placement
 	rd  *request.Read
 	cl  cql.Consistency
-	// start requests a block of one partition, or of spans that have the same replicas. It is nil in a search by filters or an index,
-	// which uses startGather for every block.
+	// start requests a block of rows from one partition, or from token ranges that have the same replicas. It is nil in a search by
+	// filters or an index, which uses startGather for every block.
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
 	// The next five fields describe what has not been fetched yet. resumed, unless nil, is the position inside a partition at which a
@@ -36,13 +36,14 @@ type scan struct {
 	// after, unless nil, is the position inside the partition keys[0] at which the read continues.
 	after *request.Position
 	rest  request.KeyRange
-	// ranged is set while the range in rest has something left to fetch.
+	// ranged is set while a range read has something left to fetch. The remaining range is in the field rest.
 	ranged bool
 
 	size sizer
-	// narrow is set once the scan was refused memory for reading ahead. From then on it fetches one piece at a time, and only on demand.
+	// narrow is set once the scan was refused memory for reading ahead. From then on it fetches one partition or token range at a time,
+	// and only on demand.
 	narrow bool
-	// next is the wave of requests for the beginning of keys or of rest. It has been sent if next.reply is not nil.
+	// next is the set of requests that fetches the next block of rows. The requests have been sent if next.reply is not nil.
 	next wave
 	// block holds the partitions of the current block that have not been read yet.
 	block *answer.Answer
@@ -59,18 +60,18 @@ type wave struct {
 	pieces int  // the number of partitions or spans
 	last   bool // set if the wave reaches the end of the scan's range
 	reply  chan fetched
-	// ahead is the memory account of a wave that reads ahead or has several pieces. If this account is refused memory, the scan asks for
-	// less instead of failing.
+	// ahead is the memory account for requests that read ahead, or that cover several partitions or token ranges. If this account is
+	// refused memory, the scan asks for less instead of failing.
 	ahead ram.Account
 }
 
-// fetched is the result of a wave.
+// fetched is the result of the requests that fetch one block of rows.
 type fetched struct {
 	// block and err may both be set. The block is valid then, and err concerns the data that follow it.
 	block *answer.Answer
 	err   error
-	// keys and rest say where the block ends if block.More is set. For a list of keys, keys is the number of partitions that the block
-	// covers. For a range, rest is the bound at which the remainder begins.
+	// The fields keys and rest say where the block ends, if block.More is set. In a read by partition keys, the first is the number of
+	// partitions that the block covers. In a range read, the second is the bound at which the remaining range begins.
 	keys int
 	rest request.KeyBound
 }
@@ -98,8 +99,8 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 	return s
 }
 
-// ask sends the next wave of requests, unless nothing is left to read or a wave is already under way. ahead is set if the scan reads
-// ahead, that is, if the reader does not wait for the block yet.
+// ask sends the requests for the next block of rows, unless nothing is left to read or such requests are already under way. The parameter
+// is true if the scan reads ahead, that is, if the reader does not wait for the block yet.
 func (s *scan) ask(ahead bool) {
 	if s.next.reply != nil || len(s.keys) == 0 && !s.ranged || ahead && s.narrow {
 		return
@@ -131,7 +132,7 @@ func (s *scan) renew() {
 	}
 }
 
-// send sends the requests of a wave.
+// send sends the requests that fetch one block of rows.
 func (s *scan) send(w *wave, ahead bool) {
 	rd := w.rd
 	if (ahead || w.pieces > 1) && rd.Memory != w.ahead {
@@ -174,7 +175,7 @@ func (s *scan) replicasOf(rd *request.Read) []*ring.Node {
 	return spans[0].Replicas
 }
 
-// await waits for the result of a wave, unless the client is gone.
+// await waits for the requests that fetch one block of rows, unless the client is gone.
 func (s *scan) await(w *wave) fetched {
 	select {
 	case o := <-w.reply:
@@ -211,11 +212,12 @@ func (s *scan) fetch() *answer.Answer {
 		case o.err == nil:
 		case w.ahead.Err() != nil:
 			s.narrow, s.size.most = true, 1
-		// Try again with half the pieces. A replica fails for all its pieces at once, and the reader may never reach the piece that caused
-		// the failure.
+		// Try again with half as many partitions or token ranges. A replica fails its whole request at once, and the reader may never
+		// reach the data that caused the failure.
 		case w.pieces > 1 && !isTimeout(o.err):
 			s.size.most = w.pieces / 2
-		// Try again span by span. An aggregate may take any time in total, as long as no single span times out.
+		// Try again with one token range at a time. An aggregate may take any time in total, as long as the read of no single range times
+		// out.
 		case w.pieces > 1 && s.start == nil && s.rd.RowLimit == 0:
 			s.size.most = 1
 		default:
@@ -317,12 +319,12 @@ type scanRows struct {
 	left []row.Unfiltered
 	// whole is set if left reaches the end of the partition.
 	whole bool
-	// doubted is the answer.Partition.Doubted of the block that left comes from.
+	// doubted is a copy of answer.Partition.Doubted, from the block of rows that is being read.
 	doubted bool
 	last    [][]byte // the clustering of the last row
-	// end is the answer.Partition.End of the block that left comes from.
+	// end is a copy of answer.Partition.End, from the block of rows that is being read.
 	end [][]byte
-	// paid is the memory that is charged for the latest block that the method more has fetched.
+	// paid is the memory that is charged for the latest further block of this partition's rows.
 	paid ram.Tab
 	err  error
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// segment is a part of a range for which a survey has compared the replicas' checksums.
+// segment is a part of a token range, with the result of comparing the replicas' checksums of that part (see the type survey).
 type segment struct {
 	keys request.KeyRange
 	// weight is roughly the size of the segment's data on one replica, in bytes. It is 0 if the segment could not be surveyed.
 	weight int64
 	// equal is set if the replicas have the same data in the segment, so that it needs no repair.
 	equal bool
-	// sources, unless nil, are replicas that all have the same data in the segment, while this node has almost none. A pull can copy the
-	// segment from any one of them.
+	// sources, unless nil, are replicas that all have the same data in the segment, while this node has almost none. A repair that only
+	// writes to this node can copy the segment from any one of them.
 	sources []*ring.Node
 }
 
@@ -27,15 +27,16 @@ type witness struct {
 	profile
 }
 
-// sparsePart decides when a pull copies rows without comparing them. A source must have more than sparsePart times as much data as this
-// node.
+// sparsePart decides when a repair that only writes to this node (a pull) copies rows without comparing them. A source must have more than
+// sparsePart times as much data as this node.
 const sparsePart = 8
 
-// segments cuts a surveyed range at the marks of one replica, the guide, and determines which segments are equal on all replicas. Segments
-// are equal if they lie between two marks that all replicas have, and the checksums between those marks agree.
+// segments cuts a range into segments, and uses the replicas' checksums to find the segments that are equal on all replicas. Each replica
+// has sent checksums up to some partition boundaries, its marks. The range is cut at the marks of one replica, the guide. Segments are
+// equal if they lie between two marks that all replicas have, and the checksums between those marks agree.
 //
-// If a replica has stopped early, the last segment ends where it stopped, and rest is the remainder of the range. A pull ignores the
-// sources that have no data in the range.
+// If a replica has stopped early, the last segment ends where it stopped, and the second result is the remainder of the range. A repair
+// that only writes to this node (a pull) ignores the replicas that have no data in the range.
 func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) (out []segment, rest *request.KeyRange) {
 	if slices.ContainsFunc(all, func(w witness) bool { return len(w.marks) == 0 }) {
 		return []segment{{keys: keys}}, nil
@@ -81,8 +82,8 @@ func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) 
 	return out, &request.KeyRange{Start: start, End: keys.End}
 }
 
-// compareGuides orders replicas for the choice of the guide, at whose marks a range is cut. The replica whose survey stopped earliest
-// comes first. If two stopped at the same position, the replica with more data comes first.
+// compareGuides orders replicas to choose the one whose checksum boundaries are used to cut a range into segments. The replica that
+// stopped reading earliest comes first. If two stopped at the same position, the replica with more data comes first.
 func (c *Coordinator) compareGuides(a, b witness) int {
 	x, y := a.last(), b.last()
 	switch {
@@ -94,9 +95,9 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 	return cmp.Or(c.token(x.key).Compare(c.token(y.key)), bytes.Compare(x.key, y.key))
 }
 
-// pullFrom returns the replicas whose checksums a pull compares. It leaves out the other nodes that have no data in the range. If this
-// node has very little data compared with weight, it is left out too, and the remaining replicas are also returned as sources to copy
-// from.
+// pullFrom returns the replicas whose checksums are compared in a repair that only writes to this node. It leaves out the other nodes that
+// have no data in the range. If this node has very little data compared with the given size, it is left out too, and the remaining
+// replicas are also returned as sources to copy from.
 func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {

@@ -12,28 +12,28 @@ import (
 
 const (
 	mostPieces = math.MaxInt32
-	// mostKeys is the largest number of partitions in one wave of a scan. A replica can look them up one after the other well within a
-	// timeout, even on a cold disk.
+	// mostKeys is the largest number of partitions that a scan requests in one round trip. A replica can look them up one after the other
+	// well within a timeout, even on a cold disk.
 	mostKeys = 256
-	// mostTested is about the largest number of rows that the replicas test against filters in one wave of a scan. That takes much less
-	// than a timeout.
+	// mostTested is about the largest number of rows that the replicas test against filters in one round trip of a scan. That takes much
+	// less than a timeout.
 	mostTested = 1_000_000
 	// filterShare is the share of rows that are assumed to pass the filters, until the first block shows the real share.
 	filterShare = 0.01
 )
 
-// sizer decides how much a scan asks for in each wave of requests. Asking for too little costs another round trip. Asking for too much
-// makes nodes read rows that are thrown away. Neither changes the result.
+// sizer decides how much a scan asks for in each round trip. Asking for too little costs another round trip. Asking for too much makes
+// nodes read rows that are thrown away. Neither changes the result.
 type sizer struct {
 	rd *request.Read
-	// most is the largest number of partitions or spans in a wave. It is lowered when a wave fails. keys is the number of partitions for
-	// the next wave of a read by keys.
+	// most is the largest number of partitions or token ranges to request in one round trip. It is lowered after a failure. keys is the
+	// number of partitions to request next in a read by partition keys.
 	most, keys int
 
 	// rows and blocks count the live rows and the blocks that have arrived.
 	rows, blocks int
 	// expected estimates what this read would return from the whole ring. held estimates how many rows of the whole ring the filters must
-	// test. Both are 0 before the first wave.
+	// test. Both are 0 before the first request.
 	expected yield
 	held     float64
 	// begun is set once guess has made the first estimate.
@@ -49,8 +49,8 @@ type yield struct {
 // yields caches the estimated result sizes of recent range reads, so that their next pages can use them.
 type yields [256]atomic.Pointer[yield]
 
-// limit returns the RowLimit for the next wave. If the reader has received its limit of rows and still goes on, it must have dropped rows.
-// It may drop more, so the limit then grows.
+// limit returns the RowLimit for the scan's next requests. If the reader has received its limit of rows and still goes on, it must have
+// dropped rows. It may drop more, so the limit then grows.
 func (z *sizer) limit() int {
 	switch n := z.rd.RowLimit; {
 	case n == 0:
@@ -61,7 +61,8 @@ func (z *sizer) limit() int {
 	return min(4*z.rows, answer.MaxRows)
 }
 
-// spans returns how many of the spans the next wave takes. rest is what is left of the read's range.
+// spans returns how many of the given token ranges the scan requests in its next round trip. The last parameter is what is left of the
+// read's range.
 func (z *sizer) spans(c *Coordinator, p *ring.Placement, spans []ring.Span, rest request.KeyRange) int {
 	most := min(len(spans), z.most)
 	if most == 1 || z.rd.Nearest != nil {
@@ -142,8 +143,8 @@ func liveRows(p *answer.Partition, now int64) (n int) {
 	return n
 }
 
-// learn records a block of a range read that covers the ring between from and to. It updates the estimate, assuming that the rest of the
-// ring is as dense as this block.
+// learn updates the estimate of the read's result, from a block of rows that covers the ring between the two given bounds. It assumes that
+// the rest of the ring is as dense as this block.
 func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, from, to request.KeyBound) {
 	rows := z.got(block)
 	if w := width(&from, &to, endOf(p)); z.begun && w > 0 {

@@ -70,8 +70,8 @@ func endOf(p *ring.Placement) float64 {
 	return 1
 }
 
-// fewSpans is the number of spans up to which endOf does not guess the partitioner. So few tokens may all lie in the first half of the
-// ring by chance.
+// fewSpans is the number of token ranges that a ring must exceed before endOf guesses the partitioner from its tokens. With fewer, all
+// tokens may lie in the first half of the ring by chance.
 const fewSpans = 8
 
 // sameNodes reports whether two lists of one placement have the same nodes, in any order.

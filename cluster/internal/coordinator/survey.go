@@ -25,18 +25,18 @@ import (
 type survey struct {
 	only request.RepairState
 	asIs bool
-	// rows is how many live rows the replica reads in one step. After each step the replica pauses for the duration of the step multiplied
-	// by rest.
+	// rows is how many live rows the replica reads in one step. rest is a factor: after each step, the replica pauses that many times as
+	// long as the step took.
 	rows, rest int
-	// weight and time limit the survey. The replica stops at the first mark after it has read that weight of data, or after that time has
-	// passed.
+	// weight and time limit how many bytes of data, roughly, the replica reads, and for how long. When either limit is reached, the
+	// replica stops at the next partition boundary for which it reports a checksum.
 	weight int64
 	time   time.Duration
 	// reads are the ranges to survey. Only the fields Table, Range, Now and Since of each read are used.
 	reads []*request.Read
 }
 
-// profile is a replica's answer for one range of a survey.
+// profile is a replica's answer for one range of a Survey request: the checksums of the range up to several partition boundaries.
 type profile struct {
 	// marks are in token order. If the replica has reached the end of the range, the last mark has no key. marks is empty if the replica
 	// could not read the range.
@@ -57,11 +57,12 @@ type mark struct {
 const (
 	// The weight of data is roughly their size in bytes. Each partition and each row adds rowWeight, and each cell adds cellWeight.
 	rowWeight, cellWeight = 128, 16
-	// Two marks of a survey are usualWeight apart on average, and a mark is set at the latest after mostWeight. The data between two marks
-	// therefore fit into one answer, unless they end with a large partition.
+	// A survey reports a checksum after every usualWeight bytes of data on average, and at the latest after mostWeight. The data between
+	// two checksums therefore fit into one answer, unless they end with a large partition.
 	usualWeight, mostWeight = 256 << 10, 640 << 10
-	// maxSurveyWeight is the most data that a replica reads for one survey, which bounds the number of marks in its reply. Each byte of a
-	// mark's key counts as keyCost bytes of data, so that long keys cannot make the reply too large.
+	// maxSurveyWeight is the most data that a replica reads for one Survey request, which bounds the number of checksums in its reply.
+	// Each checksum comes with a partition key. Each byte of such a key counts as keyCost bytes of data, so that long keys cannot make the
+	// reply too large.
 	maxSurveyWeight, keyCost = 256 << 20, 64
 	// leastRest is the shortest pause that a survey takes. Shorter pauses are added up until they reach it.
 	leastRest = 2 * time.Millisecond
@@ -183,8 +184,9 @@ func (x *surveyor) late() bool { return x.now().Sub(x.begun) > x.time }
 
 func (x *surveyor) tired() bool { return x.spent >= x.weight || x.late() }
 
-// profile reads a range and returns its marks. It stops early, at a mark, when the survey has used up its weight or time. After an error
-// it returns nil. The coordinator then compares the range with an ordinary Repair, which reports the error.
+// profile reads a range, and returns its checksums up to several partition boundaries. It stops early, at such a boundary, when the
+// request has used up its limit of data or time. After an error it returns nil. The coordinator then compares the range with an ordinary
+// Repair, which reports the error.
 func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	if of.Table == nil {
 		return nil
@@ -218,8 +220,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			if of.Since <= 0 || !counted[i].Empty() {
 				x.spent += m.weigh(&counted[i])
 			}
-			// With Since, older data do not count, so the next regular mark may be far away. A survey that is out of time sets an extra
-			// mark.
+			// With Since, older data are not counted, so the next regular checksum boundary may be far away. If the request is out of
+			// time, an extra boundary is set here.
 			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
 			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true
@@ -257,8 +259,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	}
 }
 
-// pause rests after a step of the survey, in proportion to the time that the step took. It cuts the pause short so that enough time is
-// left to reach the next mark and to reply.
+// pause sleeps after a step of the survey, in proportion to the time that the step took. It cuts the sleep short so that enough time is
+// left to reach the next checksum boundary and to reply.
 func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
 	if x.owed += took * time.Duration(x.rest); x.owed < leastRest {
 		return ctx.Err()
@@ -269,11 +271,13 @@ func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
 	return ctx.Err()
 }
 
-// marker adds up the partitions of a range and sets its marks.
+// marker adds up the checksum and the size of a range, partition by partition. It records the totals at some partition boundaries, which
+// are called marks.
 type marker struct {
 	marks []mark
 	total mark
-	// partition is the weight of the current partition so far. marked is the total weight at the last mark.
+	// partition is the approximate size of the current partition so far, in bytes. marked is the approximate size of the range up to the
+	// last checksum boundary.
 	partition, marked int64
 }
 
@@ -303,8 +307,8 @@ func weightOf(r *row.Row) (weight int64) {
 	return weight
 }
 
-// endsAt ends the current partition, and reports whether a mark is to be set after it. The choice depends on a hash of the key, and a
-// heavier partition is more likely to get a mark.
+// endsAt ends the current partition, and reports whether a checksum boundary (a mark) is to be set after it. The choice depends on a hash
+// of the key, and a larger partition is more likely to get a boundary.
 func (m *marker) endsAt(key []byte) bool {
 	weight := m.partition
 	m.partition = 0

@@ -52,7 +52,7 @@ type Part struct {
 }
 
 const (
-	// maxStretches and leastStretches are the upper and lower bounds of the limit on the number of ranges in one survey.
+	// The number of ranges in one Survey request has a limit that adapts. That limit stays between leastStretches and maxStretches.
 	maxStretches, leastStretches = 4096, 64
 	// surveyRows is how many live rows a survey reads at a time. gentleRows replaces it in a sweep with Rest, to keep the latency of
 	// clients low.
@@ -69,7 +69,7 @@ func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
 	if s.Tally == nil {
 		s.Tally = new(Tally)
 	}
-	// With lanes the operator has asked for a sequential repair, so the window is turned off.
+	// Lane is set if the operator has asked for a sequential repair, so the Window for concurrent repairs is turned off.
 	if s.Lane != nil {
 		s.window.most = 0
 	}
@@ -98,24 +98,26 @@ type sweep struct {
 	fail    context.CancelCauseFunc
 
 	mu sync.Mutex // guards open, and is held during Reached and Ended
-	// open[i] counts the stretches and segments of Parts[i] that are not repaired yet.
+	// open[i] counts the subranges of Parts[i] that are not repaired yet.
 	open []int
 }
 
-// stretch is a range of one part in which all keys have the same replicas. keys shrinks as the surveys advance, and holds what is left to
-// survey.
+// stretch is a subrange of a Part in which all keys have the same replicas. Its field keys holds the range whose checksums have not been
+// compared yet, and so shrinks as the repair advances.
 type stretch struct {
 	part      int
 	keys      request.KeyRange
 	placement *ring.Placement
 }
 
-// surveyGroup holds the stretches of one keyspace that have the same replicas. One survey covers many of them.
+// surveyGroup holds the ranges of one keyspace that have the same replicas. One Survey request asks for the checksums of many of these
+// ranges.
 type surveyGroup struct {
 	*sweep
 	nodes []*ring.Node // nil if they are not known
 	left  []stretch
-	// weight and stretches limit the amount of data and the number of ranges in the next survey.
+	// weight and stretches limit the next Survey request: the first is the amount of data, roughly in bytes, and the second is the number
+	// of ranges.
 	weight    int64
 	stretches int
 	// noSurveys is set if one of the nodes runs an older version that does not know surveys.
@@ -131,11 +133,13 @@ func (s *sweep) spawn(f func()) {
 	s.running.Go(f)
 }
 
-// plan cuts the parts into stretches, which are ranges with one set of replicas. It groups the stretches by keyspace, thread and replicas.
+// plan cuts the ranges of the Sweep into subranges that each have one set of replicas. It groups the subranges by keyspace, thread and
+// replicas.
 func (s *sweep) plan() (groups []*surveyGroup) {
 	byKey, threads := map[string]*surveyGroup{}, map[schema.UUID]int{}
 	weight := int64(maxSurveyWeight)
-	// A pull begins with a smaller survey, because the link is idle until the first survey has ended.
+	// A repair that only fetches data begins with a smaller Survey request, because the link is idle until the first checksums have
+	// arrived.
 	if s.Pull {
 		weight /= 8
 	}
@@ -179,7 +183,7 @@ func (p *Part) among(replicas []*ring.Node) []*ring.Node {
 	return slices.SortedFunc(slices.Values(replicas), func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
 }
 
-// count adds by to the number of a part's unrepaired stretches and segments. It calls Ended when that number reaches 0.
+// count adjusts the number of unrepaired subranges of Parts[part] by the given amount. It calls Ended when that number reaches 0.
 func (s *sweep) count(part, by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -198,14 +202,14 @@ func (s *sweep) reach(from, to token.Token) {
 	}
 }
 
-// job is a segment that must be passed to Repair, because the replicas differ in it or it could not be surveyed.
+// job is a subrange that must be passed to Repair, because the replicas' checksums of it differ or could not be obtained.
 type job struct {
 	part int
 	segment
 }
 
-// run surveys the group's stretches, and starts a repair job for each segment that differs. If a replica is distant, the next survey runs
-// while these jobs are being started.
+// run compares the replicas' checksums of all ranges in the group, and starts a repair job for each subrange that differs. If a replica is
+// distant, the next checksums are requested while these jobs are being started.
 func (g *surveyGroup) run(ctx context.Context) {
 	var starting sync.WaitGroup
 	defer starting.Wait()
@@ -224,8 +228,8 @@ func (g *surveyGroup) run(ctx context.Context) {
 	}
 }
 
-// next runs one survey, removes the ranges that it has covered from g.left, and returns the repair jobs for them. A survey may cover
-// several stretches, or only a part of the first one.
+// next sends one Survey request for checksums, removes the ranges that it has covered from g.left, and returns the repair jobs for them.
+// The request may cover several ranges, or only the beginning of the first one.
 func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 	profiles := g.survey(ctx)
 	if profiles == nil {
@@ -255,8 +259,8 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 		}
 		g.count(x.part, -1)
 	}
-	// Whatever a fast replica reads beyond the slowest one is wasted. So the next survey asks for only a little more than all replicas
-	// have covered.
+	// If a fast replica reads further than the slowest replica, its extra work is wasted. So the next request asks for only a little more
+	// than all replicas have covered this time.
 	if done < min(g.stretches, len(g.left)) {
 		g.weight = min(max(weight+weight/4, 4*mostWeight), maxSurveyWeight)
 	}
@@ -264,8 +268,8 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 	return jobs
 }
 
-// survey asks the group's nodes for the checksums of the first stretches in g.left. The result has one list of profiles for each node. It
-// is nil if the first stretch cannot be surveyed.
+// survey asks the group's nodes for the checksums of the first ranges in g.left. The result has one list for each node, with an entry for
+// each range. It is nil if no checksums can be obtained for the first range.
 func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	for try := 1; !g.noSurveys && len(g.nodes) > 1; try++ {
 		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.timeouts.Load().Range / 3}
@@ -291,8 +295,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	return nil
 }
 
-// holds reports whether the replicas of a stretch are still the nodes of the group. If the placement has not changed, the replicas are
-// looked up again only if anew is set.
+// holds reports whether the replicas of the range x are still the nodes of the group. If the placement has not changed, the replicas are
+// looked up again only if the parameter anew is true.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
 	r := repair{p: g.c.placed(part.Table), left: x.keys}
@@ -319,7 +323,7 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 			own := *q
 			own.asIs = g.Pull
 			var b []byte
-			// This wait need not watch the context, because the surveys that hold the slots end when the context is done.
+			// This wait for a slot need not watch the context, because the requests that hold the slots end when the context is done.
 			g.window.own <- struct{}{}
 			defer func() { <-g.window.own }()
 			err := c.fenced(epoch, func() (err error) {
@@ -344,8 +348,8 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 	})
 }
 
-// start runs a repair job as soon as the window has room for it. If a job for distant nodes times out, the other jobs may have overloaded
-// the link. The job then waits for room in the window again, and is repeated.
+// start runs a repair job as soon as the limit on concurrent jobs (the window) allows it. If a job for distant nodes times out, the other
+// jobs may have overloaded the link. The job then waits for room again, and is repeated.
 func (s *sweep) start(ctx context.Context, j job) {
 	leave, err := s.window.enter(ctx, j.weight)
 	if err != nil {
@@ -370,7 +374,7 @@ func (s *sweep) start(ctx context.Context, j job) {
 	})
 }
 
-// reconcile repairs the segment of a job. With hasty it gives up at the first timeout.
+// reconcile repairs the range of a job. If the parameter hasty is true, it gives up at the first timeout.
 func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 	part, at := &s.Parts[j.part], j.keys.Start.Token
 	what := &Repair{
@@ -381,7 +385,7 @@ func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 		s.reach(at, to)
 		at = to
 	}
-	// A segment that was not surveyed may be large, so its progress is reported after each piece.
+	// A range without checksums has an unknown size and may be large, so its progress is reported after each step.
 	if j.weight == 0 {
 		what.Reached = reach
 	}

@@ -20,7 +20,7 @@ type truncations struct {
 	// slot to drain.
 	flying [2]atomic.Int64
 	turn   atomic.Uint32
-	// landing is held while Land waits for the slots to drain.
+	// landing is held while Land waits for the running writes to end.
 	landing sync.Mutex
 
 	// begun is set at the first truncation. Until then, writes need not take mu.
@@ -56,8 +56,8 @@ func (c *Coordinator) Depart() *atomic.Int64 {
 // died.
 const maxWriteStop = 10 * time.Second
 
-// Admit counts a client's write as under way, as Depart does. It first waits while one of the write's tables is being truncated. Otherwise
-// the write would stay on the replicas that have already truncated, and vanish from the others.
+// Admit counts a client's write as under way, as Depart does. Before that, it waits for the end of any truncation of the write's tables.
+// Otherwise the write would stay on the replicas that have already truncated, and vanish from the others.
 func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (*atomic.Int64, error) {
 	var deadline time.Time
 	for {
@@ -112,8 +112,8 @@ func (c *Coordinator) Land(ctx context.Context) error {
 	return nil
 }
 
-// EndTruncation lets the writes to some tables go on, after no replica is going to truncate them any more. at is the value that was passed
-// to BeginTruncation.
+// EndTruncation lets the writes to some tables go on. Call it when no replica is going to truncate those tables any more, with the same
+// time that was passed to BeginTruncation.
 func (c *Coordinator) EndTruncation(tables []schema.UUID, at int64) {
 	c.truncations.each(tables, func(x *truncated) {
 		x.ended = c.clock.Now()
@@ -138,14 +138,14 @@ func (t *truncations) each(tables []schema.UUID, edit func(*truncated)) {
 // Truncating reports whether a TRUNCATE of a table is under way.
 func (c *Coordinator) Truncating(table schema.UUID) bool { return c.truncating(table, c.clock.Now()) }
 
-// TruncationGuard returns a function that reports whether the rows of a table that were read since this call may be from
+// TruncationGuard is called before rows are read. It returns a function that later reports, for a table, whether those rows may be from
 // before a truncation.
 func (c *Coordinator) TruncationGuard() func(table schema.UUID) bool {
 	since := c.clock.Now()
 	return func(table schema.UUID) bool { return c.truncating(table, since) }
 }
 
-// truncating reports whether rows of a table that were read after the time since may predate a truncation. A caller that will write these
+// truncating reports whether rows of a table that were read after the given time may predate a truncation. A caller that will write these
 // rows if the result is false must call Depart first, so that a truncation which begins later waits for the write.
 func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 	t := &c.truncations

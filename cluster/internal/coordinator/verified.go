@@ -61,7 +61,8 @@ func (v *verified) Next() *row.Partition {
 	return nil
 }
 
-// again reads a doubted partition a second time. It sends the second reads of the following doubted partitions at the same time.
+// again reads a partition a second time, because the replicas did not all find it with the same cells. It also sends the second reads of
+// the following such partitions.
 func (v *verified) again(p *answer.Partition) *row.Partition {
 	if len(v.early) == 0 && !v.found.narrow {
 		v.early = map[*answer.Partition]*scan{}
@@ -79,7 +80,8 @@ func (v *verified) again(p *answer.Partition) *row.Partition {
 	return v.rows.open(s)
 }
 
-// askEarly sends the second read of a partition ahead of time, if the partition is doubted and a single read can cover its candidates.
+// askEarly sends the second read of a partition ahead of time. It does so if the replicas disagreed on the partition, and a single read
+// can cover all its candidate rows.
 func (v *verified) askEarly(p *answer.Partition) {
 	if !p.Doubted || v.ofRows && (!p.Whole || len(p.Items) > verifyRows || len(p.Items) == 0) {
 		return
@@ -93,7 +95,7 @@ func (v *verified) askEarly(p *answer.Partition) {
 }
 
 // readOf returns the second read of a partition, which has no filters and no limits. If whole partitions are candidates, the read begins
-// after the clustering last, or where the page begins if last is nil.
+// after the given clustering key. If that key is nil, the read begins where the page begins.
 func (v *verified) readOf(key []byte, last [][]byte) *request.Read {
 	one := *v.rd
 	one.Keys, one.Filter, one.Index, one.Term, one.After = [][]byte{key}, nil, nil, nil, nil
@@ -144,7 +146,8 @@ func (v *verified) Close() {
 	v.found.Close()
 }
 
-// verifiedRows iterates over the candidate rows of one partition, and reads the doubted rows again.
+// verifiedRows iterates over the rows of one partition that a search has found. It reads again the rows on which the replicas did not
+// agree.
 type verifiedRows struct {
 	v     *verified
 	key   []byte

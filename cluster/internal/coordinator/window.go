@@ -22,11 +22,11 @@ type window struct {
 
 	mu      sync.Mutex    // guards the rest
 	changed chan struct{} // closed when there may be room
-	// size is the total weight, roughly in bytes, of the jobs that may run at once. used is the total weight of the running jobs.
+	// size is how many bytes of data, roughly, the repair jobs that run at once may cover. used is how many bytes the running jobs cover.
 	size, used int64
 	// jobs counts the running jobs, and groups counts the groups of replicas that are being surveyed.
 	jobs, groups int
-	// surveyed counts, for each other node, the groups with that node that are being surveyed.
+	// surveyed counts, for each other node, how many of the groups of replicas whose checksums are being compared include that node.
 	surveyed map[schema.UUID]int
 	trips    map[schema.UUID]time.Duration // the shortest round trip to each node
 	// longest is the largest value in trips.
@@ -81,8 +81,8 @@ func (w *window) nearest(nodes []*ring.Node) *ring.Node {
 	return slices.MinFunc(nodes, func(a, b *ring.Node) int { return int(w.trips[a.ID]/farTrip - w.trips[b.ID]/farTrip) })
 }
 
-// enterGroup waits until one more group of replicas may be surveyed. others are the group's nodes without this node. The caller must call
-// leave when the group is done.
+// enterGroup waits until the checksums of one more group of replicas may be compared. The parameter lists the group's nodes without this
+// node. The caller must call the returned function when the group is done.
 func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave func(), err error) {
 	count := func(by int) {
 		w.groups += by
@@ -100,8 +100,9 @@ func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave fun
 	})
 }
 
-// enter waits until the window has room for a job of the given weight. A weight of 0 means that the weight is unknown. The caller must
-// call leave when the job has ended. leave shrinks the window if the job has timed out or answers were delayed, and grows it otherwise.
+// enter waits until the window has room for a repair job of the given size in bytes, which is 0 if unknown. The caller must call the
+// returned function when the job has ended. That function shrinks the window if the job has timed out or answers were delayed, and grows
+// it otherwise.
 func (w *window) enter(ctx context.Context, weight int64) (leave func(timedOut bool), err error) {
 	cost, delays := weight, 0
 	if weight == 0 {

@@ -199,8 +199,9 @@ type writing struct {
 	done   func(error) // nil once it was called
 }
 
-// startWrite sends one partition's mutations to all its replicas. If applied is set, the local replica has them already. Replicas that are
-// down or do not answer get hints, whose age counts from made. startWrite does not retain ms.
+// startWrite sends one partition's mutations to all its replicas, and does not retain ms. If the parameter applied is true, the local
+// replica has the mutations already. Replicas that are down or do not answer get hints, and the parameter made is the time from which the
+// age of those hints counts.
 func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
@@ -306,9 +307,9 @@ func (w *writing) end(n *ring.Node, err error) {
 	done(out)
 }
 
-// hintsRefusal reports whether a replica that has refused the write gets a hint. That happens only at the level ANY, which the hint meets.
-// A node stores no hints for itself. It also stores none if the replica does not know the table, because a hint for a dropped table could
-// never be delivered. Source: StorageProxy.mutate.
+// hintsRefusal reports whether a replica that has refused the write gets a hint. That happens only at the level ANY, for which a hint is
+// enough. A node stores no hints for itself. It also stores none if the replica does not know the table, because a hint for a dropped
+// table could never be delivered. Source: StorageProxy.mutate.
 func (w *writing) hintsRefusal(n *ring.Node, err error) bool {
 	return err != nil && w.acks.Consistency == cql.Any && !w.decided && !w.c.isSelf(n) &&
 		messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema

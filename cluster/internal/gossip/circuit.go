@@ -17,7 +17,8 @@ const (
 	// this node.
 	minRetry = 500 * time.Millisecond
 	maxRetry = 5 * time.Second
-	// If a tick is late by more than stall, this node itself was paused. That time does not count as silence of the peers.
+	// stall is the delay of a periodic check from which this node assumes that its own process was paused. That time does not count as
+	// silence of the peers.
 	stall = time.Second
 	// maxEchoes bounds concurrent echoes, so that they do not swamp a node in a large cluster.
 	maxEchoes = 32
@@ -31,7 +32,7 @@ type circuit struct {
 	heard time.Time
 	asked bool // an echo is under way
 	again bool // another echo is due after this one
-	// since is the time of the first echo that was sent after heard, or zero if none was sent.
+	// since is when the first echo request was sent after the peer was last heard, or zero if none was sent.
 	since time.Time
 	// doubt is set if a connection to the peer has ended, or other nodes report the peer as down. One failed echo then marks it as down.
 	doubt bool
@@ -154,8 +155,8 @@ func (s *circuits) forgive(now time.Time) {
 	s.last = now
 }
 
-// tick sends echo requests to the peers that are due for one, starting with the peers for which requests are waiting. traffic returns when
-// anything last came from a peer, and whether requests to the peer are waiting for answers.
+// tick sends echo requests to the peers that are due for one, starting with the peers for which requests are waiting. The callback returns
+// the time at which anything last came from a peer, and whether requests to the peer are waiting for answers.
 func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.Time, waiting bool)) {
 	s.forgive(now)
 	var first, then []*circuit

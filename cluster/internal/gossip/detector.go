@@ -23,7 +23,7 @@ type DetectorOptions struct {
 	PhiConvictThreshold float64
 	// Hidden makes this node appear down until Return.
 	Hidden bool
-	// Traffic, if set, returns when anything last came from a peer, and whether requests to the peer are waiting for answers.
+	// Traffic, if set, returns the time at which anything last came from a peer, and whether requests to the peer are waiting for answers.
 	Traffic func(peer netip.AddrPort) (heard time.Time, waiting bool)
 	// Changed, if set, receives each change once, in order, and never concurrently.
 	Changed func(Event)
@@ -98,7 +98,8 @@ func (d *Detector) tick() {
 	})
 }
 
-// do applies change to the circuits and runs the resulting actions. It does nothing while the detector is stopped.
+// do runs a callback that changes the liveness state of the peers, and then sends the echo requests and events that result. It does
+// nothing while the detector is stopped.
 func (d *Detector) do(change func(s *circuits, now time.Time)) {
 	d.mu.Lock()
 	if d.stop == nil {
@@ -157,8 +158,8 @@ func outcomeOf(reply []byte, err error) outcome {
 // without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo request. If the sender is marked as down, answer also probes it, because it may be back. It does not do that
-// if both nodes want to count as down, because they would probe each other forever.
+// answer replies to an echo request. If the sender is marked as down, answer also probes the sender, which may be back. There is no such
+// probe if both nodes want to count as down, because they would probe each other forever.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving

@@ -104,12 +104,12 @@ func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, 
 func (m *members) found(peer netip.AddrPort) {
 	select {
 	case m.join <- peer:
-	// The queue is full. The peers in it will introduce the remaining peers.
+	// The queue is full, so this peer is dropped. memberlist will learn of it from the peers that are in the queue.
 	default:
 	}
 }
 
-// run joins the peers that found has queued.
+// run makes memberlist join each peer that the method found has queued.
 func (m *members) run() {
 	defer close(m.over)
 	for {

@@ -115,8 +115,8 @@ const (
 	// maxDigests is the most peers whose digests are sent in one exchange. They are chosen at random each time.
 	maxDigests  = 256
 	maxExchange = 256 << 10
-	// A generation that comes from the clock is at most lastStart. The generations from there up to lastGeneration are reserved, so that a
-	// node can always raise its generation above one that its peers remember.
+	// A gossip generation that is taken from the clock is at most lastStart. The higher generations up to lastGeneration are reserved, so
+	// that a node can always choose a higher generation than its peers remember for it.
 	lastStart, lastGeneration = math.MaxInt32 - 1<<24, math.MaxInt32 - 1
 )
 
@@ -160,8 +160,8 @@ func (s *endpoints) digests(of []netip.AddrPort) []digest {
 	return all
 }
 
-// compare checks a peer's digests against the local state. wanted lists the nodes for which the peer has newer data, and news holds the
-// data that the peer lacks.
+// compare checks a peer's digests against the local state. The first result lists the nodes for which the peer has newer data. The second
+// result holds the data that the peer lacks.
 func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) {
 	size := 0
 	for _, d := range theirs {
@@ -211,7 +211,7 @@ func (e *Endpoint) size() int {
 	return n
 }
 
-// merge applies the data that a peer has sent. It ignores data about nodes that are not in the set of.
+// merge applies the gossip data that a peer has sent. It ignores data about nodes that are not in the given set.
 func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 	for i := range news {
 		n := &news[i]

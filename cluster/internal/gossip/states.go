@@ -130,7 +130,7 @@ func (s *States) tick() {
 	s.exchange(1)
 }
 
-// exchange compares gossip states with randomly chosen reachable peers. with is the number of peers.
+// exchange compares gossip states with the given number of reachable peers, which it chooses at random.
 func (s *States) exchange(with int) {
 	peers := slices.DeleteFunc(slices.Clone(s.o.Peers()), func(a netip.AddrPort) bool { return a == s.o.Self })
 	s.mu.Lock()

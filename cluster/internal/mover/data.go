@@ -77,11 +77,11 @@ func Admit(s *metadata.State, p stream.Plan) error {
 }
 
 // sources returns the old replicas of a range from which this node must copy to get every acknowledged write, the best first. Usually that
-// is only the node that hands the range over to this one. If there is no such node, or if majority is set, the sources are all old
-// replicas that are up, and they must be a majority.
+// is only the node that hands the range over to this one. If there is no such node, or if the parameter majority is true, the sources are
+// all old replicas that are up, and they must be a majority.
 //
-// A node that replaces a dead node may go on with fewer sources, because the replica that is down may be dead too. partial is set then.
-// For a system keyspace, a replacement may even go on with no source.
+// A node that replaces a dead node may go on with fewer sources, because the replica that is down may be dead too. The result partial is
+// then true. For a system keyspace, a replacement may even go on with no source.
 func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
@@ -190,7 +190,8 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 				if t.Keyspace != keyspace {
 					continue
 				}
-				// The node may have led a counter in this range before. It must get its own newest shard back.
+				// This node may have been the leader of counter writes in this range before. It must then get its own newest shards back,
+				// so a counter table is copied from a majority of the replicas.
 				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, schema.IsSystem(keyspace))
 				if err != nil {
 					return nil, err
@@ -228,9 +229,9 @@ type legacy struct {
 // at once.
 const answerBytes, maxInheriting = 1 << 20, 32
 
-// inherit copies the history of the tables from the sources, and then their Paxos state. The history comes first, because the Paxos state
-// can hold rows that were truncated or purged since. One request names many ranges. If there are few sources, each gets several requests
-// at once, so that a large state keeps the link full.
+// inherit copies two things from the source nodes: their records of truncations, drops and repairs, and then their Paxos state. The
+// records come first, because the Paxos state can hold rows that were truncated or purged since. One request names many ranges. If there
+// are few sources, each gets several requests at once, so that a large state keeps the link full.
 func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 	atOnce := int(min(d.Window/answerBytes, maxInheriting))
 	var sources []*ring.Node
@@ -290,7 +291,7 @@ func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) e
 	return nil
 }
 
-// stream copies the SSTables of some pieces from their first source. It skips the tables that an earlier attempt has already streamed.
+// stream copies the SSTables of some tables and ranges from one node. It skips the tables that an earlier attempt has already streamed.
 func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pieces []*piece) error {
 	var wants []stream.Want
 	index := map[schema.UUID]int{}
@@ -331,7 +332,7 @@ func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) erro
 		if slices.Equal(d.kept(t), wholeRing) {
 			continue
 		}
-		// A cleanup would stop the salvage of the damaged SSTable.
+		// The table has a damaged SSTable. A cleanup would stop the rescue of that SSTable's readable rows.
 		if slices.ContainsFunc(d.Engine.Damaged(), func(x *schema.Table) bool { return x.ID == t.ID }) {
 			return fmt.Errorf("%s.%s has a damaged SSTable, which the node replaces first", t.Keyspace, t.Name)
 		}

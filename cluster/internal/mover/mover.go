@@ -48,7 +48,8 @@ type Options struct {
 }
 
 const (
-	// drain is the time that running requests get to finish before replicas refuse their epoch. Safety does not depend on it.
+	// drain is the time that running requests get to finish, before replicas begin to refuse requests with the previous metadata epoch.
+	// Safety does not depend on it.
 	drain     = time.Second
 	lookEvery = 100 * time.Millisecond
 	askWait   = 2 * time.Second
@@ -66,8 +67,9 @@ type Mover struct {
 
 	// entry is set while the node wants to join.
 	entry *entry
-	// shifts and awaited are caches that were computed from state, by the id of a move. shifts has the changes of replicas of each move in
-	// the phase Finishing. awaited has the nodes that still have to copy data, for each move in the phase Moving.
+	// The fields shifts and awaited are caches, keyed by the id of a move, and state is the metadata from which they were computed. shifts
+	// has the changes of replicas of each move in the phase Finishing. awaited has the nodes that still have to copy data, for each move
+	// in the phase Moving.
 	state   *metadata.State
 	shifts  map[uint64]metadata.Shifts
 	awaited map[uint64][]*ring.Node
@@ -225,8 +227,8 @@ func (m *Mover) enter(s *metadata.State) {
 }
 
 // leads reports whether this node is the one that advances a move to its next phase. Normally the moving node does that. The first live
-// node does it if the move belongs to a keyspace or to a dead node. It also takes over if the moving node is down after reads have
-// switched, because the move cannot be cancelled then. It does no harm if two nodes believe that they lead.
+// node does it for a move that changes a keyspace's replication or concerns a dead node. The first live node also takes over if the moving
+// node is down after reads have switched, because the move cannot be cancelled then. It does no harm if two nodes believe that they lead.
 func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	if x.Keyspace == "" && !s.IsLost(x.Node) && (x.Phase < metadata.Switched || m.data.usable(s, s.Node(x.Node))) {
 		return x.Node == m.data.Self
@@ -252,8 +254,8 @@ func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	return m.drained(s, x.Epoch)
 }
 
-// fenced reports whether enough old replicas refuse reads with an outdated epoch, so that the other old replicas cannot answer such a
-// read. Only then may writes stop going to the old replicas.
+// fenced reports whether so many old replicas refuse reads with an outdated epoch that such a read cannot reach its consistency level with
+// the remaining old replicas. Only then may writes stop going to the old replicas.
 func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	quorum := func(nodes []*ring.Node) bool {
 		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2
@@ -287,7 +289,8 @@ func (m *Mover) due(s *metadata.State) (metadata.MoveStep, func(context.Context)
 		}
 	}
 	if epoch := s.UncleanSince(self); epoch != 0 && !s.IsLost(self) && m.drained(s, epoch) {
-		// Refuse older epochs before cleaning, because a late write to a lost range would survive the cleanup.
+		// Refuse requests with older epochs before the cleanup begins. Otherwise a late write to a range that this node has given up would
+		// survive the cleanup.
 		m.fence.Store(epoch)
 		return metadata.MoveStep{Action: metadata.Cleaned, Node: self, Epoch: epoch},
 			func(ctx context.Context) error { return m.data.Clean(ctx, m.data.Engine.Tables(), 0) }
@@ -352,7 +355,8 @@ func (m *Mover) poll(s *metadata.State, q question) *poll {
 		m.polls[q] = p
 	}
 	p.used = true
-	// A new node sees no live peer at first, so the question Sees needs a yes from at least one other node.
+	// A new node sees no live peer at first, and would conclude that all live peers see it. So the question messaging.Sees needs a yes
+	// from at least one other node.
 	all := q.verb != messaging.Sees || len(p.yes) > 1
 	for _, n := range s.Topology.Nodes() {
 		if p.yes[n.ID] || !m.data.usable(s, n) {

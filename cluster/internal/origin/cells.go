@@ -73,7 +73,7 @@ func ListID(place int64, salt uint64) []byte {
 
 var errTimes = errors.New("the timestamps do not fit the value")
 
-// stamp sets a cell's timestamp and expiry from the results of WRITETIME and TTL. Either result may be nil.
+// stamp sets a cell's timestamp and expiry from the results of the CQL functions WRITETIME and TTL. Either result may be nil.
 func stamp(c row.Cell, at, ttl []byte, now int64) row.Cell {
 	if c.Timestamp, c.Local = Unstamped, row.NoLocal; len(at) == 8 {
 		c.Timestamp = types.Int64(at)
@@ -85,8 +85,8 @@ func stamp(c row.Cell, at, ttl []byte, now int64) row.Cell {
 	return c
 }
 
-// appendCells converts a column's value v into cells, and appends them to dst. at and ttl are the results of WRITETIME and TTL. For a
-// non-frozen collection or user type, both are lists with one entry for each element.
+// appendCells converts a column's value v into cells, and appends them to dst. The two parameters after v are the results of the CQL
+// functions WRITETIME and TTL. For a non-frozen collection or user type, both are lists with one entry for each element.
 func appendCells(dst []row.Cell, col *schema.Column, v, at, ttl []byte, now int64) ([]row.Cell, error) {
 	switch {
 	case v == nil:

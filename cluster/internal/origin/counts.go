@@ -146,9 +146,9 @@ func (t *tally) end(tables []*schema.Table, counted bool) {
 	}
 }
 
-// isCounted reports whether the origin has certainly counted a write that ended with err. A wrong true would hide a write of another
-// client, whereas a wrong false only causes another comparison. Source: org.apache.cassandra.service.StorageProxy.mutate, which counts a
-// write whatever its outcome is.
+// isCounted reports whether the origin has certainly counted a write that ended with err. In doubt it returns false, which only causes
+// another comparison of the clusters. Wrongly returning true would hide a write of another client. Source:
+// org.apache.cassandra.service.StorageProxy.mutate, which counts a write whatever its outcome is.
 func isCounted(list []exec.Statement, err error) bool {
 	answer, ok := errors.AsType[gocql.RequestError](err)
 	if !ok {

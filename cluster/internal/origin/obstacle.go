@@ -114,8 +114,8 @@ func (r *reader) failure(err error) error {
 func (r *reader) place() string {
 	t, key := r.rd.Table, r.current.key
 	if key == nil {
-		// A read whose "now" lies more than gc_grace_seconds in the future counts no tombstones, so it can find the key. At the level ONE
-		// it causes no read repair.
+		// The origin fails reads of this partition because of its tombstones. A read whose current time is set more than gc_grace_seconds
+		// into the future counts no tombstones, so it can find the key. At the level ONE it causes no read repair.
 		ctx, cancel := context.WithTimeout(r.ctx, r.c.o.Timeouts().Range+slack)
 		defer cancel()
 		then := min(r.rd.Now+int64(t.Options.GCGraceSeconds)+3600, math.MaxInt32-1)

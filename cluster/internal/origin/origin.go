@@ -39,7 +39,7 @@ type Options struct {
 type Cluster struct {
 	o       Options
 	current atomic.Pointer[gocql.Session]
-	// stop ends the goroutine that runs keep, which then closes the session.
+	// stop ends the goroutine of the method keep, which then closes the session.
 	stop context.CancelFunc
 	// Release is the oldest version among the origin's nodes, and Major is its major version number.
 	Release string

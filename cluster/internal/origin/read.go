@@ -76,13 +76,13 @@ type reader struct {
 	columns []*schema.Column
 	paid    ram.Tab
 
-	// The statements in queue run first, and then the statements for the partitions in keys. current is the running statement, and rest
-	// holds the unread rows of its latest page.
+	// The statements in the field queue run first. Then one statement runs for each partition in the field keys. The field current is the
+	// running statement, and rest holds the unread rows of its latest page.
 	queue   []selection
 	keys    [][]byte
 	current selection
 	rest    page
-	// last is the last row that current has returned, or nil.
+	// last is the last row that the running statement has returned, or nil.
 	last [][]byte
 
 	key         []byte
@@ -155,7 +155,8 @@ func (r *reader) nextPage() error {
 	return r.paid.Fit(2 * memory)
 }
 
-// peek returns the next row of the results without consuming it. If within is set, peek does not start a statement for another partition.
+// peek returns the next row of the results without consuming it. If the parameter is true, peek stays within the current partition, and
+// starts no statement for another one.
 func (r *reader) peek(within bool) [][]byte {
 	for r.err == nil {
 		switch {

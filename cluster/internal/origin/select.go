@@ -16,7 +16,7 @@ import (
 
 // selection describes one of the SELECT statements that together answer a read.
 type selection struct {
-	// key is the partition to read. If it is nil, the statement reads the range tokens instead.
+	// key is the partition to read. If it is nil, the statement reads the token range in the field tokens instead.
 	key    []byte
 	tokens request.KeyRange
 	rows   []request.Filter
@@ -115,8 +115,8 @@ func (r *reader) planTwins(key []byte, at token.Token) error {
 			r.queue = append(r.queue, r.selectionsOf(twin, nil)...)
 		}
 	}
-	// A scan goes on if this query overwhelms the origin. The tombstones are in the part of the partition that was already read, and two
-	// keys with the same token are extremely rare.
+	// A scan goes on even if the origin fails this query because of too many tombstones. Those tombstones are in the part of the partition
+	// that was already read, and two keys with the same token are extremely rare.
 	if r.pace != nil && overwhelms(err) {
 		return nil
 	}

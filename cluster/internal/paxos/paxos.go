@@ -51,7 +51,8 @@ type State struct {
 	Update    []byte
 }
 
-// newer reports whether the ballot b is allowed after the ballot promised: b must be the same ballot, or have a later time.
+// newer reports whether an acceptor that has promised one ballot may still accept the ballot b. b must be the promised ballot itself, or
+// have a later time.
 func newer(b, promised Ballot) bool { return b == promised || b.Time > promised.Time }
 
 // Prepare is the acceptor's side of step 1: it promises to accept no ballot older than b. It returns false, and promises nothing, if
@@ -87,7 +88,7 @@ func (s *State) Commit(b Ballot, update []byte) bool {
 	return true
 }
 
-// Void cancels all uncommitted rounds up to the time until, in microseconds. It records an empty change as accepted just after that time,
+// Void cancels all uncommitted rounds up to the given time, in microseconds. It records an empty change as accepted just after that time,
 // so it also supersedes an older proposal that only another acceptor remembers.
 func (s *State) Void(until int64) {
 	if max(s.Accepted.Time, s.Committed.Time) <= until {

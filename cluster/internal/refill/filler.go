@@ -43,7 +43,8 @@ type Options struct {
 	Alive, Lost func(*ring.Node) bool
 	// Rejoin brings a node that runs from an older copy of its folder up to date with the schema, the ring and the truncations.
 	Rejoin func(context.Context) error
-	// Others is called once for each pass over the gaps. Its result may cache the other nodes' answers for that pass.
+	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
+	// that attempt.
 	Others func() Others
 	// Pruning is called before the Filler removes rows of a table whose tombstones the other replicas have already purged.
 	Pruning func(ctx context.Context, t *schema.Table) error
@@ -131,7 +132,7 @@ func (f *Filler) tell(waits []string) {
 	f.waits, f.idle = slices.Compact(waits), make(chan struct{})
 }
 
-// pass tries once to close every gap, and returns messages about the gaps that have to wait.
+// pass tries once to fetch all rows that this node has lost. It returns messages about the ranges that have to wait.
 func (f *Filler) pass(ctx context.Context) (waits []string) {
 	g := f.opts.Gaps
 	if err := f.spell(ctx); err != nil {
@@ -154,7 +155,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	damaged, others := f.opts.Engine.Damaged(), f.opts.Others()
 	for _, x := range slices.SortedStableFunc(slices.Values(r.Gaps), func(a, b Gap) int { return cmp.Compare(rank(a), rank(b)) }) {
 		if slices.ContainsFunc(damaged, func(t *schema.Table) bool { return t.ID == x.Table }) {
-			// Skip the table while its damaged file is still there, because a cache could show rows that are about to be removed.
+			// Skip the table while its damaged SSTable has not been replaced yet, because a cache could show rows that are about to be
+			// removed.
 			continue
 		}
 		w := &filling{Options: &f.opts, others: others, gap: x, table: tables[x.Table], saved: time.Now()}
@@ -166,8 +168,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	return waits
 }
 
-// spell replaces a record that all tables have lost rows with one gap for each table. If the folder is an older copy, it first brings the
-// node's schema and truncations up to date.
+// spell replaces the record that all tables may have lost rows with a separate Gap for each table. If the node was started from an older
+// copy of its folder, spell first brings the node's schema and truncations up to date.
 func (f *Filler) spell(ctx context.Context) error {
 	g := f.opts.Gaps
 	before := g.load()
@@ -223,7 +225,7 @@ func (w *filling) run(ctx context.Context) error {
 		return w.save()
 	}
 	w.done = w.gap.Ranges.Without(w.own(p))
-	// These ranges must wait before they are pruned. They are finished together, so that one wait serves them all.
+	// In these ranges, stale rows can be removed only after a wait. The ranges are finished together, so that one wait serves them all.
 	var unfinished []doubtful
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
@@ -305,8 +307,8 @@ func (w *filling) own(p *ring.Placement) token.Ranges {
 	return p.Ranges(w.Gaps.by, func(replicas []*ring.Node) bool { return ring.Has(replicas, w.Self) })
 }
 
-// each calls f for each part of the gap for which this node is a replica and all other replicas are up. For the remaining parts it adds a
-// message to w.waits.
+// each calls f for each range with lost rows for which this node is a replica and all other replicas are up. For the ranges that must
+// wait, it adds a message to w.waits.
 func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.Node) error) error {
 	mine := w.gap.Ranges.Within(w.own(p))
 	for _, span := range p.Spans() {
@@ -324,7 +326,7 @@ func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.
 	return nil
 }
 
-// save syncs the fetched rows to disk, and then removes the finished ranges from the gap.
+// save syncs the fetched rows to disk, and then removes the finished ranges from the record of lost rows.
 func (w *filling) save() error {
 	if len(w.done) == 0 {
 		return nil
@@ -366,7 +368,7 @@ func (w *filling) paxos(ctx context.Context) error {
 }
 
 // fetch copies a range of the table from the sources, and then removes stale rows. A source that has lost rows itself is asked for
-// whatever it has, because two such replicas would otherwise wait for each other. If finish is not nil, the caller must call it to
+// whatever it has, because two such replicas would otherwise wait for each other. If fetch returns a function, the caller must call it to
 // complete the removal: see Coordinator.Prune.
 func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	for len(sources) > 0 {
@@ -388,7 +390,7 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	since := w.gap.Since
 	if len(w.lacking) > 0 {
-		// Check rows of any age, because stale rows may have come from the sources that have lost rows too.
+		// Check rows of any age, because some sources have lost rows too, and may have sent stale rows.
 		since = 0
 	}
 	var witnesses []*ring.Node

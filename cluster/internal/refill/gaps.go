@@ -52,7 +52,7 @@ type Gap struct {
 	Ranges token.Ranges `json:"ranges"`
 	// Since is the time of the oldest deletion that may be missing, in Unix seconds.
 	Since int64 `json:"since"`
-	// Held keeps the gap open even in ranges that have no other replica, until GiveUp is called.
+	// Held keeps the rows marked as lost even in ranges that have no other replica, until GiveUp is called.
 	Held bool `json:"held,omitempty"`
 
 	id int
@@ -60,8 +60,8 @@ type Gap struct {
 
 // record is the state of Gaps at one moment.
 type record struct {
-	// All is set if every table may have lost rows. It stands for one gap in each table, until the Filler knows which tables exist. Since
-	// then gives the Gap.Since of all those gaps.
+	// All is set if every table may have lost rows. It stands for one Gap in each table, until the Filler knows which tables exist. The
+	// field Since then applies to all those Gaps.
 	All   Cause `json:"all,omitempty"`
 	Since int64 `json:"since,omitempty"`
 	Gaps  []Gap `json:"gaps"`
@@ -125,7 +125,7 @@ func (g *Gaps) LoseAll(why Cause, lastRan time.Time) error {
 	})
 }
 
-// GiveUp closes the gaps of a table in some ranges, whose rows are lost for good.
+// GiveUp accepts that the lost rows of a table in some ranges are gone for good, and stops marking those ranges as incomplete.
 func (g *Gaps) GiveUp(table schema.UUID, ranges token.Ranges) error {
 	return g.close(func(x *Gap) bool { return x.Table == table }, ranges)
 }
@@ -146,7 +146,7 @@ func (g *Gaps) close(which func(*Gap) bool, ranges token.Ranges) error {
 // Everything returns the whole ring, for use as the ranges of a gap that covers a whole table.
 func (g *Gaps) Everything() token.Ranges { return token.Union(g.by, token.Range{}) }
 
-// Any reports whether there is a gap.
+// Any reports whether this node has lost rows in any table.
 func (g *Gaps) Any() bool { return g.load() != nil }
 
 // Outdated reports whether the node runs from an older copy of its folder and may still have rows of tables that were truncated since. It
@@ -174,7 +174,7 @@ func hasCopies(t *schema.Table) bool { return !t.Virtual && (t.Keyspace != "syst
 
 func isPaxos(t *schema.Table) bool { return t.Keyspace == "system" && t.Name == "paxos" }
 
-// HasKey reports whether a partition is in a gap.
+// HasKey reports whether a partition lies in a range in which this node has lost rows.
 func (g *Gaps) HasKey(t *schema.Table, key []byte) bool {
 	ranges := g.Of(t)
 	if len(ranges) == 0 {
@@ -184,7 +184,7 @@ func (g *Gaps) HasKey(t *schema.Table, key []byte) bool {
 	return g.overlap(ranges, request.KeyRange{Start: request.KeyBound{Token: at, Inclusive: true}, End: request.KeyBound{Token: at}})
 }
 
-// Touches reports whether a read asks for anything in a gap.
+// Touches reports whether a read overlaps a range in which this node has lost rows.
 func (g *Gaps) Touches(rd *request.Read) bool {
 	switch {
 	case g.load() == nil || rd.AsIs:

@@ -29,10 +29,11 @@ type limits struct {
 	// truncated is the time of the table's last truncation while a peer runs an older version whose rounds can outlast a TRUNCATE.
 	// Otherwise it is 0. Only clocks can show that a late Paxos step of such a peer began before the truncation.
 	truncated int64
-	// repeat is the limit for committed changes that a proposer would commit again. All replicas already have the older changes.
+	// repeat is the latest ballot time of a committed change that is too old for a proposer to commit again. All replicas already have
+	// such old changes.
 	repeat int64
-	// open is the limit for changes that were accepted but not committed. Nobody has read such a change, so an old one can safely be
-	// discarded.
+	// open is the latest ballot time at which a change that was accepted but not committed is discarded. Nobody has read such a change, so
+	// discarding it is safe.
 	open int64
 	// floor is the limit for new ballots. A prepare or propose whose ballot is not above it is refused.
 	floor int64
@@ -45,7 +46,8 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	}
 	o := &a.r.opts
 	if at := o.TruncatedAt(t.ID); at > 0 && o.PeerRoundsOutlastTruncate() {
-		// The counter's value is converted to the trusted time, because the counter may be ahead, and ballots must not follow it.
+		// The truncation time is a value of the node's counter. It is converted to the trusted time, because the counter may run ahead,
+		// and must not push ballots ahead with it.
 		l.truncated = a.timeOf(at*1000 + 999)
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
@@ -75,9 +77,9 @@ func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	}
 }
 
-// dropPurged removes the committed change from a Paxos state that was stored so long ago that later tombstones may have been purged. It
-// handles ballots from a fast clock, which look too young to limits.expire. storedAt is when the change was stored, in microseconds of the
-// trusted time.
+// dropPurged removes the committed change from a Paxos state that was stored so long ago that later tombstones may have been purged. It is
+// needed for ballots from a clock that was ahead, because limits.expire judges by the ballot's time and would keep them. storedAt is when
+// the change was stored, in microseconds of the trusted time.
 func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, storedAt int64) {
 	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
 		return
@@ -92,8 +94,8 @@ func (a *acceptor) timeOf(count int64) int64 {
 	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
 }
 
-// timeOf converts count, an earlier value of some node's counter, to the trusted time. counter is the value that the same counter had at
-// the trusted time now. All values are in microseconds.
+// timeOf converts an earlier value of some node's counter, the first parameter, to the trusted time. The other two parameters are the
+// value of the same counter and the trusted time at one later moment. All values are in microseconds.
 func timeOf(count, counter, now int64) int64 {
 	age := counter - count
 	// A counter that is ahead of the trusted time runs a sixteenth slower, so more time has passed than it shows.
@@ -145,7 +147,8 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	if stored < leastCount {
 		stored = last
 	}
-	// The state is older than the last truncation. No running round relies on its promise, and no row is left that its ballots must beat.
+	// The Paxos state is older than the table's last truncation, so it can be dropped. No running round relies on its promise, and the
+	// rows whose timestamps a new ballot would have to exceed are gone.
 	if stored/1000 <= r.opts.TruncatedAt(id) {
 		return true
 	}

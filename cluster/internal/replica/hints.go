@@ -98,8 +98,8 @@ func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation,
 }
 
 // sift removes the mutations of a hint that were made before their table's last truncation. It also removes the mutations that are older
-// than gc_grace_seconds, because tombstones that cover them may have been purged. made and age are in milliseconds. Source:
-// org.apache.cassandra.hints.Hint.apply.
+// than gc_grace_seconds, because tombstones that cover them may have been purged. The hint's creation time and its age are given in
+// milliseconds. Source: org.apache.cassandra.hints.Hint.apply.
 func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutation {
 	return slices.DeleteFunc(ms, func(m request.Mutation) bool {
 		return age >= int64(m.Table.Options.GCGraceSeconds)*1000 || made <= r.opts.TruncatedAt(m.Table.ID)

@@ -40,8 +40,8 @@ func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from 
 	})
 }
 
-// unlessTruncated calls store to save Paxos state that was read from another node. If the table was truncated since that read, it returns
-// errTruncated instead.
+// unlessTruncated runs a callback that saves Paxos state which was read from another node. If the table was truncated since that read, it
+// returns errTruncated instead.
 func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Table, store func() error) error {
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
@@ -51,7 +51,7 @@ func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Ta
 	return store()
 }
 
-// InheritBallots makes this node refuse the same old ballots as node from, in some ranges of a keyspace. It copies no accepted or
+// InheritBallots makes this node refuse the same old ballots as another node does, in some ranges of a keyspace. It copies no accepted or
 // committed changes, so it adds no rows to the tables.
 func (r *Replica) InheritBallots(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error {
 	return r.paxosOf(ctx, c, from, ranges, coordinator.AskAsIs, func(t *schema.Table, key []byte, s *paxos.State) error {
@@ -76,12 +76,12 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 	})
 }
 
-// paxosOf calls take with a node's Paxos state of each partition in some ranges.
+// paxosOf passes a node's Paxos state of each partition in some ranges to a callback.
 func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, ranges token.Ranges, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
 	// truncatedAt returns the truncation times of node n. It is fetched when it is first needed.
 	var truncatedAt func(schema.UUID) int64
-	// counter is the value that the counter of node n had at this node's trusted time now.
+	// These two variables are the value of node n's counter, and this node's trusted time at the same moment.
 	var counter, now int64
 	keys := lists.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
@@ -105,8 +105,8 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				if version >= leastCount {
 					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
 				}
-				// The ballot is from a fast clock, so the change would look younger here than it is. The change can be dropped, because it
-				// arrives with the table's data.
+				// The ballot is from a clock that was ahead, so the change would look younger here than it is. The change can be dropped
+				// from the Paxos state, because it arrives with the table's data.
 				if s.Committed.Time > storedAt+clockSlack.Microseconds() {
 					s.Update = nil
 				}

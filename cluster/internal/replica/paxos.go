@@ -28,8 +28,8 @@ type acceptor struct {
 	started int64         // the trusted time of the node's start
 	// asked is set once other nodes may have run Paxos rounds on this replica. Until then, Agree stores no Paxos state.
 	asked atomic.Bool
-	// alone is the time of the last decision that Agree made without storing Paxos state, or else the time of the node's start. Ballots
-	// that are not later are refused.
+	// alone is the time of the last decision that Agree made without storing Paxos state, or else the time of the node's start. The
+	// acceptor refuses all ballots up to this time.
 	alone    atomic.Int64
 	unsynced unsynced
 	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
@@ -132,8 +132,8 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	if !done {
 		unlock()
-		// The Paxos state did not take this commit. The change is applied anyway, because the reply counts as an acknowledgement of the
-		// write.
+		// The Paxos state has not recorded this commit. The change is applied anyway, because the reply counts as an acknowledgement of
+		// the write.
 		if len(ms) > 0 && q.Electorate != paxos.Repeated {
 			err = r.ApplyDecided(stuck.Conditional, ms)
 		}
@@ -194,8 +194,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	if err != nil {
 		return err
 	}
-	// Later timestamps of this node may be lower than this one. Only stored ballots keep the writes in order then, so the node begins to
-	// store Paxos state.
+	// This write gets a timestamp in the future, so later writes of this node might get lower ones. Only stored ballots keep the writes in
+	// order then, so the node begins to store Paxos state.
 	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() {
 		a.asked.Store(true)
 	}
@@ -237,7 +237,8 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 	if err != nil || len(ms) == 0 {
 		return err
 	}
-	// The limits are checked on the change alone. The Paxos state holds a second copy of the change, which must not count.
+	// The size limits are checked on the change alone. The Paxos state that is written with it holds a second copy of the change, which
+	// must not count towards the limits.
 	if err := cmp.Or(a.r.refusal(t), a.r.Check(ms)); err != nil {
 		return err
 	}

@@ -53,8 +53,8 @@ type Options struct {
 	PeerRoundsOutlastTruncate func() bool
 	// Remade reports whether a table may have been dropped and made again since an epoch. Nil means never.
 	Remade func(table schema.UUID, epoch uint64) bool
-	// Purged returns a time, in Unix seconds, for the replicas of a token. All of them have every write from before that time, and may
-	// have purged the tombstones among those writes. Purged may be nil.
+	// Purged returns a time in Unix seconds for a token. All replicas of the token have every write from before that time, and may have
+	// purged the tombstones among those writes. Purged may be nil.
 	Purged func(t *schema.Table, at token.Token) int64
 	// FailWrites, unless empty, names a keyspace in which all writes fail. The tests of drivers use it.
 	FailWrites string

@@ -26,7 +26,8 @@ type Peers struct {
 	// Fence returns the oldest epoch that a request may carry. Older requests were routed by an outdated placement. Nil
 	// means 0.
 	Fence func() uint64
-	// Await calls the function then as soon as this node's metadata have reached epoch. It never calls it if the deadline passes first.
+	// Await runs a callback as soon as this node's metadata have reached the given epoch. The callback never runs if the deadline passes
+	// first.
 	Await func(epoch uint64, deadline time.Time, then func())
 	// Spawn runs blocking work, such as disk access, off the network goroutine.
 	Spawn func(func())
@@ -130,8 +131,9 @@ func (r *Replica) Serve(p Peers) {
 	}
 }
 
-// serveWrite returns the handler for the writes of other nodes. It applies writes that will not block on the network goroutine, so that
-// their replies can be sent together. kind is empty for new writes. Otherwise the writes are applied with ApplyDecided, under that kind.
+// serveWrite returns the handler for the writes of other nodes. A write that will not block is applied directly on the network goroutine,
+// so that several replies can be sent together. kind is empty for new writes. Otherwise the writes are applied with ApplyDecided, under
+// that kind.
 func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 	return func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil {
@@ -181,7 +183,7 @@ func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 	return reasoned(r.noting(q).Apply(ms))
 }
 
-// kindOf returns the kind under which a peer's write is applied. That is ofVerb, the kind that the request's verb implies, except for view
+// kindOf returns the stuck.Kind under which a peer's write is applied. That is the kind which the request's verb implies, except for view
 // updates. A view update must never be refused as a new write, because the peer has already written its base row.
 func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	if len(ms) > 0 && ms[0].Table.View != nil {

@@ -30,7 +30,7 @@ type Host struct {
 // call is a request that was sent to a host.
 type call struct {
 	from *Host
-	// life is the life of the host from in which the request was sent.
+	// life identifies the run of the sending host, from a start to a crash, in which the request was sent.
 	life  int
 	end   func(reply []byte, err error)
 	ended bool
@@ -165,7 +165,7 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 	})
 }
 
-// deliver schedules run on the receiver once, twice or never, depending on the network's faults.
+// deliver schedules the callback on the receiving host once, twice or never, depending on the network's faults.
 func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func()) {
 	n := 1
 	if from != to {

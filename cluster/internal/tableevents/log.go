@@ -33,11 +33,12 @@ type Log struct {
 	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged by their age alone.
 	ByTime bool
 
-	// started is the result of Mark at the start of this run. It is later than every write that earlier runs have stored for later, and
-	// earlier than every write that this run stores.
+	// started is the result of Mark at the start of this run. It is later than every hint or batch that earlier runs have stored, and
+	// earlier than every hint or batch that this run stores.
 	started int64
 
-	// mu orders the changes of known and repairs together with the writes that store them.
+	// mu is held while the fields known and repairs are changed and the change is written to system.local, so that both happen in the same
+	// order.
 	mu sync.Mutex
 	// known holds all records except the repairs.
 	known atomic.Pointer[Records]
@@ -48,8 +49,8 @@ type Log struct {
 	elsewhere sync.Map
 }
 
-// A drop is remembered for dropKept, which is the default of gc_grace_seconds. A wrong clock may jump that far, so the newest dropsKept
-// drops are remembered at any age.
+// A table drop is remembered for dropKept, which is the default of gc_grace_seconds. A wrong clock may jump further than that, so the
+// newest drops, dropsKept of them, are remembered at any age.
 const (
 	dropKept  = 10 * 24 * time.Hour
 	dropsKept = 1000
@@ -105,8 +106,8 @@ func (g *Log) forgetOldDrops(all Records) {
 	}
 }
 
-// Mark returns the current value of the node's counter in milliseconds, to be passed to Note. Every write that the node stores for later
-// from now on gets a later time.
+// Mark returns the current value of the node's counter in milliseconds, to be passed to Note. Every write that the node stores from now
+// on, such as a hint or a batch, gets a later time.
 func (g *Log) Mark() int64 {
 	millis := g.Clock.Count() / 1000
 	g.Clock.Pass((millis + 1) * 1000)
@@ -141,7 +142,7 @@ func (g *Log) Note(kind Kind, millis int64, tables ...schema.UUID) error {
 	return g.noteWith(kind, nil, millis, tables...)
 }
 
-// noteWith records the time of an event as Note does, and also stores head in the first bytes of the value.
+// noteWith records the time of an event as Note does. It also stores the given bytes at the start of the record's value.
 func (g *Log) noteWith(kind Kind, head []byte, millis int64, tables ...schema.UUID) error {
 	value := timeValue(millis)
 	copy(value, head)
@@ -179,7 +180,7 @@ func (g *Log) store(kind Kind, table schema.UUID, value []byte) error {
 	return err
 }
 
-// NoteDrop records that a table was dropped at the time at, which comes from Mark. A new table with the same id must get none of the
+// NoteDrop records that a table was dropped at the given time, which comes from Mark. A new table with the same id must get none of the
 // writes that were stored for the old table before that time.
 func (g *Log) NoteDrop(d Drop, at int64) error {
 	table, head := d.Table, binary.BigEndian.AppendUint64(nil, d.Epoch)
@@ -214,7 +215,7 @@ func (g *Log) Recall(table schema.UUID, r autorepair.Repaired) { g.repairs.Recor
 // EmptiedAt returns the time of a table's last truncation or drop, in the unit of Mark. It returns 0 if there was none.
 func (g *Log) EmptiedAt(table schema.UUID) int64 { return g.Records().EmptiedAt(table) }
 
-// LowerRepairs sets every repair time that is later than to back to that time. Such repair times were recorded by a clock that was ahead.
+// LowerRepairs caps all recorded repair times at the given time. Later repair times were recorded by a clock that was ahead.
 func (g *Log) LowerRepairs(to time.Time) (err error) {
 	tables, _ := g.repairs.Lower(to)
 	for _, table := range tables {
@@ -234,9 +235,9 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	return g.store(repaired, table, b)
 }
 
-// repairedBefore returns a time, in Unix seconds, for a token that was last repaired at the time repaired. Every replica has each write
-// from before that time, or has been given up on, so only tombstones from before it can have been purged. Where tombstones are purged by
-// age alone, the bound that follows from gc_grace_seconds lies at least the duration least in the past.
+// repairedBefore returns the time, in Unix seconds, before which a token's tombstones may have been purged, given when the token was last
+// repaired. Every replica has each write from before the result, or has been given up on. Where tombstones are purged by age alone, the
+// last parameter is a minimum for gc_grace_seconds.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {

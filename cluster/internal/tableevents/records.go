@@ -72,8 +72,8 @@ func (m Moment) compareEpochs(other Moment) int {
 	return cmp.Or(cmp.Compare(m.Generation, other.Generation), cmp.Compare(m.Epoch, other.Epoch))
 }
 
-// after reports whether the TRUNCATE at m came after the TRUNCATE at other. Moments with equal Millis count as the same TRUNCATE, because
-// older versions may record different epochs for its steps.
+// after reports whether the TRUNCATE at m came after the TRUNCATE at the other Moment. Moments with equal Millis count as the same
+// TRUNCATE, because older versions may record different epochs for its steps.
 func (m Moment) after(other Moment) bool {
 	return m.Millis != other.Millis && cmp.Or(m.compareEpochs(other), cmp.Compare(m.Millis, other.Millis)) > 0
 }

@@ -44,7 +44,7 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 		}
 	}
 	var entries []entry
-	// The node has stored states, so another node may once have left an intent here.
+	// This node has stored Paxos state for transactions before, so another node may have left an unfinished transaction here.
 	if v.used.Load() {
 		if entries, err = v.load(partitions); err != nil {
 			return true, c.ReadError(err, cl)
@@ -56,8 +56,8 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	return true, v.decideAndApply(ctx, c, t, partitions, entries, cl)
 }
 
-// decideAndApply lets the transaction decide, and applies its writes. The caller has locked the partitions. entries holds their states, or
-// is nil if the node has never stored a state.
+// decideAndApply lets the transaction compute its writes, and applies them. The caller has locked the partitions. entries holds the Paxos
+// state of those partitions, or is nil if the node has never stored such state.
 func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, entries []entry, cl cql.Consistency) error {
 	timestamp, err := v.timestampFor(t)
 	if err != nil {
@@ -76,8 +76,8 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	if err != nil {
 		return err
 	}
-	// A single node usually stores no state. It must store one in two cases: if this transaction is the first to find some data expired,
-	// and if its timestamp is so far ahead that a later conditional write could not beat it.
+	// A single node usually stores no Paxos state for a transaction. It must do so in two cases: if this transaction is the first to find
+	// some data expired, and if its timestamp is so far ahead that a later conditional write would get a lower one.
 	newExpiry := !t.FixedNow && expired > 0 && (entries == nil || slices.ContainsFunc(entries, func(e entry) bool { return e.expiryTime < expired }))
 	if len(ms) == 0 && !newExpiry {
 		return nil
@@ -99,7 +99,7 @@ func (v *Voter) isAlone(t *schema.Table) bool {
 	return p != nil && len(p.Topology.Nodes()) == 1
 }
 
-// timestampFor returns a timestamp that beats the rows of the partitions that a transaction writes.
+// timestampFor returns a timestamp that is higher than all timestamps in the partitions that a transaction writes.
 func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	var most int64
 	for i, w := range t.Writes {
@@ -124,8 +124,8 @@ func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	return timestamp, nil
 }
 
-// decideHere reads the node's own rows as of t.Now, and lets the transaction decide on them. expired is the latest time up to t.Now at
-// which any of those data expired, or 0 if none did.
+// decideHere reads the node's own rows as of t.Now, and lets the transaction compute its writes from them. It also returns the latest time
+// up to t.Now at which any of those data expired, or 0 if none did.
 func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) (
 	ms []request.Mutation, expired int64, err error,
 ) {

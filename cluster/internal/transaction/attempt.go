@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// begin finds the replica sets of the request, and passes them to then once the request may use them. Otherwise it pauses or ends the run.
+// begin finds the replicas of each partition of the request, and passes them to the callback once the request may use them. Otherwise it
+// pauses or ends the request.
 func (x *run) begin(then func([]replicaSet)) {
-	// A run on a single node gets here after a wait. It should still do without ballots if it can.
+	// On a single node, a request gets here only after it had to wait. It should still run without Paxos ballots if it can.
 	if x.request != nil {
 		if ran, err := x.voter.runAlone(x.ctx, x.c, x.request, x.partitions, x.level); ran {
 			x.end(err)
@@ -52,8 +53,8 @@ func (x *run) admit(replicaSets []replicaSet) error {
 		if _, err := x.voter.admit(x.request, s.partition); err != nil {
 			return err
 		}
-		// On a single node, conditional writes use other locks than transactions do. The mode is on within moments there, so the run
-		// waits.
+		// The table's transactional_mode is being turned on. On a single node, conditional writes use other locks than transactions do, so
+		// the transaction waits. The change takes only moments there.
 		if opening(s.of) && x.voter.isAlone(s.of) {
 			return errClosing
 		}
@@ -72,8 +73,9 @@ func (x *run) admit(replicaSets []replicaSet) error {
 	return nil
 }
 
-// finishConditionals is needed while the mode of a table is being turned on. For each such partition in replicaSets[from:], a read at
-// SERIAL finishes any conditional write from before the change. A majority refuses new conditional writes from then on.
+// finishConditionals finishes the conditional writes from before a table's transactional_mode began to be turned on. It makes a read at
+// SERIAL in each partition of replicaSets[from:] whose table is in that state. From then on, a majority refuses new conditional writes in
+// the partition.
 func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([]replicaSet)) {
 	for i := from; i < len(replicaSets); i++ {
 		if s := &replicaSets[i]; opening(s.of) {
@@ -93,8 +95,9 @@ func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([
 	then(replicaSets)
 }
 
-// fastRead tries to run a transaction that only reads without a ballot, so that it writes nothing and disturbs no writer. That is safe if
-// no transaction is running in its partitions, and the rows are those of one moment. Otherwise the run goes on with a ballot.
+// fastRead tries to run a read-only transaction without a Paxos ballot, so that it writes nothing and disturbs no writer. That is safe if
+// no transaction is running in its partitions, and all rows were current at the same moment. Otherwise the transaction goes on with a
+// ballot.
 func (x *run) fastRead() {
 	x.begin(func(replicaSets []replicaSet) {
 		x.ask(newPoll(replicaSets, func(first *poll) {
@@ -115,8 +118,8 @@ func (x *run) fastRead() {
 	})
 }
 
-// confirmFastRead is for partitions that were read on different voters, and so at different moments. It asks the voters again. If no
-// partition has accepted a ballot since, the rows were all current at one moment between the two questions.
+// confirmFastRead checks a read without a ballot whose partitions were read on different voters, and so at different moments. It asks the
+// voters again. If no partition has accepted a ballot since, the rows were all current at one moment between the two requests.
 func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 	bare := lists.Map(first.replicaSets, func(s replicaSet) replicaSet { s.reads = nil; return s })
 	x.ask(newPoll(bare, func(second *poll) {
@@ -126,7 +129,8 @@ func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		// Another read may have raised the expiry time with a promise alone, and may have found data expired that these rows still have.
+		// Another read may meanwhile have advanced the time by which the partition judges TTLs, which takes only a promise and no accept.
+		// That read may have seen data as expired that these rows still contain.
 		if x.hear(second); same && r.holdsAt(x.now) {
 			x.answer(r)
 			return
@@ -142,8 +146,8 @@ func (x *run) answer(r *rowsRead) {
 	x.end(err)
 }
 
-// attempt runs the request under a new ballot. If the prepare finds the intent of another transaction, that transaction is recovered
-// first. So the request reads only when all lower ballots in its partitions are over.
+// attempt runs the request under a new ballot. If the prepare finds the intent (the stored proposal) of another transaction, that
+// transaction is finished or aborted first. So the request reads only when all lower ballots in its partitions are over.
 func (x *run) attempt() {
 	x.begin(func(replicaSets []replicaSet) {
 		x.prepare(replicaSets, x.timeToAsk(), func(p *poll) {
@@ -160,7 +164,8 @@ func (x *run) attempt() {
 			r := x.rowsOf(p)
 			certain := r.complete() && p.quiet() && p.simultaneous()
 			x.fetch(p, r, func() {
-				// Some data expire before the latest time of the votes. The next ballot stores that time on a majority.
+				// The voters have judged TTLs by different times, and some data expire between those times. Take a new ballot, which
+				// stores the latest time on a majority.
 				if !r.holdsAt(x.now) {
 					r.release()
 					x.resume()
@@ -172,8 +177,8 @@ func (x *run) attempt() {
 	})
 }
 
-// conclude lets the request decide on its rows, and proposes its writes. certain says that the rows are known to be those of one moment,
-// so that a request without writes can be answered at once.
+// conclude lets the request compute its writes from the rows that were read, and proposes those writes. The parameter certain is true if
+// all rows are known to have been current at the same moment. A request without writes can then be answered at once.
 func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, certain bool) {
 	ms, err := x.decide(r, timestamp)
 	if err == nil && len(ms) > 0 {
@@ -189,7 +194,8 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 		}
 		x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions}, replicaSets, x.c.TruncationGuard()}
 		x.propose(x.proposed.intent, replicaSets)
-	// The client need not wait for this proposal of nothing. It only ends the open promise, so that fast reads work again.
+	// The client need not wait for this empty proposal. It only closes the ballot that the voters have promised, so that reads without a
+	// ballot work again.
 	case certain:
 		x.ask(newPoll(replicaSets, nil), messaging.TransactionAccept, step{ballot: x.ballot, last: true})
 		x.end(err)
@@ -201,7 +207,8 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 // validate ends a request that writes nothing. If majorities still accept its ballot, no other transaction has come between its reads.
 func (x *run) validate(replicaSets []replicaSet, result error) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
-		// The run has recovered an intent of this node. This node may no longer be a voter, so it removes its intent by itself.
+		// This attempt has no client, and has recovered an unfinished transaction that this node had stored. This node may no longer be a
+		// voter, so it removes its stored proposal by itself.
 		if x.request == nil {
 			x.send(&ring.Node{ID: x.voter.Self}, messaging.TransactionFinish, &step{ballot: x.ballot, parts: []part{{partition: x.partitions[0]}}}, nil)
 		}

@@ -9,13 +9,14 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// blocked remembers, for each partition, why the voter has failed to recover its intent. The zero value is ready to use.
+// blocked remembers, for each partition, why the voter has failed to finish or abort the unfinished transaction in it. The zero value is
+// ready to use.
 type blocked struct {
 	mu     sync.Mutex // guards causes
 	causes map[partition]error
 }
 
-// noteBlocked tells the operator that the intent in a partition could not be recovered in the time that a run has.
+// noteBlocked reports to the operator that the unfinished transaction in a partition could not be finished or aborted in time.
 func (v *Voter) noteBlocked(p partition, cause error) {
 	t := v.Table(p.table)
 	if t == nil {
@@ -30,7 +31,8 @@ func (v *Voter) noteBlocked(p partition, cause error) {
 	v.blocked.causes[p] = cause
 }
 
-// clearBlocked forgets the failures of the partitions that no longer have an intent. all lists the voter's present intents.
+// clearBlocked forgets the recovery failures of the partitions that no longer have an unfinished transaction. The parameter lists the
+// partitions that still have one.
 func (v *Voter) clearBlocked(all []withIntent) {
 	v.blocked.mu.Lock()
 	defer v.blocked.mu.Unlock()
@@ -42,7 +44,8 @@ func (v *Voter) clearBlocked(all []withIntent) {
 	}
 }
 
-// describeBlocked describes the first intent in all that could not be recovered, with the cause. It returns "" if there is none.
+// describeBlocked describes the first of the given unfinished transactions that could not be recovered, with the cause. It returns "" if
+// there is none.
 func (v *Voter) describeBlocked(all []withIntent) string {
 	v.blocked.mu.Lock()
 	defer v.blocked.mu.Unlock()

@@ -14,28 +14,32 @@ import (
 const (
 	// TickEvery is how often Tick should be called.
 	TickEvery = 500 * time.Millisecond
-	// abandoned is the age at which a voter recovers an intent by itself, because no client's request has met it.
+	// abandoned is the age at which a voter recovers an unfinished transaction by itself, because no client's request has come across it.
 	abandoned = 2 * time.Second
-	// maxRecovering is how many intents a voter recovers at the same time.
+	// maxRecovering is how many unfinished transactions a voter recovers at the same time.
 	maxRecovering = 32
-	// recoveryTimeouts is how many request timeouts a voter may take to recover an intent. It is more than one, because recoveries wait
-	// for older ones, and must have time left after that wait.
+	// recoveryTimeouts is how many request timeouts a voter may take to recover an unfinished transaction. It is more than one, because a
+	// recovery may wait for older ones, and must have time left after that wait.
 	recoveryTimeouts = 5
 )
 
-// chores is the state of the work that a Runner does without a client: recovering abandoned intents, and raising the horizon.
+// chores is the state of the work that a Runner does without a client. That work is to recover abandoned transactions, and to advance the
+// time up to which voters may forget Paxos state (the horizon).
 type chores struct {
 	mu sync.Mutex // guards recovering
-	// recovering has the partitions whose intents are being recovered. A second run for one of them would only compete with the first.
+	// recovering has the partitions whose unfinished transactions are being recovered. A second recovery in one of them would only compete
+	// with the first.
 	recovering map[partition]bool
 
-	// tries is where claim goes on in the list of old intents. So each intent gets its turn, even if others wait for a node that is down.
+	// tries is the position in the list of old unfinished transactions at which the method claim continues. So each of them gets its turn,
+	// even if others wait for a node that is down.
 	tries    int
 	sweeping atomic.Bool
 	swept    time.Time
 }
 
-// claim chooses which of some old intents to recover now. The caller must call release for each partition that it returns.
+// claim chooses which of the given old unfinished transactions to recover now, and returns their partitions. The caller must call release
+// for each of those partitions.
 func (c *chores) claim(old []withIntent) (claimed []partition) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,8 +61,8 @@ func (c *chores) release(p partition) {
 	delete(c.recovering, p)
 }
 
-// Tick recovers the intents that their coordinators have abandoned, and raises the horizon. It may block, and must not be called while
-// another call runs.
+// Tick recovers the transactions that their coordinators have abandoned, and advances the time up to which voters may forget Paxos state.
+// It may block, and must not be called while another call runs.
 func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	v := r.voter
 	if !v.used.Load() {
@@ -104,10 +108,12 @@ func (r *Runner) recoverAbandoned(ctx context.Context, c *coordinator.Coordinato
 	done(err)
 }
 
-// sweep lets all voters forget old states, in two steps. First all voters refuse old ballots, and report their oldest intent. All
-// transactions before the oldest of those intents are then over for good, and the second step raises the horizon to that time.
+// sweep lets all voters forget old Paxos state, in two steps. First all voters begin to refuse old ballots, and report their oldest
+// unfinished transaction. All transactions before the oldest of those are then over for good. The second step announces that time to the
+// voters, as their new horizon.
 //
-// A state is never dropped by its age alone, because a node that is down may hold an intent that only this state shows to be aborted.
+// State is never dropped because of its age alone. A node that is down may still store a proposal, and only the other voters' state shows
+// that this proposal was aborted.
 func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 	v := r.voter
 	nodes, epoch, overUpTo := v.Nodes(), v.Epoch(), v.Now().Add(-v.Keep).UnixMicro()
@@ -121,13 +127,14 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
-			// The horizon also stands for the expiry times of dropped states, so it must follow the slowest clock.
+			// A partition whose Paxos state was dropped judges TTLs by this time (the horizon), so the time must not be ahead of the
+			// slowest clock.
 			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
 				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
 			}
 		}
-		// If this node's clock is ahead, the first step has barred ballots that are still in use. The delay gives their coordinators time
-		// to learn the fate of their transactions.
+		// If this node's clock is ahead, the first step has made the voters refuse ballots that are still in use. The delay gives the
+		// coordinators of those ballots time to learn whether their transactions were committed.
 		v.Clock.AfterFunc(v.Keep, func() { v.command(c, nodes, order{Raise: horizon{Over: overUpTo}}, func([]status, error) {}) })
 		done()
 	})

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The encoding of a state is stored, and is part of format 8. Lists and bytes begin with their length.
+// The encoding of a voter's state is stored on disk, and is part of storage format 8. Each list and each byte string begins with its
+// length.
 
 func appendInt(dst []byte, v int64) []byte { return binary.LittleEndian.AppendUint64(dst, uint64(v)) }
 
@@ -54,9 +55,9 @@ func appendState(dst []byte, s *state) []byte {
 	return appendInt(appendInt(appendInt(appendList(dst, s.rescued, appendBallot), s.forgotten), s.intentSince), s.checkedAt)
 }
 
-// Earlier versions refuse a step or a reply that has more bytes than they know. So step.now cannot be appended. It is sent in the field
-// change of the first part, which earlier versions ignore in a step without an intent. A voter appends times to its reply only if the step
-// had a time, because the coordinator is then known to understand them.
+// Earlier versions refuse a step or a reply that has more bytes than they know, so step.now cannot be appended to a step. It is sent in
+// step.parts[0].change instead, which earlier versions ignore unless the step proposes or commits a transaction. A voter appends times to
+// its reply only if the step had a time, because the coordinator is then known to understand them.
 
 func (s *step) encode() []byte {
 	var now []byte

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// ask sends an order to some nodes, and waits for their answers.
+// ask sends an order, which is a request outside of any transaction, to the voters on some nodes. It waits for their answers.
 func (v *Voter) ask(ctx context.Context, c *coordinator.Coordinator, nodes []*ring.Node, o order) ([]status, error) {
 	var all []status
 	ended := make(chan error, 1)
@@ -29,8 +29,8 @@ func (v *Voter) ask(ctx context.Context, c *coordinator.Coordinator, nodes []*ri
 	}
 }
 
-// Drain returns when all transactions that use a closed table are over. A table is closed while its mode is being turned off, and during a
-// Hold. Drain needs all nodes to be up.
+// Drain returns when all transactions that use a closed table are over. A table is closed while its transactional_mode is being turned
+// off, and while Voter.Hold has paused the writes. Drain needs all nodes to be up.
 func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 	var before []status
 	for pauses := (backoff.Pause{First: time.Millisecond, Most: 200 * time.Millisecond}); ; {
@@ -41,8 +41,9 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 		if !lists.All(now, func(s status) bool { return s.Closed == 0 && !s.Lacking }) {
 			now = nil
 		}
-		// One round of answers is not enough: a recovery may have copied an intent from a node that had not answered yet to a node that
-		// had. So two rounds must find no intent, and no node may have counted a rescue between them.
+		// One round of answers is not enough. A recovery may have copied an unfinished transaction from a node that had not answered yet
+		// to a node that had. So two rounds must find no unfinished transaction, and no node may have accepted a recovered one between
+		// them.
 		if now != nil && slices.EqualFunc(before, now, func(a, b status) bool { return a.Rescues == b.Rescues }) {
 			return nil
 		}
@@ -57,13 +58,13 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 const (
 	// unblockTime is how long Hold waits for a stuck transaction to go on. Once the cause has gone, that takes a few ticks.
 	unblockTime = 3 * TickEvery
-	// drainTimeouts is how many request timeouts Hold waits for the running transactions. It also waits for the time abandoned, after
-	// which voters recover the intents of dead coordinators.
+	// drainTimeouts is how many request timeouts Voter.Hold waits for the running transactions. Hold adds the constant abandoned to that
+	// wait, because voters need that long to begin recovering the transactions of dead coordinators.
 	drainTimeouts = 2
 )
 
-// Hold stops the writes to all transactional tables for the duration d, and returns when no write is running. id names the hold; it must
-// be new and not 0. If some transaction does not end, Hold lets the writes go on and fails within seconds.
+// Hold pauses the writes to all transactional tables for the duration d, and returns when no write is running. id identifies this pause;
+// it must be new and not 0. If some transaction does not end, Hold lets the writes go on and fails within seconds.
 func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64, d time.Duration) error {
 	if err := v.awaitUnblocked(ctx, c); err != nil {
 		return err
@@ -76,7 +77,7 @@ func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64,
 		err = v.Drain(ctx, c)
 	}
 	if err != nil {
-		// This order ends the hold. On a node that misses it, the hold ends when its time is over.
+		// This request lets the writes go on again. A node that misses it resumes the writes when the duration d is over.
 		v.command(c, v.Nodes(), order{Hold: id}, func([]status, error) {})
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -85,8 +86,8 @@ func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64,
 	return err
 }
 
-// awaitUnblocked returns an error if some node has a stuck transaction. A hold could not succeed then, and would stop all writes for
-// nothing.
+// awaitUnblocked waits briefly until no node has a stuck transaction, and returns an error if one remains. Voter.Hold calls it before
+// pausing all transactional writes. With a stuck transaction Hold could not succeed, so it would pause the writes for nothing.
 func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) error {
 	for begun := v.Clock.Now(); ; {
 		all, err := v.ask(ctx, c, v.Nodes(), order{})
@@ -103,10 +104,10 @@ func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) 
 	}
 }
 
-// ErrLapsed is returned when a hold has ended early on some node.
+// ErrLapsed is returned by Release if some node has resumed the writes that Voter.Hold had paused before Release was called.
 var ErrLapsed = errors.New("transactions went on too early, because the time was over or a node has restarted")
 
-// Release ends a Hold.
+// Release resumes the writes that Hold has paused under the given id.
 func (v *Voter) Release(ctx context.Context, c *coordinator.Coordinator, id uint64) error {
 	all, err := v.ask(ctx, c, v.Nodes(), order{Hold: id})
 	if err == nil && !lists.All(all, func(s status) bool { return s.Held }) {

@@ -14,7 +14,7 @@ var (
 	errDropped           = cql.Invalidf("A table of the transaction was dropped")
 )
 
-// These are the reasons for which a run waits. If the run times out, its client is told the last reason.
+// These are the reasons for which a transaction waits. If it times out, its client gets the last reason in the error.
 var (
 	errClosing    = errors.New("the transactional_mode of a table is being changed")
 	errTruncating = errors.New("a table is being truncated")

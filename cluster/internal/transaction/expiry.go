@@ -25,8 +25,8 @@ func readAt(rd *request.Read, now int64) *request.Read {
 	return &at
 }
 
-// advanceTime raises the run's expiry time to the node's trusted time, and makes the reads for that time. If the client has named a time,
-// the run uses exactly that time.
+// advanceTime raises the time by which this request judges TTLs to the node's trusted time, and builds the request's reads for that time.
+// If the client has named a time, the request uses exactly that time.
 func (x *run) advanceTime() {
 	if x.now = max(x.now, x.voter.Now().Unix()); x.request.FixedNow {
 		x.now = x.request.Now
@@ -34,8 +34,8 @@ func (x *run) advanceTime() {
 	x.reads = lists.Map(x.wanted, func(rd *request.Read) *request.Read { return readAt(unfiltered(rd), x.now) })
 }
 
-// timeToAsk returns the expiry time that the run sends with a fast read or a prepare. It is 0 if the voters are to keep their times: the
-// run only recovers, or its client has named the time.
+// timeToAsk returns the time by which the voters are asked to judge TTLs in a read or a prepare. It is 0 if the voters are to keep their
+// own times. That is so if the request only recovers another transaction, or if its client has named the time.
 func (x *run) timeToAsk() int64 {
 	if x.request == nil || x.request.FixedNow {
 		return 0
@@ -43,8 +43,8 @@ func (x *run) timeToAsk() int64 {
 	return x.now
 }
 
-// timesOf returns the earliest and the latest expiry time among the votes of one replica set. A voter of an earlier version tells no time.
-// It has read as of the time asked.
+// timesOf returns the earliest and the latest of the times by which the voters of one partition have judged TTLs. A voter that runs an
+// earlier version reports no time, and has used the time that the coordinator asked for.
 func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	earliest, latest = math.MaxInt64, math.MinInt64
 	for _, c := range p.calls {
@@ -59,7 +59,7 @@ func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	return earliest, latest
 }
 
-// hear raises the run's expiry time to the latest time among the votes of a poll.
+// hear raises the time by which this request judges TTLs to the latest time that the voters have reported.
 func (x *run) hear(p *poll) {
 	for i := range p.replicaSets {
 		_, latest := p.timesOf(i, x.now)
@@ -67,8 +67,8 @@ func (x *run) hear(p *poll) {
 	}
 }
 
-// holdsAt reports whether the rows would be the same if they were read as of now: none of their data expire between the time of the read
-// and now.
+// holdsAt reports whether the rows would be the same if they were read at the given time. That is so if none of their data expire between
+// the time of the read and the given time.
 func (r *rowsRead) holdsAt(now int64) bool {
 	for i, a := range r.answers {
 		if since := r.reads[i].Now; since < now && lastExpiryIn(a, now) > since {
@@ -107,8 +107,8 @@ func lastExpiry(r *row.Row, now int64) (last int64) {
 	return last
 }
 
-// expiryWatch passes rows on unchanged, and notes in last the latest time, up to now, at which any of their data expired. A single node
-// uses it in place of lastExpiryIn.
+// expiryWatch is an iterator that passes rows on unchanged. It records the latest time at which any of their data expired, ignoring expiry
+// times after the field now. A single node uses it in place of lastExpiryIn.
 type expiryWatch struct {
 	row.Iterator
 	now, last int64

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Meet takes over the horizon of another node. A node that copies data from n calls it twice. The call before the copy waits for the
-// transactions that n runs alone, so that the copy cannot take half of one. The call after the copy is needed because the horizon stands
-// for the states that n has dropped, and that the copy therefore lacks.
+// Meet takes over the horizon of node n, which is the time up to which n may have dropped Paxos state. A node that copies data from n
+// calls Meet twice. The call before the copy waits for the transactions that n runs as a single node, so that the copy cannot take half of
+// one. The call after the copy is needed because the horizon replaces the state that n has dropped, and that the copy therefore lacks.
 func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) error {
 	all, err := v.ask(ctx, c, []*ring.Node{n}, order{})
 	if err != nil {

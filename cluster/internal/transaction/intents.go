@@ -12,17 +12,19 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// intents lists the partitions in which the voter has an intent, so that finding them needs no scan of system.paxos.
+// intents lists the partitions in which the voter stores an unfinished transaction (an intent), so that finding them needs no scan of
+// system.paxos.
 type intents struct {
 	mu sync.Mutex // guards in
 	in map[partition]withIntent
 
 	finding sync.Mutex // guards found, and is held during the search
-	// found says that the list has the intents from before the node's last start.
+	// found is set once the unfinished transactions from before the node's last start have been added to the list.
 	found bool
 }
 
-// withIntent is a partition that has an intent, with what the voter's chores need to know of that intent.
+// withIntent is a partition in which the voter stores an unfinished transaction (an intent), with what a recovery needs to know of that
+// transaction.
 type withIntent struct {
 	partition
 	// ballot is the time of the ballot under which the intent was accepted.
@@ -48,7 +50,7 @@ func (m *intents) note(entries []entry, now time.Time) {
 	}
 }
 
-// listIntents returns the voter's intents, the oldest first. The first call after a start reads all stored states.
+// listIntents returns the voter's unfinished transactions, the oldest first. The first call after a start reads all stored Paxos state.
 func (s *store) listIntents() ([]withIntent, error) {
 	if err := s.findIntents(); err != nil {
 		return nil, err
@@ -69,7 +71,7 @@ func (s *store) Intents() int {
 	return len(s.intents.in)
 }
 
-// findIntents lists the intents from before the node's last start, unless an earlier call has done that.
+// findIntents adds the unfinished transactions from before the node's last start to the list, unless an earlier call has done that.
 func (s *store) findIntents() error {
 	s.intents.finding.Lock()
 	defer s.intents.finding.Unlock()
@@ -103,7 +105,7 @@ func (s *store) findIntents() error {
 	return it.Err()
 }
 
-// renote reads the state of a partition again under its lock, and lists its intent if it still has one.
+// renote reads the Paxos state of a partition again under its lock, and lists the partition if it still has an unfinished transaction.
 func (s *store) renote(p partition) error {
 	defer s.lock([]partition{p})()
 	entries, err := s.load([]partition{p})

@@ -15,14 +15,15 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// order is a request to a voter that is no step of a transaction. Before a voter answers an order, it waits for the steps that it is
-// working on, and syncs them. An empty order only asks for the voter's status.
+// order is a request to a voter that does not belong to any one transaction. Before a voter answers an order, it finishes the Paxos steps
+// that it is working on, and syncs them to disk. An empty order only asks for the voter's status.
 type order struct {
-	// Raise is a horizon to which the voter raises its own.
+	// Raise asks the voter to advance its horizon, the times up to which it refuses ballots and may forget Paxos state, to this value.
 	Raise horizon
 	// Land, unless nil, names a table. The voter answers only if Options.Land succeeds for it.
 	Land *schema.UUID
-	// Hold, unless 0, is the id of a hold. The voter takes no new intents for the duration For. A For of 0 ends the hold.
+	// Hold, unless 0, identifies a pause of all transactional writes (see Voter.Hold). The voter accepts no new transactions for the
+	// duration in the field For. If For is 0, the pause ends.
 	Hold uint64
 	For  time.Duration
 }
@@ -30,30 +31,33 @@ type order struct {
 // status is a voter's answer to an order.
 type status struct {
 	Horizon horizon
-	// Lacking says that the voter has lost stored states, so it may have intents that it does not know of.
+	// Lacking says that the voter has lost Paxos state, so it may have accepted transactions that it does not know of.
 	Lacking bool
-	// Oldest is the time of the lowest ballot under which the voter has an intent, or the greatest int64 if it has none.
+	// Oldest is the time of the lowest ballot under which the voter stores an unfinished transaction, or the greatest int64 if it stores
+	// none.
 	Oldest int64
-	// Closed counts the voter's intents whose transactions use a closed table. Rescues is the value of Voter.closedRescues.
+	// Closed counts the voter's unfinished transactions that use a table which accepts no new transactions. Rescues is the value of
+	// Voter.closedRescues.
 	Closed  int
 	Rescues uint64
-	// Held says that the order's hold was in force when the order came.
+	// Held says that the pause of writes which the order names (order.Hold) was in force when the order came.
 	Held bool
-	// Now is the voter's trusted time in microseconds. Blocked describes an intent that the voter has failed to recover. Earlier versions
-	// send neither field.
+	// Now is the voter's trusted time in microseconds. Blocked describes an unfinished transaction that the voter has failed to recover.
+	// Earlier versions send neither field.
 	Now     int64
 	Blocked string
 }
 
-// holds records, by the id of each hold, until when the voter takes no new intents.
+// holds records the pauses of transactional writes that Voter.Hold has begun. For the id of each pause, it has the time until which the
+// voter accepts no new transactions.
 type holds struct {
-	// some is false if there is no hold. It lets steps check that without the lock.
+	// some is false if no pause of writes is recorded. It lets the voter check that without the lock.
 	some  atomic.Bool
 	mu    sync.Mutex // guards until
 	until map[uint64]time.Time
 }
 
-// set makes a hold last until a time, and reports whether the hold was in force until now.
+// set makes the pause of writes with the given id last until a time, and reports whether that pause was still in force.
 func (h *holds) set(id uint64, now, until time.Time) (held bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -104,7 +108,8 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 			s.Closed++
 		}
 	}
-	// The removal of an intent is not synced when it happens. It must be synced before this status says that the intent is gone.
+	// When a finished transaction is removed, the removal is not synced to disk. It must be synced before this status reports that the
+	// transaction is gone.
 	if v.used.Load() {
 		if err := v.Engine.Sync(); err != nil {
 			return nil, err

@@ -22,8 +22,8 @@ type replicaSet struct {
 	// readers are the replicas that have the rows, and voters are all nodes that are asked to vote. The two are equal except while data
 	// move, when the future replicas vote too.
 	readers, voters []*ring.Node
-	// quotas are the majorities that a step needs: one of the readers, which comes last, and while data move also one of the other
-	// replicas.
+	// quotas are the majorities that a Paxos step needs. The last one is a majority of the replicas that serve reads. While data move, a
+	// majority of the move's other replicas comes before it.
 	quotas []ring.Quota
 }
 
@@ -53,7 +53,7 @@ type poll struct {
 	awaits func(*poll) bool
 	// hasty ends the poll at the first refusal, because the remaining voters might never answer.
 	hasty bool
-	// then is called once, when the result of the poll is known. It is nil afterwards.
+	// then is the callback that runs once, when the result of the poll is known. The field is nil afterwards.
 	then func(*poll)
 }
 
@@ -105,7 +105,7 @@ func (p *poll) stepFor(c *call, verb messaging.Verb, s step) *step {
 	return &s
 }
 
-// reaches reports whether the calls for which counts returns true are a majority in each replica set.
+// reaches reports whether the nodes that the callback selects are a majority of the replicas of each partition.
 func (p *poll) reaches(counts func(*call) bool) bool {
 	for i := range p.replicaSets {
 		for _, q := range p.replicaSets[i].quotas {
@@ -157,8 +157,8 @@ func (p *poll) votes(replicaSet int) iter.Seq2[*ring.Node, *vote] {
 	}
 }
 
-// top returns the highest ballot that a voter in one replica set has accepted, and the intent of that ballot. The intent is nil if any
-// voter knows that the transaction is over.
+// top returns the highest ballot that a voter of one partition has accepted, and the transaction that was proposed under that ballot. The
+// transaction is nil if any voter knows that it is over.
 func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	for _, v := range p.votes(replicaSet) {
 		if v.accepted.Time > b.Time || v.accepted.Time == b.Time && v.intent == nil {
@@ -180,8 +180,9 @@ func (p *poll) level(replicaSet int) bool {
 	return true
 }
 
-// quiet reports whether no transaction is running in any of the partitions: each replica set is level, and no voter has promised a ballot
-// above its accepted one. An intent needs the promises of a majority, so none can be hidden on the voters that have not answered.
+// quiet reports whether no transaction is running in any of the partitions. That is so if all voters knew that the last ballot is over
+// when they read their rows, and no voter has promised a ballot above its accepted one. A proposal needs the promises of a majority, so
+// none can be hidden on the voters that have not answered.
 func (p *poll) quiet() bool {
 	for i := range p.replicaSets {
 		for _, v := range p.votes(i) {

@@ -6,36 +6,39 @@ import (
 )
 
 // seatsEach is how many requests of one node may compete for a partition at its voters. With four, the next prepare is already waiting at
-// the voters when a turn ends.
+// the voters when a transaction ends.
 const seatsEach = 4
 
-// queues keep all further requests for a busy partition waiting on their coordinator, in the order of their arrival. Here a request can
-// wait and give up at no cost. At the voters both cost messages, and under overload a request would get its turn just when its time is
-// over. Safety does not depend on the queues. The zero value is ready to use.
+// queues limits how many requests of this node compete for one partition. Further requests wait on their coordinator, in the order of
+// their arrival, where waiting and giving up cost nothing. At the voters both would cost messages, and under overload a request would get
+// its turn just when it times out. Safety does not depend on the queues. The zero value is ready to use.
 type queues struct {
 	mu sync.Mutex // guards at and all seats
 	at map[partition]*queue
 }
 
-// queue holds the requests for one partition. taken counts the requests that may compete. The queue exists only while taken is above 0,
-// and requests wait only while taken equals seatsEach.
+// queue holds the requests for one partition. The field taken counts the requests that may compete for the partition. The queue exists
+// only while that count is above 0, and requests wait only while it equals seatsEach.
 type queue struct {
 	taken int
-	// waiting may still hold seats that have left. They are skipped when their turn comes.
+	// waiting holds the requests that wait for the partition. It may still include requests that have given up, which are skipped when
+	// their turn comes.
 	waiting []*seat
 }
 
 // seat is a request's claim to compete for all its partitions. Every seat takes its partitions in sorted order, so there is no deadlock.
 type seat struct {
 	partitions []partition
-	// held is the number of partitions that the seat has taken. If it has not taken all, it waits for partitions[held].
+	// held is the number of partitions for which the request may already compete. If that is not all of them, the request waits for
+	// partitions[held].
 	held   int
 	left   bool
 	seated func()
 }
 
-// enter returns a new seat, and reports whether the seat has taken all its partitions at once. If it has not, the call of leave that gives
-// it the last partition returns the function seated.
+// enter queues a request for its partitions, and returns the request's place in the queues (its seat). It reports whether the request may
+// compete for all partitions at once. If not, a later call of leave returns the given callback, when the request has got its last
+// partition.
 func (q *queues) enter(partitions []partition, seated func()) (*seat, bool) {
 	s := &seat{partitions: slices.SortedFunc(slices.Values(partitions), partition.compare), seated: seated}
 	q.mu.Lock()
@@ -46,7 +49,7 @@ func (q *queues) enter(partitions []partition, seated func()) (*seat, bool) {
 	return s, q.advanceLocked(s)
 }
 
-// advanceLocked takes the next partitions for a seat until it has to wait, and reports whether it has all.
+// advanceLocked admits a request to its next partitions until it has to wait, and reports whether it was admitted to all of them.
 func (q *queues) advanceLocked(s *seat) bool {
 	for ; s.held < len(s.partitions); s.held++ {
 		x := q.at[s.partitions[s.held]]
@@ -63,7 +66,7 @@ func (q *queues) advanceLocked(s *seat) bool {
 	return true
 }
 
-// leave gives up a seat. It returns the function seated of each waiting seat that now has all its partitions.
+// leave removes a request from the queues. It returns the callbacks of the waiting requests that may now compete for all their partitions.
 func (q *queues) leave(s *seat) (seated []func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -82,12 +85,12 @@ func (q *queues) leave(s *seat) (seated []func()) {
 	return seated
 }
 
-// queue waits for a seat, and then makes the run's next attempt.
+// queue waits until this node's queues let the request compete for its partitions, and then makes the request's next attempt.
 func (x *run) queue() {
 	x.land()
 	attempt := func() {
-		// A run that has not had a ballot yet draws a new ticket. Its wait in this node's queue must not put it ahead of other nodes'
-		// requests.
+		// A request that has not had a ballot yet gets a new ticket, the time by which voters serve older requests first. Its wait in this
+		// node's queue must not put it ahead of other nodes' requests.
 		if x.ballot.IsZero() {
 			x.drawTicket()
 		}

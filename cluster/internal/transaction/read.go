@@ -40,7 +40,7 @@ func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 			one.After = after
 		}
 		if one.RowLimit > 0 {
-			// The further row shows whether another page follows.
+			// Read one more row than the limit, to find out whether another page follows.
 			one.RowLimit++
 		}
 		t.Reads = append(t.Reads, &one)
@@ -67,8 +67,9 @@ type keptPartition struct {
 	rows   []*row.Row
 }
 
-// fill copies the rows, up to one more than the read's limit. resumed says that the page begins within the first partition. With a limit
-// for each partition, the reader may then skip rows of that partition, so they do not count towards the read's limit.
+// fill copies the rows, up to one more than the read's limit. The parameter resumed is true if the page begins within the first partition.
+// If the read also has a limit for each partition, the reader may skip rows of that first partition, so they do not count towards the
+// read's limit.
 func (k *keptRows) fill(all []row.Iterator, resumed bool) error {
 	k.left, k.short = nil, false
 	k.paid.Rewind(0)

@@ -20,8 +20,9 @@ type proposal struct {
 
 func (x *run) isOwn(m *intent) bool { return x.proposed != nil && x.proposed.intent.id == m.id }
 
-// propose is step 2, the accept: it asks the voters of all partitions to store an intent. The transaction is committed as soon as a
-// majority in each partition has done so under one ballot, because every later prepare then finds the intent and proposes it again.
+// propose is step 2, the accept: it asks the voters of all partitions to store the proposed transaction, called an intent. The transaction
+// is committed as soon as a majority in each partition has done so under one ballot, because every later prepare then finds the intent and
+// proposes it again.
 func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
 		if x.committed = x.isOwn(m); m.id != x.ballot {
@@ -31,8 +32,9 @@ func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	})), messaging.TransactionAccept, step{ballot: x.ballot, intent: &intent{id: m.id, epoch: m.epoch, partitions: m.partitions}})
 }
 
-// commit is step 3: it has a majority in each partition apply the writes of a committed transaction, and calls then. Applying twice does
-// no harm, because the writes keep their timestamp. So commit tries again, with the present replicas, until the run's time is over.
+// commit is step 3: it asks the replicas to apply the writes of a committed transaction, and runs the callback when a majority in each
+// partition has done so. Applying twice does no harm, because the writes keep their timestamp. So commit tries again, with the present
+// replicas, until the request times out.
 func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	p := newPoll(replicaSets, func(p *poll) {
 		if p.met() {
@@ -58,8 +60,8 @@ func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	x.ask(p, messaging.TransactionCommit, step{ballot: x.ballot, intent: &intent{id: m.id}})
 }
 
-// finish is step 4: it removes the intents of a transaction that majorities have applied. If the transaction is the run's own, its client
-// is answered without waiting. An intent that stays behind is only committed once more.
+// finish is step 4: it removes the stored proposals (intents) of a transaction that majorities have applied. If the transaction is this
+// request's own, its client is answered without waiting. An intent that stays behind does no harm, because it is only committed once more.
 func (x *run) finish(m *intent, replicaSets []replicaSet) {
 	if !x.isOwn(m) {
 		x.ask(newPoll(replicaSets, func(*poll) { x.resume() }), messaging.TransactionFinish, step{ballot: x.ballot})
@@ -78,9 +80,9 @@ func (x *run) succeed() {
 	x.end(nil)
 }
 
-// recoverIntent ends the transaction of an intent that a prepare has found. It prepares all partitions of that transaction under a new
-// ballot. If the intent is the highest in each partition, the transaction may have been committed, so it is proposed again. Otherwise it
-// was never committed or is over already, and it is aborted.
+// recoverIntent finishes or aborts a transaction whose stored proposal (intent) a prepare has found. It prepares all partitions of that
+// transaction under a new ballot. If the intent has the highest accepted ballot in each partition, the transaction may have been
+// committed, so it is proposed again. Otherwise it was never committed or is over already, and it is aborted.
 func (x *run) recoverIntent(m *intent) {
 	replicaSets, ok := x.locate(m.partitions)
 	if !ok {
@@ -95,10 +97,10 @@ func (x *run) recoverIntent(m *intent) {
 		return
 	}
 	x.prepare(replicaSets, 0, func(p *poll) {
-		// A partition is missing if its table was dropped. That happens only after the table's transactions are over, and so does the end
-		// of its mode.
+		// A partition is missing if its table was dropped. A table is dropped, or its transactional_mode turned off, only after all its
+		// transactions are over.
 		whole := len(replicaSets) == len(m.partitions)
-		// free collects the replica sets in which no other transaction has an intent.
+		// free collects the partitions in which no other transaction is unfinished.
 		var free []replicaSet
 		var other *intent
 		for i := range replicaSets {
@@ -125,8 +127,9 @@ func (x *run) recoverIntent(m *intent) {
 
 var errForgotten = errors.New("other nodes have recovered it, and no longer remember how")
 
-// abort proposes nothing in place of a transaction, so that no later ballot can commit it. If the transaction is the run's own, the votes
-// tell whether another node has rescued it before. Only if none has does the run read and decide again.
+// abort makes an empty proposal in place of a transaction, so that no later ballot can commit it. If the transaction is this request's
+// own, the votes show whether another node has already committed it during a recovery. Only if none has does the request read and decide
+// again.
 func (x *run) abort(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(p *poll) {
 		if !x.isOwn(m) {

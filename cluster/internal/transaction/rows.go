@@ -24,7 +24,7 @@ func unfiltered(rd *request.Read) *request.Read {
 
 // rowsRead is what one attempt has read.
 type rowsRead struct {
-	// reads are the run's reads. Each has the earliest expiry time among the votes for its partition.
+	// reads are the request's reads. Each judges TTLs by the earliest time that a voter of its partition has reported.
 	reads []*request.Read
 	// answers[i] holds the rows for reads[i]. It is nil while those rows are missing.
 	answers []*answer.Answer
@@ -40,8 +40,8 @@ func (r *rowsRead) release() {
 	}
 }
 
-// rowsOf returns the rows that came with the votes of a poll, which must have its majorities. It also raises the run's expiry time to the
-// latest time among the votes.
+// rowsOf returns the rows that came with the votes of a poll, which must have its majorities. It also raises the time by which the request
+// judges TTLs to the latest time among the votes.
 func (x *run) rowsOf(p *poll) *rowsRead {
 	r := &rowsRead{}
 	for _, asked := range x.reads {
@@ -152,7 +152,8 @@ func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answ
 	})
 }
 
-// decide passes the rows that are live at the run's expiry time to the request, and returns the writes that the request makes of them.
+// decide passes the live rows to the request, and returns the writes that the request computes from them. TTLs are judged by the request's
+// expiry time.
 func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
 	defer r.release()
 	rows := make([]row.Iterator, len(r.answers))
@@ -165,7 +166,7 @@ func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
 	return x.request.Decide(rows, timestamp)
 }
 
-// liveRows returns the rows that are live and match the filters of rd. The iterator it must come from the read unfiltered(rd).
+// liveRows returns the rows that are live and match the filters of rd. The given iterator must be the result of reading unfiltered(rd).
 func liveRows(it row.Iterator, rd *request.Read) row.Iterator {
 	if it = row.LiveFilter(it, rd.Table, rd.Now); len(rd.Filter) > 0 {
 		return request.Matching(it, rd, rd.Filter)

@@ -18,13 +18,14 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// run carries one request through all its ballots. This file keeps its time-out, sends its steps and ends it; attempt.go and recovery.go
-// decide which step comes next. All of that runs inside post, one event at a time, so the fields need no lock.
+// run carries one request through all its ballots. This file handles the request's timeout, sends its steps and ends it. The files
+// attempt.go and recovery.go decide which step comes next. All that code runs inside the method post, one event at a time, so the fields
+// need no lock.
 type run struct {
 	*Runner
 	c   *coordinator.Coordinator
 	ctx context.Context //nolint:containedctx // of the request
-	// request is nil if the run has no client, and only recovers the intents that it finds in partitions.
+	// request is nil if the run has no client. Such a run only recovers the unfinished transactions that it finds in its partitions.
 	request *request.Transaction
 	// wanted holds copies of the request's reads.
 	wanted     []*request.Read
@@ -39,13 +40,14 @@ type run struct {
 
 // progress holds the fields of a run that change from step to step.
 type progress struct {
-	// owner identifies the request in the voters' turns, and ballot is its current ballot. ballot is zero before the first prepare.
+	// owner identifies the request when it waits for its turn at the voters. ballot is the request's current ballot, and is zero before
+	// the first prepare.
 	owner, ballot paxos.Ballot
 	// seen is the highest ballot time that the run knows of. Its next ballot must be above that.
 	seen int64
-	// now is the expiry time to which the run asks the voters to raise its partitions, in Unix seconds. It never goes back.
+	// now is the time, in Unix seconds, by which the request asks the voters to judge TTLs in its partitions. It never goes back.
 	now int64
-	// reads are the wanted reads as the voters get them: without filters, and as of now.
+	// reads are the request's reads as the voters get them: without filters, and with TTLs judged by the time in the field now.
 	reads []*request.Read
 	// epoch is the epoch of the metadata from which the run took the replica sets of its current ballot.
 	epoch uint64
@@ -60,13 +62,14 @@ type progress struct {
 	// reason says why the run has last waited.
 	reason error
 	pauses backoff.Pause
-	// seat is the run's place in its node's queues, or nil. A run that had to wait for its seat does not time out before graceEnds.
+	// seat is the request's place in this node's queues for busy partitions, or nil. A request that had to wait in those queues does not
+	// time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
 	// queued lists the voters at which the run may hold a turn, or wait for one.
 	queued []*ring.Node
-	// flying is the counter of running writes for which a TRUNCATE waits. The run counts in it during a ballot, and it is nil between
-	// ballots.
+	// flying is the count of running writes that a TRUNCATE waits for. The request is included in that count during a ballot. The field is
+	// nil between ballots.
 	flying *atomic.Int64
 	stop   func() // stops the timer
 }
@@ -86,7 +89,8 @@ func (r *Runner) newRun(ctx context.Context, c *coordinator.Coordinator, partiti
 	return x
 }
 
-// drawTicket gives the run its age for the voters' turns, and sets the time above which its first ballot begins.
+// drawTicket gives the request its ticket, the time by which voters serve older requests first. It also sets the time that the request's
+// first ballot must exceed.
 func (x *run) drawTicket() {
 	x.owner.Time = x.voter.tickets.now()
 	x.seen = max(x.voter.timestamp()-1, x.voter.horizon.Load().Bar)
@@ -181,7 +185,7 @@ func (x *run) end(err error) {
 	done(err)
 }
 
-// leave gives up the run's turns at the voters and its seat, and lets a waiting TRUNCATE go ahead.
+// leave gives up the request's turns at the voters and its place in this node's queues, and lets a waiting TRUNCATE go ahead.
 func (x *run) leave() {
 	for _, n := range x.queued {
 		x.send(n, messaging.TransactionFinish, &step{owner: x.owner, last: true}, nil)
@@ -191,7 +195,7 @@ func (x *run) leave() {
 	x.land()
 }
 
-// land stops counting the run as a running write.
+// land removes the request from the count of running writes that a TRUNCATE waits for.
 func (x *run) land() {
 	if x.flying != nil {
 		x.flying.Add(-1)
@@ -218,8 +222,9 @@ func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 	return x.voter.locate(partitions), true
 }
 
-// prepare is step 1: it asks the voters to promise a new ballot, and calls then once majorities have. The ballot is as low as possible, so
-// that it does not beat the requests that wait for their turn. now is the expiry time to send, or 0.
+// prepare is step 1: it asks the voters to promise a new ballot, and runs the callback once majorities have promised. The ballot is as low
+// as possible, so that it does not beat the requests that wait for their turn. The parameter now is the time by which the voters are to
+// judge TTLs, or 0.
 func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)
@@ -236,8 +241,8 @@ func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	x.ask(p, messaging.TransactionPrepare, step{ballot: x.ballot, now: now})
 }
 
-// orRetry wraps the function that follows a poll. If the poll has its majorities, the wrapper calls then. Otherwise it lets the run try
-// again under a new ballot: at once if it was beaten, and else after a pause.
+// orRetry wraps the callback of a poll, so that the callback runs only if the poll has its majorities. Otherwise the request tries again
+// under a new ballot: at once if a higher ballot has beaten it, and else after a pause.
 func (x *run) orRetry(then func(*poll)) func(*poll) {
 	return func(p *poll) {
 		if p.met() {
@@ -269,7 +274,7 @@ func (x *run) orRetry(then func(*poll)) func(*poll) {
 // this limit, one silent voter would use up all of the run's time.
 const patienceAfterRefusal = 100 * time.Millisecond
 
-// ask sends a step to the voters of a poll. If the poll has no function then, the voters are told not to reply.
+// ask sends a step to the voters of a poll. If the poll has no callback (p.then is nil), the voters are asked not to reply.
 func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 	s.owner = x.owner
 	for _, c := range p.calls {

@@ -38,11 +38,11 @@ type state struct {
 	// promised is the highest ballot that the voter has promised, and accepted is the highest that it has accepted. Neither goes down, and
 	// accepted is never above promised.
 	promised, accepted paxos.Ballot
-	// intent is what the voter has accepted under the ballot accepted. If it is nil, all transactions up to that ballot are over: each of
-	// them is either applied by a majority in all its partitions, or will never be applied.
+	// intent is the transaction that the voter has accepted under its highest accepted ballot. If it is nil, all transactions up to that
+	// ballot are over: each of them is either applied by a majority in all its partitions, or will never be applied.
 	intent *intent
 	// rescued lists the ids of the latest transactions that were committed under a later ballot than their own, in ascending order. The
-	// list is complete only for ids after the time forgotten.
+	// list is complete only for ids that are later than the time in the field forgotten.
 	rescued   []paxos.Ballot
 	forgotten int64
 	// intentSince is when the voter accepted the intent. checkedAt is when it last verified that no row of the partition has a timestamp
@@ -92,7 +92,7 @@ func (s *state) forget(until int64) {
 	s.rescued = slices.DeleteFunc(s.rescued, func(id paxos.Ballot) bool { return id.Time <= s.forgotten })
 }
 
-// expire treats all transactions up to the horizon overUpTo as over. Applied to the zero value, it gives the state of a partition for
+// expire treats all transactions up to the given ballot time as over. Applied to the zero value, it gives the state of a partition for
 // which nothing is stored.
 func (s *state) expire(overUpTo int64) {
 	if overUpTo > 0 && s.accepted.Time <= overUpTo {

@@ -7,17 +7,19 @@ import (
 
 // step is a request to a voter, for all partitions of a transaction that the voter holds. The verb says which step it is.
 type step struct {
-	// owner identifies the request through all its ballots. Its time is a ticket (see tickets), and the older owner goes first.
+	// owner identifies the request through all its ballots. Its time says how old the request is (see the type tickets), and voters serve
+	// the older request first.
 	owner paxos.Ballot
-	// ballot is zero in a fast read, and in a finish that only gives up the owner's turns.
+	// ballot is zero in a read without a ballot, and in a finish step that only gives up the request's turns at the voter.
 	ballot paxos.Ballot
-	// intent is the transaction that an accept or a commit is about. Its writes are not here, but in parts. An accept with a nil intent
-	// proposes nothing.
+	// intent is the transaction that an accept or a commit is about. Its writes are carried separately, in the field parts. An accept with
+	// a nil intent is an empty proposal.
 	intent *intent
-	// now is the coordinator's expiry time in a fast read or a prepare, in Unix seconds. It is 0 if the voter is to keep the partitions'
-	// times: the coordinator only recovers, its client has named the time, or it runs an earlier version.
+	// now is the time by which the coordinator wants TTLs judged in a read or a prepare, in Unix seconds. It is 0 if the voter is to keep
+	// the partitions' own times. That is so if the coordinator only recovers a transaction, if its client has named the time, or if it
+	// runs an earlier version.
 	now int64
-	// last says that the owner gives up its turns after this step.
+	// last says that the request gives up its turns at the voter after this step, so that waiting requests can go on.
 	last  bool
 	parts []part
 }
@@ -43,20 +45,20 @@ const (
 	agreed verdict = iota
 	// beaten means that the ballot is too low, and that a higher one would be accepted.
 	beaten
-	// later means that the coordinator must wait: a table is closed, or the nodes disagree on who votes.
+	// later means that the coordinator must wait, because a table accepts no new transactions now, or the nodes disagree on who votes.
 	later
 )
 
 // reply answers a step.
 type reply struct {
 	verdict verdict
-	// beat is the time that the next ballot must exceed, if the verdict is beaten. In the reply to TransactionNewest it is the time that
-	// the transaction's timestamp must exceed.
+	// beat is the time that the next ballot must exceed, if the voter has refused the ballot as too low. In the reply to TransactionNewest
+	// it is the time that the transaction's timestamp must exceed.
 	beat int64
-	// votes has one element for each part of the step, if the voter has agreed to a fast read, a prepare or an accept.
+	// votes has one element for each partition of the step, if the voter has agreed to a read without a ballot, a prepare or an accept.
 	votes []vote
-	// times[i] is the expiry time of the partition of votes[i] after the step. ticket is the voter's current ticket. Both are set only if
-	// the step had an expiry time, and never by an earlier version.
+	// times[i] is the time by which the partition of votes[i] judges TTLs after the step. ticket is the current value of the voter's
+	// logical clock (see the type tickets). Both are set only if step.now was set, and never by an earlier version.
 	times  []int64
 	ticket int64
 }

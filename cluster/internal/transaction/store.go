@@ -15,16 +15,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// store keeps a voter's states in the table system.paxos, so that they are streamed, repaired and recovered like those of conditional
-// writes. The state of a partition is a row beside the row that conditional writes use for that partition. One cell of the row holds the
-// state, and another cell the expiry time.
+// store keeps a voter's Paxos state in the table system.paxos, so that it is streamed, repaired and recovered like the state of
+// conditional writes. The state of a partition is a row beside the row that conditional writes use for that partition. One cell of the row
+// holds the state, and another cell holds the time by which the partition judges TTLs.
 type store struct {
 	*Options
 	table *schema.Table
 	// cell and timeCell are the columns of the state and of the expiry time. legacy is a column that only the rows of conditional writes
 	// have.
 	cell, timeCell, legacy schema.ColumnID
-	// used says that system.paxos may hold states. While it is false, a single node neither reads nor stores any.
+	// used says that system.paxos may hold Paxos state of transactions. While it is false, a single node neither reads nor stores such
+	// state.
 	used    atomic.Bool
 	horizon atomic.Pointer[horizon]
 	// locks keep the state and the rows of a partition from changing while a step reads both. A lock is held until the step's change is
@@ -39,11 +40,12 @@ type store struct {
 type horizon struct {
 	// Bar is the latest ballot time that the voter refuses in all partitions.
 	Bar int64
-	// Over is a ballot time up to which all transactions of the cluster are over. Its name between nodes is Settled.
+	// Over is a ballot time up to which all transactions of the cluster are over. In messages between nodes, the field is named Settled.
 	Over int64 `json:"Settled"` // the name on the wire
 }
 
-// horizonPartition is a partition of no table. Its state stores the horizon: Bar as the promised ballot, and Over as the accepted one.
+// horizonPartition is a pseudo-partition that belongs to no table. Its Paxos state is used to store the voter's horizon: horizon.Bar as
+// the promised ballot, and horizon.Over as the accepted ballot.
 var horizonPartition = partition{key: "horizon"}
 
 func newStore(o *Options) *store {
@@ -52,7 +54,8 @@ func newStore(o *Options) *store {
 	s.timeCell = s.table.ByName["most_recent_commit"].ID // earlier versions ignore it in these rows
 	s.horizon.Store(&horizon{})
 	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
-		// If the row is damaged, the node fetches the states of the other nodes, and takes over their horizon with them (see Meet).
+		// An error means that the row is damaged. The node then fetches the Paxos state of the other nodes, and takes over their horizon
+		// with it (see Meet).
 		if h, err := s.read(horizonPartition); err == nil {
 			s.horizon.Store(&horizon{Bar: h.promised.Time, Over: h.accepted.Time})
 		}
@@ -121,8 +124,8 @@ func (s *store) load(partitions []partition) ([]entry, error) {
 	return entries, nil
 }
 
-// dropTruncated removes the writes from an intent that is older than the last truncation of its table. The intent itself stays, because
-// the transaction may still be committed in its other partitions.
+// dropTruncated removes the writes from a stored proposal that is older than the last truncation of its table. The proposal itself stays,
+// because the transaction may still be committed in its other partitions.
 func (s *state) dropTruncated(atMillis int64) {
 	if s.intent != nil && s.intentSince/1000 <= atMillis {
 		s.intent.change = nil
@@ -166,8 +169,9 @@ func (s *store) expiryTimeOf(r *row.Row) int64 {
 	return 0
 }
 
-// leastExpiryTime returns the expiry time of a partition whose state a compaction has dropped. It follows the horizon, but never passes
-// the node's clock. Otherwise a horizon from a time when all clocks were ahead would let rows expire in all partitions.
+// leastExpiryTime returns the time by which a partition judges TTLs after a compaction has dropped its Paxos state. That is the time up to
+// which all transactions are over (horizon.Over), but never later than the node's clock. Without that cap, a horizon from a period when
+// all clocks were ahead would let rows expire early in all partitions.
 func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Over/1e6, s.Now().Unix()) }
 
 // appendRows appends the mutations that store some states.
@@ -224,8 +228,8 @@ func (s *store) raise(to horizon) error {
 	return nil
 }
 
-// Obsolete tells a compaction whether a row of system.paxos holds a state, and whether it may be dropped. A state may be dropped if the
-// horizon says all that it says.
+// Obsolete reports to a compaction whether a row of system.paxos holds the Paxos state of transactions, and whether the row may be
+// dropped. It may be dropped if the state that a voter assumes for a missing row, from its horizon, implies everything in the row.
 func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	c := s.cellOf(x)
 	if c == nil {

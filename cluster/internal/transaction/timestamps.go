@@ -15,13 +15,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A write takes effect only if its timestamp is above those of the partition's rows. No transaction has a timestamp above its ballot, and
-// each ballot is above the earlier ones. So the time of the ballot is normally a good timestamp. There are two exceptions.
+// A write takes effect only if its timestamp is above the timestamps of the partition's rows. No transaction has a timestamp above its
+// ballot, and each ballot is above the earlier ones. So the time of the ballot is normally a good timestamp. There are two exceptions.
 //
-// Rows from before the table had its mode, or from a restore, may have any timestamp. So a voter demands a ballot above them.
+// Rows from before the table became transactional, or from a restore, may have any timestamp. So a voter demands a ballot above them.
 //
-// A ballot from the future spreads to every partition that shares a transaction with its partition. As a timestamp, it would hide plain
-// writes for as long as it is ahead. So a coordinator with such a ballot asks the voters which timestamps it really has to beat.
+// A ballot whose time is in the future raises the ballots of every partition that shares a transaction with its partition. If it were used
+// as a timestamp, it would hide plain writes until its time is reached. So a coordinator with such a ballot asks the voters for the
+// highest timestamp that it really has to exceed.
 
 // Two clocks count as equal if they differ by at most clockSlack. A time that is more than farAhead ahead counts as from the future. Both
 // are in microseconds.
@@ -39,16 +40,16 @@ func (v *Voter) timestamp() int64 {
 	return micros
 }
 
-// chooseTimestamp finds the timestamp for the writes of a ballot that majorities have promised, and passes it to then. If too few voters
-// answer, it releases the rows and pauses the run.
+// chooseTimestamp finds the timestamp for the writes of a ballot that majorities have promised, and passes it to the callback. If too few
+// voters answer, it frees the rows that were read and pauses the request.
 func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(int64)) {
 	now := x.voter.timestamp()
 	if x.ballot.Time <= now+farAhead || len(x.request.Writes) == 0 {
 		then(x.ballot.Time)
 		return
 	}
-	// The timestamps need a round trip of their own. They cannot come with the promises, because one voter may have promised before a
-	// commit that another voter reports as over.
+	// Asking for the partitions' highest timestamps needs a round trip of its own. They cannot come with the promises, because one voter
+	// may have promised before a commit that another voter reports as over.
 	written := lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })
 	for i := range written {
 		s := &written[i]
@@ -61,7 +62,7 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 				now = max(now, min(c.reply.beat, x.ballot.Time-1)+1)
 			}
 			then(now)
-		// A voter of an earlier version does not know this question, so the ballot has to serve.
+		// A voter that runs an earlier version cannot report its highest timestamp, so the ballot's time is used as the timestamp.
 		case slices.ContainsFunc(p.calls, func(c *call) bool { return messaging.IsUnserved(c.err) }):
 			then(x.ballot.Time)
 		default:
@@ -96,8 +97,9 @@ func (v *Voter) tellNewest(s *step) (*reply, error) {
 	return r, nil
 }
 
-// Left tells a conditional write which timestamp it must beat in a table whose mode was turned off. It returns the greatest timestamp that
-// transactions may have left in the partition. If that is below ballot, it may return any lower number.
+// Left returns the timestamp that a conditional write must exceed in a table whose transactional_mode was turned off. That is the greatest
+// timestamp that transactions may have left in the partition. If that timestamp is below the given ballot, Left may return any lower
+// number.
 func (v *Voter) Left(t *schema.Table, key []byte, ballot int64) (int64, error) {
 	if !v.used.Load() || v.Engine.MaxTimestamp(t.ID) < ballot {
 		return 0, nil
@@ -120,8 +122,8 @@ var errFarFuture = cql.Invalidf("A partition has data with a timestamp after the
 // of each partition again.
 func (v *Voter) Distrust() { v.distrusted.Store(v.Count()) }
 
-// check returns a timestamp that the promised ballot of a partition must beat, because rows from outside of transactions have it. It
-// returns 0 if the partition was checked since such rows last arrived.
+// check returns the greatest timestamp in a partition, which the next ballot must exceed, because rows that were not written by
+// transactions may have any timestamp. It returns 0 if the partition was already checked since such rows last arrived.
 func (v *Voter) check(e *entry) (newest int64, err error) {
 	t := v.Table(e.table)
 	if t == nil || e.checkedAt > v.distrusted.Load() && e.checkedAt/1000 > v.TruncatedAt(e.table) && t.TakesTransactions() {
@@ -134,8 +136,8 @@ func (v *Voter) check(e *entry) (newest int64, err error) {
 	return v.newest(t, []byte(e.key), math.MaxInt)
 }
 
-// newest returns the greatest timestamp in a partition. If the partition has more blocks of rows than blocks, it stops reading and returns
-// the greatest timestamp of the whole table.
+// newest returns the greatest timestamp in a partition. It reads at most the given number of blocks of rows. If the partition is larger,
+// it returns the greatest timestamp of the whole table instead.
 func (v *Voter) newest(t *schema.Table, key []byte, blocks int) (most int64, err error) {
 	see := func(r *row.Row) {
 		most = max(most, r.Liveness.Timestamp, r.Deletion.Timestamp)

@@ -51,7 +51,7 @@ type Options struct {
 	Apply, ApplyNew func([]request.Mutation) (storage.Commit, error)
 	// Refusal returns the error with which the node would now refuse any new write to a table, or nil.
 	Refusal func(*schema.Table) error
-	// Stuck lists, for the operator, the intents that this node has failed to recover.
+	// Stuck lists, for the operator, the unfinished transactions that this node has failed to recover.
 	Stuck *stuck.List
 	Gaps  *refill.Gaps
 	Clock coordinator.Clock
@@ -114,8 +114,8 @@ func (r *Runner) Run(ctx context.Context, c *coordinator.Coordinator, t *request
 	return <-ended
 }
 
-// Start is Run for callers that cannot wait for other nodes: it passes the result to done. In a cluster of one node, it does all the work
-// before it returns.
+// Start runs a transaction as Run does, but passes the result to done instead of waiting for other nodes. In a cluster of one node, it
+// does all the work before it returns.
 func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, cl cql.Consistency, done func(error)) {
 	tell := func(err error) {
 		r.Counts.of(err).Add(1)
@@ -193,7 +193,7 @@ func writes(t *request.Transaction, p partition) bool {
 }
 
 // admit returns the table of a partition, or an error if the transaction cannot use that table now. The error errClosing means that the
-// table's mode is being turned off, and that the caller should wait and try again.
+// table's transactional_mode is being turned off, and that the caller should wait and try again.
 func (v *Voter) admit(t *request.Transaction, p partition) (*schema.Table, error) {
 	table := v.Table(p.table)
 	switch {
@@ -209,8 +209,8 @@ func (v *Voter) admit(t *request.Transaction, p partition) (*schema.Table, error
 	return table, nil
 }
 
-// opening reports whether the mode of a table is being turned on. Until that change has ended, plain conditional writes from before it may
-// still be unfinished.
+// opening reports whether the transactional_mode of a table is being turned on. Until that change has ended, plain conditional writes from
+// before it may still be unfinished.
 func opening(t *schema.Table) bool {
 	return t.Options.Transactions.Changing && t.Options.Transactions.From == schema.TransactionsOff
 }

@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	// lease is how long the turn of an owner lasts after its last step. It bounds the wait for an owner that has died.
+	// lease is how long a request keeps its turn in a partition after its last step. It bounds the wait for a request whose coordinator
+	// has died.
 	lease = time.Second
-	// fastReadPatience is how long a fast read waits for a moment without writers. After that it runs anyway and fails, and its request
-	// goes on with a ballot.
+	// fastReadPatience is how long a read without a ballot waits for a moment without writers. After that the read runs anyway and fails,
+	// and its request goes on with a ballot.
 	fastReadPatience = 50 * time.Millisecond
 	// maxWaiting bounds the steps that wait at one voter.
 	maxWaiting = 4096
@@ -23,7 +24,8 @@ const (
 // turns makes the prepares for a partition wait while another transaction runs in it. That keeps competing ballots from beating each other
 // again and again. Safety does not depend on it.
 //
-// An owner waits only for an older owner, or for one whose intent is accepted and who therefore waits for nobody. So there is no deadlock.
+// A request waits only for an older request, or for a request whose proposal is already accepted and which therefore waits for nobody. So
+// there is no deadlock.
 type turns struct {
 	clock coordinator.Clock
 	spawn func(func())
@@ -35,11 +37,11 @@ type turns struct {
 	ticking     bool      // a timer will call grant
 }
 
-// holder is an owner that has the turn in some partitions, until its lease ends.
+// holder is a request that has the turn in some partitions, so that other prepares wait there until its lease ends.
 type holder struct {
 	owner      paxos.Ballot
 	partitions []partition
-	// withIntent says that the voter has accepted the owner's intent. Even older owners then wait for it.
+	// withIntent says that the voter has accepted this request's proposal. Even older requests then wait for it.
 	withIntent bool
 	until      time.Time
 }
@@ -58,7 +60,7 @@ func newTurns(clock coordinator.Clock, spawn func(func())) *turns {
 	return &turns{clock: clock, spawn: spawn, byPartition: map[partition]*holder{}, byOwner: map[paxos.Ballot]*holder{}}
 }
 
-// await queues a step, and runs it when its turn has come. An earlier step of the same owner that still waits is dropped.
+// await queues a step, and runs it when its turn has come. If an earlier step of the same request is still waiting, that step is dropped.
 func (t *turns) await(w *waiter) {
 	t.change(func() (dropped []*waiter) {
 		if h := t.byOwner[w.owner]; h != nil {
@@ -76,14 +78,14 @@ func (t *turns) await(w *waiter) {
 	})
 }
 
-// intent gives an owner the turns for its partitions, because the voter has accepted its intent.
+// intent gives a request the turn in its partitions, because the voter has accepted its proposal.
 func (t *turns) intent(owner paxos.Ballot, partitions []partition) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.giveLocked(owner, partitions, t.clock.Now()).withIntent = true
 }
 
-// release ends the turns that an owner has, and drops its waiting step.
+// release ends the turns that a request has in its partitions, and drops its waiting step.
 func (t *turns) release(owner paxos.Ballot) {
 	t.change(func() []*waiter {
 		if h := t.byOwner[owner]; h != nil {
@@ -105,7 +107,8 @@ func (t *turns) tidy() {
 	}
 }
 
-// change runs edit under the lock. It then starts the steps whose turn has come, and drops those that edit returns or that have timed out.
+// change runs the callback under the lock. It then starts the steps whose turn has come. It drops the steps that the callback has
+// returned, and the steps that have timed out.
 func (t *turns) change(edit func() (dropped []*waiter)) {
 	t.mu.Lock()
 	dropped := edit()
@@ -128,7 +131,7 @@ func (t *turns) change(edit func() (dropped []*waiter)) {
 		prepare()
 		return
 	}
-	// The fast reads run before the prepares, because a new promise would make them fail.
+	// Reads without a ballot run before the prepares, because a new promise would make those reads fail.
 	t.spawn(func() {
 		for _, w := range fastReads {
 			w.run()
@@ -152,7 +155,7 @@ func (t *turns) grantLocked() (fastReads, prepares, late []*waiter) {
 		}
 		return ready
 	})
-	// wanted has the partitions for which older owners still wait. A younger owner must not overtake them.
+	// wanted has the partitions for which older requests still wait. A younger request must not overtake them.
 	wanted := map[partition]bool{}
 	t.waiting = slices.DeleteFunc(t.waiting, func(w *waiter) bool {
 		blocked := func(p partition) bool {

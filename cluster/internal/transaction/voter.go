@@ -26,8 +26,8 @@ type Voter struct {
 	holds   holds
 	// distrusted is the value of the node's counter when Distrust was last called.
 	distrusted atomic.Int64
-	// closedRescues counts the rescued intents that the voter has accepted in closed tables, for Drain. It begins at the node's counter,
-	// so that a restart also changes it.
+	// closedRescues counts the recovered transactions that the voter has accepted in tables which take no new transactions. Drain watches
+	// it for changes. It begins at the value of the node's counter, so that a restart also changes it.
 	closedRescues atomic.Uint64
 }
 
@@ -39,7 +39,7 @@ func NewVoter(o Options) *Voter {
 	return v
 }
 
-// Verbs are those that a voter serves.
+// Verbs lists the message verbs that a voter serves.
 var Verbs = [...]messaging.Verb{
 	messaging.TransactionPrepare, messaging.TransactionAccept, messaging.TransactionCommit, messaging.TransactionFinish, messaging.TransactionOrder,
 	messaging.TransactionNewest,
@@ -156,7 +156,7 @@ func (v *Voter) open(s *step, partitions []partition) ([]entry, *reply, error) {
 	return entries, r, nil
 }
 
-// demand turns the reply into a refusal unless the step's ballot is later than the time after.
+// demand turns the reply into a refusal unless the step's ballot is later than the given time.
 func (r *reply) demand(s *step, after int64) {
 	if s.ballot.Time <= after {
 		r.verdict, r.beat, r.votes = beaten, max(r.beat, after), nil
@@ -174,7 +174,8 @@ func (v *Voter) elects(t *schema.Table, p *part) bool {
 	return false
 }
 
-// closed reports whether a table takes no new intents: it was dropped, its mode is being turned off, or a hold is in force.
+// closed reports whether a table accepts no new transactions: it was dropped, its transactional_mode is being turned off, or Voter.Hold
+// has paused the writes.
 func (v *Voter) closed(table schema.UUID) bool {
 	t := v.Table(table)
 	return t == nil || t.Options.Transactions.Mode == schema.TransactionsOff || v.holds.any(v.Clock.Now())
@@ -252,8 +253,9 @@ func (v *Voter) read(s *step, r *reply) {
 	}
 }
 
-// accept is the voter's side of step 2. Unless it has promised a higher ballot, it stores the intent in each partition and syncs it. A
-// step without an intent proposes nothing, which ends all lower ballots. In a closed table it accepts only rescues.
+// accept is the voter's side of step 2. Unless the voter has promised a higher ballot, it stores the proposed transaction (the intent) in
+// each partition and syncs it. A step without an intent is an empty proposal, which ends all lower ballots. In a table that takes no new
+// transactions, the voter accepts only transactions that are being recovered.
 func (v *Voter) accept(s *step, partitions []partition) (*reply, error) {
 	defer v.lock(partitions)()
 	if s.intent != nil && v.anyClosed(s.intent.partitions) {
@@ -285,7 +287,8 @@ func (v *Voter) accept(s *step, partitions []partition) (*reply, error) {
 }
 
 // commit is the voter's side of step 3. It applies the writes of a transaction that a majority in each partition has accepted, and syncs
-// them. If the transaction was rescued, the voter records that for the first coordinator.
+// them. If a recovery commits the transaction under a later ballot, the voter records that, so that the first coordinator can learn the
+// outcome.
 func (v *Voter) commit(s *step, partitions []partition) error {
 	var ms []request.Mutation
 	for _, p := range s.parts {
