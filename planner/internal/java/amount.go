@@ -18,12 +18,12 @@ var (
 	cPeriod = declare("final java.time.Period : TemporalAmount")
 )
 
-// amount is a TemporalAmount. sign is 1 or -1.
+// amount is Java's TemporalAmount: a Duration or a Period. addTo adds the amount to x if sign is 1, and subtracts it if sign is -1.
 type amount interface {
 	addTo(m *machine, x *moment, sign int64) *moment
 }
 
-// span is a Duration in nanoseconds. Its seconds fit a long.
+// span is a java.time.Duration, held in nanoseconds. The number of its seconds fits in a long.
 type span struct{ nanos *big.Int }
 
 func (m *machine) newSpan(nanos *big.Int) value {
@@ -36,7 +36,7 @@ func (m *machine) newSpan(nanos *big.Int) value {
 
 func (a args) span(i int) *span { return as[*span](a[i].o) }
 
-// split returns the seconds, rounded down, and the rest.
+// split returns the duration's whole seconds, rounded down, and the remaining nanoseconds.
 func (s *span) split() (seconds, nanos int64) {
 	whole, rest := new(big.Int).DivMod(s.nanos, big.NewInt(1e9), new(big.Int))
 	return exact(kLong, whole).n, rest.Int64()
@@ -83,7 +83,7 @@ func (s *span) addTo(m *machine, x *moment, sign int64) *moment {
 	return x.plusNanos(m, new(big.Int).Mul(s.nanos, big.NewInt(sign)))
 }
 
-// nanosOf returns the length of some units.
+// nanosOf returns how many nanoseconds n times the unit u is. It throws if u is longer than a day.
 func nanosOf(n int64, u *timeUnit) *big.Int {
 	if u.length == 0 {
 		throw(cTemporalType, "Unit must not have an estimated duration")
@@ -97,7 +97,8 @@ var amountForms = sync.OnceValues(func() (span, period *regexp.Regexp) {
 		regexp.MustCompile(`(?i)^([-+]?)P` + n + `Y)?` + n + `M)?` + n + `W)?` + n + `D)?$`)
 })
 
-// parseAmount returns the groups of a form, and its first four numbers with the sign of the whole.
+// parseAmount matches the text of a Duration or Period against the regular expression form. It returns the captured groups and the first
+// four numbers. The numbers are negated if the text begins with a minus.
 func (m *machine) parseAmount(text units, form *regexp.Regexp, size int) (groups []string, numbers [4]int64) {
 	m.step(100 + 8*len(text))
 	s := m.goText(text)
@@ -118,7 +119,8 @@ func (m *machine) parseAmount(text units, form *regexp.Regexp, size int) (groups
 func (m *machine) parseSpan(text units) value {
 	form, _ := amountForms()
 	groups, numbers := m.parseAmount(text, form, 64)
-	fraction, _ := strconv.ParseInt((groups[6] + "000000000")[:9], 10, 64) // nine digits
+	// The fraction is padded or cut to nine digits, which always parse.
+	fraction, _ := strconv.ParseInt((groups[6] + "000000000")[:9], 10, 64)
 	if strings.HasPrefix(groups[5], "-") != (groups[1] == "-") {
 		fraction = -fraction
 	}
@@ -194,7 +196,7 @@ func defineSpanReaders(u *timeUnit) {
 	})
 }
 
-// period is a Period. Each of its numbers fits an int.
+// period is a java.time.Period. Each of its three numbers fits in a Java int.
 type period struct{ years, months, days int64 }
 
 func (m *machine) newPeriod(years, months, days int64) value {
@@ -230,7 +232,9 @@ func (p *period) text(*machine) units {
 }
 
 func (p *period) addTo(m *machine, x *moment, sign int64) *moment {
-	if x.zone != nil { // the clocks may skip the time that lies between the two steps
+	// The months and the days are both added in local time, because the zone's clocks may skip the time that is reached after the months
+	// alone.
+	if x.zone != nil {
 		return x.showing(m, p.addTo(m, &moment{of: cLocalDateTime, t: wallClock(x.t)}, sign).t)
 	}
 	if p.totalMonths() != 0 {
@@ -242,7 +246,7 @@ func (p *period) addTo(m *machine, x *moment, sign int64) *moment {
 	return x
 }
 
-// periodBetween is Period.between.
+// periodBetween implements Java's Period.between.
 func periodBetween(m *machine, a args) value {
 	from, to := a.moment(0).t, a.moment(1).t
 	months, days := fieldOfMonthCount.get(to)-fieldOfMonthCount.get(from), int64(to.Day()-from.Day())
@@ -261,7 +265,7 @@ func definePeriod() {
 	def := func(signatures string, run func(m *machine, p *period, a args) value) {
 		c.defTime(signatures, func(m *machine, a args) value { return run(m, a[0].o.(*period), a) })
 	}
-	// sum adds q to p n times. n is cut to a size at which the result overflows an int, and no int64.
+	// sum returns p + n*q. A huge n is clamped, so that the result still overflows a Java int but cannot overflow an int64.
 	sum := func(m *machine, p, q *period, n int64) value {
 		if n != narrow(kInt, n) {
 			n = min(max(n, -1<<33), 1<<33)

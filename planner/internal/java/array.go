@@ -6,9 +6,10 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// array is a Java array. Its kind of elements decides which slice it uses.
+// array is a Java array. The type of its elements decides which of the three slices holds them.
 type array struct {
-	t       *typ // erased
+	// t is the array's type, without type arguments.
+	t       *typ
 	bytes   []byte
 	numbers []int64
 	refs    []object
@@ -61,7 +62,7 @@ func (a *array) get(i int) value {
 	return value{o: a.refs[i]}
 }
 
-// at is get for an index that may be out of range.
+// at returns element i. Unlike get, it throws a Java exception if i is out of range.
 func (a *array) at(i int64) value { return a.get(checkIndex(cArrayIndex, int(i), a.len())) }
 
 func (a *array) store(at int64, v value) {
@@ -77,7 +78,7 @@ func (a *array) store(at int64, v value) {
 	}
 }
 
-// copyRange returns a new array with some elements. to may lie beyond the end.
+// copyRange returns a new array with the elements a[from:to]. Positions beyond the end of a get the zero value.
 func (a *array) copyRange(m *machine, from, to int) *array {
 	b := m.newArray(a.t, to-from)
 	for i := from; i < min(to, a.len()); i++ {

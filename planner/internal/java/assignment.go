@@ -2,7 +2,7 @@ package java
 
 import "github.com/helenusdb/helenus/planner/internal/java/syntax"
 
-// place is what can be assigned: a variable, or else an element of an array.
+// place is the left side of an assignment: a variable, or an element of an array.
 type place struct {
 	t            *typ
 	variable     *variable
@@ -78,7 +78,8 @@ func (c *compiler) step(n *syntax.Step) *expr {
 	})
 }
 
-// update replaces the value of a place by a function of it. The result is the old value or the new one.
+// update compiles an expression that replaces the value at p with f(old value). The expression yields the old value if postfix is set, and
+// otherwise the new value.
 func (c *compiler) update(at syntax.Node, p place, postfix bool, f func(old *expr) *expr) *expr {
 	var old *expr
 	var slot int

@@ -32,7 +32,7 @@ const (
 // decimal is a BigDecimal. It is immutable.
 type decimal struct{ types.BigDecimal }
 
-// mathContext is a MathContext. A precision of 0 has no limit.
+// mathContext is Java's MathContext. A precision of 0 means that the number of digits is unlimited.
 type mathContext struct{ precision, mode int }
 
 func (*mathContext) class() *class { return cMathContext }
@@ -73,7 +73,8 @@ func (d *decimal) to(m *machine, k kind) int64 {
 	if k < kFloat {
 		return (&bigInteger{m.setScale(d, 0, towardZero).Unscaled}).to(m, k)
 	}
-	f, _ := strconv.ParseFloat(d.text(m).String(), sizes[k]) // out of range is infinite
+	// The error is ignored, because a number that is out of range becomes infinity.
+	f, _ := strconv.ParseFloat(d.text(m).String(), sizes[k])
 	return bitsOf(f)
 }
 
@@ -90,7 +91,7 @@ func (m *machine) shifted(n *big.Int, places int64) *big.Int {
 	return p.Mul(p, n)
 }
 
-// quotient divides and rounds.
+// quotient returns a / b, rounded to an integer with the given rounding mode.
 func (m *machine) quotient(a, b *big.Int, mode int) *big.Int {
 	m.fitBits(min(a.BitLen(), maxBits))
 	q, r := new(big.Int).QuoRem(a, b, new(big.Int))
@@ -115,11 +116,12 @@ func checkDivisor(a, b *decimal) {
 	}
 }
 
-// divideAt divides, and rounds to a scale.
+// divideAt returns a / b, rounded to the given scale.
 func (m *machine) divideAt(a, b *decimal, scale int64, mode int) *decimal {
 	divisor(int64(b.Unscaled.Sign()))
 	places := scale - int64(a.Scale) + int64(b.Scale)
-	places = max(places, -int64(a.Unscaled.BitLen())-1) // a smaller quotient is rounded alike
+	// The shift is limited, because every smaller quotient rounds to the same result.
+	places = max(places, -int64(a.Unscaled.BitLen())-1)
 	return m.newDecimal(m.quotient(m.shifted(a.Unscaled, places), m.shifted(b.Unscaled, -places), mode), scale)
 }
 
@@ -129,7 +131,7 @@ func (m *machine) setScale(d *decimal, scale, mode int) *decimal {
 	return m.divideAt(d, decimalOne, int64(scale), mode)
 }
 
-// roundDigits rounds to a precision.
+// roundDigits rounds d to the given number of significant digits. A precision of 0 leaves d unchanged.
 func (m *machine) roundDigits(d *decimal, precision, mode int) *decimal {
 	for precision > 0 && m.precision(d) > precision {
 		d = m.divideAt(d, decimalOne, int64(d.Scale)-int64(m.precision(d)-precision), mode)
@@ -137,7 +139,7 @@ func (m *machine) roundDigits(d *decimal, precision, mode int) *decimal {
 	return d
 }
 
-// stripZeros lowers the scale as long as that loses nothing, but not below least.
+// stripZeros removes the trailing zeros of d by lowering its scale. It does not lower the scale below the parameter least.
 func (m *machine) stripZeros(d *decimal, least int64) *decimal {
 	if d.Unscaled.Sign() == 0 {
 		return m.newDecimal(d.Unscaled, least)
@@ -147,7 +149,8 @@ func (m *machine) stripZeros(d *decimal, least int64) *decimal {
 	return m.divideAt(d, decimalOne, max(scale, min(least, int64(d.Scale))), towardZero)
 }
 
-// divide divides with a precision, or exactly. The result has the scale nearest to the difference of the scales.
+// divide returns a / b with the precision of c, or the exact quotient if that precision is 0. An exact result gets the scale that is
+// nearest to a.Scale - b.Scale.
 func (m *machine) divide(a, b *decimal, c mathContext) *decimal {
 	checkDivisor(a, b)
 	preferred, digits := int64(a.Scale)-int64(b.Scale), c.precision
@@ -173,7 +176,7 @@ func (m *machine) product(a, b *decimal) *decimal {
 	return m.newDecimal(new(big.Int).Mul(a.Unscaled, b.Unscaled), int64(a.Scale)+int64(b.Scale))
 }
 
-// combine applies an operation to two numbers at their greater scale.
+// combine brings a and b to the greater of their two scales, and applies f to the unscaled values.
 func (m *machine) combine(a, b *decimal, f func(z, x, y *big.Int) *big.Int) *decimal {
 	scale := int64(max(a.Scale, b.Scale))
 	return m.newDecimal(f(new(big.Int), m.shifted(a.Unscaled, scale-int64(a.Scale)), m.shifted(b.Unscaled, scale-int64(b.Scale))), scale)
@@ -199,12 +202,12 @@ func (m *machine) parseDecimal(u units) *decimal {
 	return m.newDecimal(d.Unscaled, int64(d.Scale))
 }
 
-// decimalOfDouble returns the number that a double is printed as.
+// decimalOfDouble returns the decimal number that Java prints for f, which may differ from the exact binary value of f.
 func (m *machine) decimalOfDouble(f float64) *decimal {
 	return m.parseDecimal(primitiveText(kDouble, bitsOf(f)))
 }
 
-// exactDecimal returns the number that a double is.
+// exactDecimal returns the exact binary value of f as a decimal number.
 func (m *machine) exactDecimal(f float64) *decimal {
 	if !isFinite(f) {
 		throw(cNumberFormat, "Infinite or NaN")
@@ -214,7 +217,7 @@ func (m *machine) exactDecimal(f float64) *decimal {
 	return m.newDecimal(new(big.Int).Mul(r.Num(), m.power(big.NewInt(5), scale)), scale)
 }
 
-// roundingMode returns an argument that is a RoundingMode or its number.
+// roundingMode returns argument i as a rounding mode. The argument is an int if number is set, and otherwise a RoundingMode.
 func (a args) roundingMode(i int, number bool) int {
 	if !number {
 		return as[*enum](a[i].o).ordinal
@@ -225,7 +228,7 @@ func (a args) roundingMode(i int, number bool) int {
 	return a.int(i)
 }
 
-// context returns an optional MathContext.
+// context returns argument i as a MathContext. If the call has no such argument, the precision is unlimited.
 func (a args) context(i int) mathContext {
 	if i < len(a) {
 		return *as[*mathContext](a[i].o)

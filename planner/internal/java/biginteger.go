@@ -10,13 +10,14 @@ import (
 
 var cBigInteger = declare("java.math.BigInteger : Number; Comparable<BigInteger>")
 
-// maxBits bounds a big number, because a single operation on it cannot be interrupted. It is about 79,000 digits.
+// maxBits limits the size of a BigInteger or BigDecimal to about 79,000 digits, because a single operation on such a number cannot be
+// interrupted.
 const maxBits = 1 << 18
 
 // bigInteger is a BigInteger. It is immutable.
 type bigInteger struct{ *big.Int }
 
-// fitBits counts an operation whose result has up to so many bits.
+// fitBits accounts for the time and memory of an operation whose result has up to n bits. It throws if n exceeds maxBits.
 func (m *machine) fitBits(n int) {
 	if n > maxBits {
 		throw(cArithmetic, "BigInteger would overflow supported range")

@@ -25,7 +25,7 @@ var (
 		kFloat:   declare("final java.lang.Float : Number; Comparable<Float>"),
 		kDouble:  declare("final java.lang.Double : Number; Comparable<Double>"),
 	}
-	// smallBoxes are the boxes from -128 to 127. Java shares them, and == shows that.
+	// smallBoxes caches the boxed values from -128 to 127. Java shares these objects too, and a function can observe the sharing with ==.
 	smallBoxes [kLong + 1][256]box
 )
 
@@ -35,7 +35,7 @@ type box struct {
 	n    int64
 }
 
-// number is a Number.
+// number is an instance of java.lang.Number.
 type number interface {
 	object
 	to(m *machine, k kind) int64
@@ -78,7 +78,7 @@ func (b *box) compare(_ *machine, o object) int {
 	return comparePrimitives(b.kind, b.n, other.n)
 }
 
-// canonicalBits is floatToIntBits or doubleToLongBits, which have a single NaN. An integer stays as it is.
+// canonicalBits implements floatToIntBits and doubleToLongBits, which map every NaN to the same bits. It returns an integer unchanged.
 func canonicalBits(k kind, n int64) int64 {
 	switch nan := math.IsNaN(floatOf(n)); {
 	case k == kFloat && nan:
@@ -91,7 +91,7 @@ func canonicalBits(k kind, n int64) int64 {
 	return n
 }
 
-// comparePrimitives is compare of the boxes: -0.0 is below 0.0, and NaN is above all.
+// comparePrimitives implements Integer.compare, Double.compare and the like. -0.0 sorts below 0.0, and NaN sorts above all other values.
 func comparePrimitives(k kind, a, b int64) int {
 	if k <= kChar {
 		return int(a - b)
@@ -117,7 +117,7 @@ func primitiveText(k kind, n int64) units {
 	return ascii(strconv.AppendInt(digits[:0], n, 10))
 }
 
-// sizes holds the bits of each primitive.
+// sizes holds the width in bits of each numeric primitive type.
 var sizes = [...]int{kByte: 8, kShort: 16, kChar: 16, kInt: 32, kLong: 64, kFloat: 32, kDouble: 64}
 
 func defineBoxes() {
@@ -138,7 +138,8 @@ func defineBoxes() {
 	defineFloating(kDouble, math.SmallestNonzeroFloat64, math.MaxFloat64)
 }
 
-// definer returns def for a class, with $ in signatures for a primitive and # for its box.
+// definer returns a function that adds methods to class c, as c.def does. In the signatures, $ stands for the primitive type k, and # for
+// the class that boxes k.
 func definer(c *class, k kind) func(string, builtin) {
 	names := strings.NewReplacer("$", primitives[k].name, "#", boxClasses[k].simple)
 	return func(signatures string, run builtin) { c.def(names.Replace(signatures), run) }
@@ -194,7 +195,7 @@ func defineBox(k kind) {
 	}
 }
 
-// extreme returns max or min.
+// extreme returns the implementation of max if sign is 1, and of min if sign is -1.
 func extreme(k kind, sign int) builtin {
 	return func(_ *machine, a args) value {
 		switch {
@@ -211,7 +212,7 @@ var floatForm = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[+-]?(?:NaN|Infinity|(?:(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?|0[xX](?:[[:xdigit:]]+\.?|[[:xdigit:]]*\.[[:xdigit:]]+)[pP][+-]?\d+)[fFdD]?)$`)
 })
 
-// parsePrimitive parses a text, with an optional radix.
+// parsePrimitive parses the first argument as a primitive of kind k. For an integer, a second argument may give the radix.
 func (m *machine) parsePrimitive(k kind, a args) int64 {
 	switch {
 	case k == kBoolean:
@@ -227,7 +228,8 @@ func (m *machine) parsePrimitive(k kind, a args) int64 {
 		if strings.HasSuffix(s, "NaN") {
 			return bitsOf(math.NaN())
 		}
-		f, _ := strconv.ParseFloat(strings.TrimRight(s, "fFdD"), sizes[k]) // out of range is infinite
+		// The error is ignored, because a number that is out of range becomes infinity.
+		f, _ := strconv.ParseFloat(strings.TrimRight(s, "fFdD"), sizes[k])
 		return bitsOf(f)
 	case a[0].o == nil:
 		throw(cNumberFormat, "Cannot parse null string")
@@ -252,7 +254,7 @@ func checkRadix(radix int) {
 	}
 }
 
-// printRadix returns the radix in which toString prints.
+// printRadix returns the radix that Java's toString uses: the given radix if it is valid, and otherwise 10.
 func printRadix(radix int) int {
 	if radix < 2 || radix > 36 {
 		return 10

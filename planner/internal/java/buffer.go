@@ -7,12 +7,13 @@ import (
 
 var (
 	cByteBuffer = declare("java.nio.ByteBuffer : Comparable<ByteBuffer>")
-	// A body cannot name these two: Cassandra's sandbox has only the buffer.
+	// A user function cannot name these two exceptions, because Cassandra's sandbox allows ByteBuffer but not its exceptions.
 	cUnderflow = declare("java.nio.BufferUnderflowException : RuntimeException")
 	cOverflow  = declare("java.nio.BufferOverflowException : RuntimeException")
 )
 
-// buffer is a ByteBuffer in big-endian order. Its capacity is the length of bytes, which begin at offset in whole.
+// buffer is a big-endian ByteBuffer. The field bytes is its content and has the length of its capacity. That content begins at index
+// offset of the backing array, which is the field whole.
 type buffer struct {
 	whole                   *array
 	bytes                   []byte
@@ -69,7 +70,8 @@ func (b *buffer) take(n int, short *class) []byte {
 	return b.bytes[b.position-n : b.position]
 }
 
-// place returns the n bytes at an index, or takes them if there is none.
+// place returns the n bytes that a get or put method accesses. They begin at the index argument if the call has one. Otherwise they begin
+// at the buffer's position, which is then advanced.
 func (b *buffer) place(n int, index args, short *class) []byte {
 	if len(index) == 0 {
 		return b.take(n, short)
@@ -78,7 +80,7 @@ func (b *buffer) place(n int, index args, short *class) []byte {
 	return b.bytes[index.int(0):][:n]
 }
 
-// bytesIn returns the part of an array that an optional offset and length give.
+// bytesIn returns the bytes of the array in argument i. If an offset and a length follow as arguments, it returns only that range.
 func (a args) bytesIn(i int) []byte {
 	b := a.array(i).bytes
 	from, n := a.or(i+1, 0), a.or(i+2, len(b))

@@ -23,7 +23,7 @@ func (b *builder) units() units          { return b.u }
 func (b *builder) text(m *machine) units { return m.concat(b.u) }
 func (b *builder) held(func(object)) int { return 2 * cap(b.u) }
 
-// splice replaces a part. to may lie beyond the end.
+// splice replaces the range [from, to) of the text. The range may reach beyond the end of the text.
 func (b *builder) splice(m *machine, from, to int, by units) value {
 	to = min(to, len(b.u))
 	checkRange(cStringIndex, from, to, len(b.u))
@@ -86,7 +86,8 @@ func defineBuilder(c *class) {
 	def("Self reverse()", func(m *machine, b *builder, a args) value {
 		m.scan(b.u)
 		for i := 0; i < len(b.u); i++ {
-			if _, n := b.u.codePoint(i); n == 2 { // a pair is turned twice
+			// A surrogate pair is swapped here, so that it is in the right order again after the whole text is reversed.
+			if _, n := b.u.codePoint(i); n == 2 {
 				b.u[i], b.u[i+1] = b.u[i+1], b.u[i]
 				i++
 			}
@@ -144,7 +145,7 @@ func (t *tokenizer) held(visit func(object)) int {
 	return 0
 }
 
-// token returns the bounds of the first token from a position on. They are equal if there is none.
+// token returns the start and the end of the first token at or after the given position. The two are equal if no token is left.
 func (t *tokenizer) token(m *machine, at int) (from, to int) {
 	skip := func(i int, delimiters bool) int {
 		for i < len(t.all.u) {

@@ -43,15 +43,17 @@ var clockFields = [fieldZoneOffset][2]int64{
 	fieldSecond: {1000, 60}, fieldMillisecond: {1, 1000},
 }
 
-// reformYear lost ten days, so its weeks and months have rules of their own.
+// reformYear is the year of the Gregorian reform. Ten days were dropped from it, so its weeks and months follow special rules.
 const reformYear = 1582
 
-// weekRule says how weeks are counted: their first day, from 1 for Sunday, and how many days the first week has at least.
+// weekRule says how weeks are counted. The field first is the weekday on which a week begins, with 1 for Sunday. The field least is the
+// minimum number of days in the first week of a year or month.
 type weekRule struct{ first, least int64 }
 
 var americanWeeks = weekRule{1, 1}
 
-// onOrBefore returns the last day up to a given one that is a weekday. Days count from 1970, weekdays from 1 for Sunday.
+// onOrBefore returns the latest day that falls on the given weekday and is not after the given day. Days count from 1970, and weekday 1 is
+// Sunday.
 func onOrBefore(day, weekday int64) int64 { return day - floorMod(day+5-weekday, 7) }
 
 // firstWeek returns the day on which the first week of a year or a month begins.
@@ -63,10 +65,12 @@ func (r weekRule) firstWeek(start int64) int64 {
 	return day
 }
 
-// weekIn returns the week of a day within a year or a month. The days before the first week have 0.
+// weekIn returns the number of the week that contains day, within the year or month that begins at start. Days before the first week are
+// in week 0.
 func (r weekRule) weekIn(day, start int64) int64 { return floorDiv(day-r.firstWeek(start), 7) + 1 }
 
-// weekOf returns the week of a day of a year, and the year that this week belongs to.
+// weekOf returns the number of the week that contains day, and the year to which that week belongs. Around New Year, that year can differ
+// from the day's own year.
 func (r weekRule) weekOf(day, year int64, startOf func(year int64) int64) (weekYear, week int64) {
 	for weekYear = year + 1; day < r.firstWeek(startOf(weekYear)); {
 		weekYear--
@@ -113,20 +117,21 @@ func (c civil) field(field int, weeks weekRule) int64 {
 	return c.millis / clockFields[field][0] % clockFields[field][1]
 }
 
-// calendar is a lenient GregorianCalendar. Fields that are set take effect together, when the next one is read. Where
-// they contradict each other, the latest wins. Source: java.util.Calendar, "Calendar Fields Resolution".
+// calendar is a lenient GregorianCalendar. Fields that were set take effect together, when a field is next read. If fields contradict each
+// other, the one that was set last wins. Source: java.util.Calendar, "Calendar Fields Resolution".
 type calendar struct {
 	zone   *zone
 	weeks  weekRule
 	millis int64
 	fields [fieldZoneOffset]int64
-	// stamps is 0 for a field that is not set and 1 for one that was computed. Later calls of set have higher ones.
+	// stamps records the order in which the fields were set. A stamp is 0 for an unset field and 1 for a computed field. Each call of set
+	// assigns a higher stamp than the call before.
 	stamps [fieldZoneOffset]int64
 	calls  int64
-	// stale says that millis does not follow from the fields yet.
+	// stale is true if fields have been set and millis has not been recomputed from them yet.
 	stale bool
-	// partial says that Java has computed millis, but only some of the fields. unsure says that the zone was changed then,
-	// after which a field that is set meets the gaps.
+	// partial is true where Java would have computed millis but only some of the fields. unsure is true if the time zone was changed in
+	// that state. In Java, a field that is set after such a change is combined with fields that were never computed.
 	partial, unsure bool
 }
 
@@ -137,7 +142,7 @@ func (*calendar) held(func(object)) int { return calendarBytes }
 func (*calendar) text(*machine) units   { panic(unsupported("a Calendar as text")) }
 func (x *calendar) hash(*machine) int32 { return hashLong(x.peek()) }
 
-// peek returns the moment, and leaves the fields as they were set.
+// peek returns the calendar's time in milliseconds. It works on a copy, so the fields stay as they were set.
 func (x *calendar) peek() int64 {
 	clone := *x
 	clone.complete()
@@ -189,7 +194,7 @@ func (x *calendar) complete() civil {
 	return x.setMillis(fromLocal(x.day()*dayMillis+clock, x.zone.Location))
 }
 
-// both returns the later stamp of two fields, or 0 unless both are set.
+// both returns the higher stamp of the fields a and b, which tells when the later of them was set. It returns 0 if either field is unset.
 func (x *calendar) both(a, b int) int64 {
 	if min(x.stamps[a], x.stamps[b]) == 0 {
 		return 0
@@ -205,7 +210,7 @@ func (x *calendar) or(field int, otherwise int64) int64 {
 	return x.fields[field]
 }
 
-// deciding returns the field that says which day of the year it is.
+// deciding returns the field that determines the day. Several fields can name a day, and the most recently set one wins.
 func (x *calendar) deciding() int {
 	s := &x.stamps
 	inMonth, count, inYear := x.both(fieldMonthWeek, fieldWeekday), x.both(fieldWeekdayCount, fieldWeekday), x.both(fieldWeek, fieldWeekday)
@@ -295,7 +300,8 @@ func (x *calendar) add(field int, n int64) {
 	}
 }
 
-// addLocal moves the clocks of the zone. It makes up for a change of the offset, unless that leads to another day.
+// addLocal adds millis to the local time. If the zone's offset changes in between, it compensates for the change, unless that would lead
+// to another day.
 func (x *calendar) addLocal(millis int64) {
 	l := x.zone.Location
 	local, moved := x.millis+offsetAt(x.millis, l)+millis, x.millis+millis
@@ -309,7 +315,8 @@ func (x *calendar) get(field int) int64 {
 	if x.complete(); checkIndex(cArrayIndex, field, fieldSummerOffset+1) < fieldZoneOffset {
 		return x.fields[field]
 	}
-	// The tz database says whether it is summer time, but not by how much. That is known where it is the usual hour.
+	// The tz database says whether summer time applies, but not by how much it shifts the clocks. So these fields are supported only where
+	// the shift is the usual hour.
 	t, summer := ruled(x.millis, x.zone.Location), int64(0)
 	if start, end := t.ZoneBounds(); t.IsDST() {
 		if summer = 3_600_000; start.Add(-1).IsDST() || end.IsDST() || offsetOf(start.Add(-1)) != offsetOf(t)-3600 || offsetOf(end) != offsetOf(t)-3600 {
@@ -344,7 +351,7 @@ func (x *calendar) bounds(field int) (low, high int64) {
 	return 0, clockFields[field][1] - 1
 }
 
-// countWeeks changes the rule for weeks, and the weeks that were computed by it.
+// countWeeks sets the rule by which weeks are counted, and recomputes the week fields that were derived with the old rule.
 func (x *calendar) countWeeks(r weekRule) {
 	if r.first < 1 || r.first > 7 || r.least < 1 || r.least > 7 {
 		panic(unsupported("weeks that are not within 1 and 7 days"))
@@ -363,7 +370,7 @@ func (x *calendar) countWeeks(r weekRule) {
 	}
 }
 
-// calendarSteps is the work of computing all fields.
+// calendarSteps is the CPU cost, in interpreter steps, that is charged for computing all fields of a Calendar.
 const calendarSteps = 200
 
 func defineCalendar() {

@@ -7,14 +7,17 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// candidate is a method with the types that it has in one call.
+// candidate is a method that a call may refer to, with the parameter and result types that the method has in that call.
 type candidate struct {
 	*method
-	params []*typ // one for each argument
+	// params has one type for each argument of the call.
+	params []*typ
 	result *typ
 	loose  bool
-	spread bool // the last arguments are put into an array
-	rest   *typ // the elements of that array
+	// spread is true if the last arguments are passed as variable arguments, in an array.
+	spread bool
+	// rest is the element type of the array of variable arguments.
+	rest *typ
 }
 
 func (c *compiler) values(list []syntax.Node) (args []*expr, types []*typ) {
@@ -86,7 +89,7 @@ func (c *compiler) creation(n *syntax.New) *expr {
 	return c.invocation(n, f, nil, args)
 }
 
-// choose returns the most specific method for the arguments, or nil. It tries without boxing, then with it, then with
+// choose returns the most specific method for the arguments, or nil. It first tries without boxing, then with boxing, and then with
 // variable arguments. receiver is nil if a constructor's type arguments are to be inferred. Source: JLS 15.12.2.
 func choose(at syntax.Node, all []*method, receiver *typ, typeArgs []*typ, args []*expr) *candidate {
 	for phase := range 3 {
@@ -116,8 +119,8 @@ func (x *candidate) asSpecificAs(y *candidate) bool {
 	return slices.EqualFunc(x.params, y.params, func(a, b *typ) bool { return assignable(&expr{t: a.erased()}, b.erased(), false) })
 }
 
-// instantiate returns f with the type arguments of its receiver, and with its own inferred. It returns nil if the
-// number of arguments does not fit.
+// instantiate fills in the type variables of the method f. The variables of its class come from receiver, and the method's own variables
+// are inferred. It returns nil if the number of arguments does not fit.
 func instantiate(f *method, receiver *typ, typeArgs []*typ, args []*expr, spread bool) *candidate {
 	x := &candidate{method: f, params: slices.Clone(f.params), result: f.result, spread: spread}
 	if fixed := len(f.params) - 1; spread && f.varargs && len(args) >= fixed {
@@ -153,14 +156,17 @@ func instantiate(f *method, receiver *typ, typeArgs []*typ, args []*expr, spread
 	return x
 }
 
-// inference finds the type arguments of a call from its arguments alone. Java also looks at the call's target; loose
-// and open type arguments stand in for that.
+// inference finds the type arguments of a call from the call's arguments alone. Java also considers the type to which the result is
+// assigned. To make up for that, an inferred type argument may later be widened (expr.loose), and an undetermined one fits any type
+// (kOpen).
 type inference struct {
 	bound bindings
-	exact map[string]bool // the variables that are bound for good
+	// exact holds the type variables whose binding is final.
+	exact map[string]bool
 }
 
-// bindNamed binds the free variables in t to the type arguments that a call names, in order. It returns the rest.
+// bindNamed binds the free type variables in t, in order, to the type arguments that the call spells out. It returns the type arguments
+// that are left over.
 func (in *inference) bindNamed(t *typ, given []*typ) []*typ {
 	if t.kind == kVariable && !in.exact[t.name] && len(given) > 0 {
 		in.bound[t.name], in.exact[t.name] = given[0], true
@@ -175,7 +181,8 @@ func (in *inference) bindNamed(t *typ, given []*typ) []*typ {
 	return given
 }
 
-// infer binds the variables in param. exact says that arg is a type argument, which cannot be widened.
+// infer binds the type variables in the parameter type param to match the argument type arg. exact is true if arg is itself a type
+// argument, and so must not be widened.
 func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	switch {
 	case arg.kind == kNull || arg.kind == kOpen:
@@ -199,7 +206,7 @@ func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	}
 }
 
-// invocation compiles the call of a chosen method. of is nil if the call names a class.
+// invocation compiles a call of the method f. The parameter of is the receiver expression. It is nil if the call names a class instead.
 func (c *compiler) invocation(at syntax.Node, f *candidate, of *expr, given []*expr) *expr {
 	c.throws(at, f.throws)
 	c.vet(at, f, given)
@@ -236,7 +243,8 @@ func (c *compiler) invocation(at syntax.Node, f *candidate, of *expr, given []*e
 	return e
 }
 
-// vet refuses a constant pattern that the library would refuse at every call.
+// vet reports a compile error if a call passes a constant pattern, such as a regular expression, that Helenus does not support. The call
+// would otherwise fail each time it runs.
 func (c *compiler) vet(at syntax.Node, f *candidate, args []*expr) {
 	i := slices.Index(f.params, tString)
 	if f.vet == nil || !args[i].constant {

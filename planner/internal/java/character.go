@@ -2,7 +2,7 @@ package java
 
 import "unicode"
 
-// isWhitespace is Character.isWhitespace, which leaves out the spaces that do not break a line.
+// isWhitespace implements Character.isWhitespace, which excludes non-breaking spaces.
 func isWhitespace(r rune) bool {
 	return r >= '\t' && r <= '\r' || r >= 0x1c && r <= ' ' || r > 0xff && r != 0x2007 && r != 0x202f && unicode.Is(unicode.Z, r)
 }
@@ -12,7 +12,7 @@ func isUpperCase(r rune) bool     { return unicode.In(r, unicode.Lu, unicode.Oth
 func isLowerCase(r rune) bool     { return unicode.In(r, unicode.Ll, unicode.Other_Lowercase) }
 func isAlphabetic(r rune) bool    { return unicode.In(r, unicode.L, unicode.Nl, unicode.Other_Alphabetic) }
 
-// digit is Character.digit.
+// digit implements Java's Character.digit.
 func digit(r rune, radix int) int {
 	d := -1
 	switch lower := unicode.ToLower(r); {

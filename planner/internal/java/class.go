@@ -9,21 +9,23 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// driver is the package of the classes that stand for CQL's types.
+// driver is the Java package of the classes that represent CQL values, such as UDTValue.
 const driver = "org.apache.cassandra.cql3.functions.types."
 
-// class is a class or interface of the library. Only name is valid before loadLibrary.
+// class is a class or interface of the built-in Java library. Until loadLibrary has run, only its name may be used.
 type class struct {
 	name, simple       string
 	header             string
 	final, isInterface bool
 	params             []string
 	supers             []*typ
-	ancestors          map[*class]bool // with the class itself
-	raw                *typ
-	primitive          kind // that a box holds
-	methods            map[string][]*method
-	fields             map[string]*expr
+	// ancestors holds all supertypes, and the class itself.
+	ancestors map[*class]bool
+	raw       *typ
+	// primitive is the primitive type that the class boxes, or kVoid.
+	primitive kind
+	methods   map[string][]*method
+	fields    map[string]*expr
 }
 
 // method is a method or, with the name "new", a constructor.
@@ -33,19 +35,20 @@ type method struct {
 	static, varargs bool
 	params          []*typ
 	result          *typ
-	throws          *class // a checked exception, or nil
-	run             builtin
-	// vet, if set, is called at compile time with the first argument, if that is a constant text.
+	// throws is the checked exception that the method declares, or nil.
+	throws *class
+	run    builtin
+	// vet, if not nil, checks a pattern at compile time. It is called with the first String argument, if that argument is a constant.
 	vet func(m *machine, pattern *str)
 }
 
-// builtin implements a method. The receiver, which is never null, is the first of args. Variable arguments are in an
-// array.
+// builtin is the Go implementation of a Java library method. The receiver of an instance method is a[0], and is never null. Variable
+// arguments arrive as one array.
 type builtin func(m *machine, a args) value
 
 var (
 	classes []*class
-	// named has the classes by their full names, and those that need no import by their simple names too.
+	// named maps the full name of each class to the class. A class that needs no import is also listed under its simple name.
 	named = map[string]*class{}
 )
 
@@ -62,13 +65,14 @@ func declare(header string) *class {
 	return c
 }
 
-// imported reports whether a body can use the simple name. Source: JavaSourceUDF.txt.
+// imported reports whether a user function can refer to the class by its simple name. Source: JavaSourceUDF.txt.
 func (c *class) imported() bool {
 	in := strings.TrimSuffix(c.name, c.simple)
 	return in == "java.lang." || in == "java.util." || slices.Contains([]*class{cByteBuffer, cTuple, cUDT, cContext}, c)
 }
 
-// loadLibrary reads the declarations when the first body is compiled, so that they do not slow the start of a node.
+// loadLibrary builds the Java library from its declarations. It runs when the first user function is compiled, so that it does not slow
+// the start of a node.
 var loadLibrary = sync.OnceFunc(func() {
 	for _, c := range classes {
 		if named[c.name] = c; c.imported() {
@@ -171,7 +175,7 @@ func (all methods) vetted(vet func(m *machine, pattern *str)) {
 	}
 }
 
-// generic returns the class with its own variables as type arguments.
+// generic returns the type of the class with its own type variables as arguments, such as List<E>.
 func (c *class) generic() *typ {
 	args := lists.Append(nil, c.params, func(p string) *typ { return &typ{kind: kVariable, name: p} })
 	return c.of(args...)
@@ -182,7 +186,8 @@ func (c *class) constant(name string, t *typ, v value) {
 	c.fields[name] = &expr{t: t, eval: func(*machine) value { return v }, constant: t.kind.isPrimitive(), value: v}
 }
 
-// lookup returns the methods with a name. Those of a class come before those that they override.
+// lookup returns the methods of c with the given name, including inherited ones. An overriding method comes before the method that it
+// overrides.
 func (c *class) lookup(name string) (found []*method) {
 	if name == "new" {
 		return c.methods[name]

@@ -17,7 +17,7 @@ var (
 	cCodecNotFound = declare(driver + "exceptions.CodecNotFoundException : DriverException")
 )
 
-// primitiveKinds holds the kinds of the CQL types that are boxes.
+// primitiveKinds maps a CQL type to the Java primitive type that represents it, if there is one.
 var primitiveKinds = [types.Empty + 1]kind{
 	types.Boolean: kBoolean, types.Tinyint: kByte, types.Smallint: kShort, types.Int: kInt, types.Bigint: kLong, types.Counter: kLong,
 	types.Time: kLong, types.Float: kFloat, types.Double: kDouble,
@@ -58,8 +58,8 @@ func javaClass(t *types.Type) *class {
 	return boxClasses[primitiveKinds[t.Kind]]
 }
 
-// rawTimeuuid stands for a timeuuid in a signature. Cassandra 5.0 passes that as a ByteBuffer, but as a UUID inside of
-// other types.
+// rawTimeuuid replaces the type timeuuid in a function's signature. Cassandra 5.0 passes a plain timeuuid as a ByteBuffer, but a timeuuid
+// inside another type as a UUID.
 var rawTimeuuid = &types.Type{Kind: types.Custom, Class: "org.apache.cassandra.db.marshal.LegacyTimeUUIDType"}
 
 func passedAs(t *types.Type) *types.Type {
@@ -82,7 +82,7 @@ func isNull(t *types.Type, v []byte) bool {
 	return v == nil || len(v) == 0 && (t.EmptyIsNull() || t == rawTimeuuid)
 }
 
-// readPrimitive reads a value of the size of its kind.
+// readPrimitive decodes the big-endian bytes b as a primitive of kind k. b must have the size of that kind.
 func readPrimitive(k kind, b []byte) (n int64) {
 	for _, x := range b {
 		n = n<<8 | int64(x)
@@ -114,7 +114,7 @@ func (m *machine) decodePrimitive(t *types.Type, v []byte) int64 {
 	return readPrimitive(k, v)
 }
 
-// decode returns a new object for a value.
+// decode converts the encoded CQL value v of type t to a Java object.
 func (m *machine) decode(t *types.Type, v []byte) object {
 	c := javaClass(t)
 	switch {
@@ -122,7 +122,8 @@ func (m *machine) decode(t *types.Type, v []byte) object {
 		return nil
 	case c.primitive != kVoid:
 		return m.box(c.primitive, m.decodePrimitive(t, v))
-	case c == cString && len(v) == 0: // Cassandra passes the constant "", and bodies compare with it by ==
+	// Cassandra passes the constant "" for an empty text, and user functions compare with that constant by ==.
+	case c == cString && len(v) == 0:
 		return emptyText
 	case c == cString:
 		return m.text(string(v)).o
@@ -189,7 +190,8 @@ func (m *machine) decodeCollection(t *types.Type, v []byte) object {
 	return m.newList(cArrayList, all)
 }
 
-// encode returns an object as a value of type t. Generic types cannot promise that it is one.
+// encode converts a Java object to an encoded CQL value of type t. It checks the object at run time, because Java's generics do not
+// guarantee that the object has that type.
 func (m *machine) encode(t *types.Type, o object) []byte {
 	if o == nil {
 		return nil

@@ -21,7 +21,7 @@ type collection interface {
 	checkWritable()
 }
 
-// iterator is an Iterator. It throws if its collection is changed by anything else.
+// iterator is a Java Iterator. It throws if its collection is changed other than through the iterator.
 type iterator struct {
 	of      collection
 	hasNext func() bool
@@ -36,11 +36,13 @@ func (it *iterator) held(visit func(object)) int {
 	return 4 * objectBytes
 }
 
-// comparator is one of the few Comparators that exist without classes and lambdas. nil is the natural order.
+// comparator is one of the few Comparators that a user function can obtain without writing a class or a lambda. A nil comparator means the
+// natural order.
 type comparator struct {
 	reversed bool
-	part     func(e *entry) object // nil compares the objects themselves
-	inner    *comparator
+	// part selects the key or the value of a map entry for the comparison. If it is nil, the objects themselves are compared.
+	part  func(e *entry) object
+	inner *comparator
 }
 
 func (*comparator) class() *class { return cComparator }
@@ -64,7 +66,7 @@ func (c *comparator) order(m *machine, a, b object) int {
 	return m.compare(a, b)
 }
 
-// comparator returns an optional Comparator.
+// comparator returns argument i as a Comparator, or nil if that argument is missing or null.
 func (a args) comparator(i int) (c *comparator) {
 	if i < len(a) {
 		c, _ = a[i].o.(*comparator)
@@ -109,7 +111,7 @@ func (m *machine) removeIf(c collection, drop func(object) bool) (changed bool) 
 	return changed
 }
 
-// removeFirst is remove for a collection that has to be searched.
+// removeFirst searches c from its start and removes the first element that equals o. It reports whether it found one.
 func (m *machine) removeFirst(c collection, o object) bool {
 	for it := c.iterate(); it.hasNext(); {
 		if m.equal(o, it.next(m)) {

@@ -82,7 +82,7 @@ func defineCollectionHelpers() {
 	})
 }
 
-// binarySearch probes as Java does, which decides among equal elements.
+// binarySearch probes the same positions as Java's binary search, so that it finds the same element among equal ones.
 func binarySearch(n int, compare func(i int) int) value {
 	low, high := 0, n-1
 	for low <= high {

@@ -7,23 +7,29 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// maxSlots bounds the variables of a body.
+// maxSlots limits the number of variables in a user function.
 const maxSlots = 4096
 
-// compiler checks a body and makes its closures, in one pass. A fault is a panic with a *syntax.Error.
+// compiler type-checks the body of a user function and turns it into Go closures, in one pass. It reports a compile error by panicking
+// with a *syntax.Error.
 type compiler struct {
 	p       *Program
 	visible map[string]*variable
-	scope   []string // the names in visible, oldest first
-	texts   map[string]*str
-	scratch *machine // computes constants
+	// scope lists the names of the visible variables in the order of their declaration.
+	scope []string
+	texts map[string]*str
+	// scratch evaluates constant expressions at compile time.
+	scratch *machine
 
-	// The flow at the point that is being compiled. Source: JLS 14.21 and 16.
+	// reachable and assigned describe the point that is being compiled: whether it can be reached, and which variables are definitely
+	// assigned there. Source: JLS 14.21 and 16.
 	reachable bool
 	assigned  varSet
-	targets   []*target // of break and continue, outermost first
-	thrown    []thrown  // checked exceptions since the innermost try began
-	// weight counts expressions. A loop takes as many steps for each round as it has of them.
+	// targets holds the enclosing statements that a break or continue can refer to, outermost first.
+	targets []*target
+	// thrown lists the checked exceptions that may be thrown since the innermost try began.
+	thrown []thrown
+	// weight counts the compiled expressions. Each iteration of a loop is charged one interpreter step for each expression in the loop.
 	weight int
 }
 
@@ -33,7 +39,8 @@ type variable struct {
 	final bool
 	// constant is set for a final variable with a constant initializer.
 	constant *expr
-	// caught marks the parameter of a catch. Throwing it again throws only rethrows.
+	// caught is true for the parameter of a catch clause. A statement that throws this parameter again can throw only the checked
+	// exceptions in rethrows.
 	caught   bool
 	rethrows []*class
 }
@@ -43,10 +50,10 @@ type thrown struct {
 	at    syntax.Node
 }
 
-// varSet is an immutable set of slots.
+// varSet is an immutable set of variables, each identified by the number of its slot.
 type varSet struct{ bits *big.Int }
 
-// everything is what counts as assigned at a point that is never reached.
+// everything is the set of all variables. At an unreachable point, every variable counts as assigned.
 var everything = varSet{big.NewInt(-1)}
 
 func (s varSet) has(slot int) bool    { return s.bits.Bit(slot) == 1 }
@@ -97,7 +104,7 @@ func (c *compiler) program(body *syntax.Block) *Program {
 	return p
 }
 
-// slot returns a new place for a value.
+// slot reserves room for one more variable or temporary value, and returns its index in machine.slots.
 func (c *compiler) slot(at syntax.Node) int {
 	if c.p.slots++; c.p.slots > maxSlots {
 		missingAt(at, "The body has more than %d variables", maxSlots)
@@ -131,7 +138,7 @@ func namedType(name string) *typ {
 	return nil
 }
 
-// throws notes that an exception may be thrown here.
+// throws records that the code being compiled may throw an exception of the given class. Unchecked exceptions are not recorded.
 func (c *compiler) throws(at syntax.Node, class *class) {
 	if class != nil && !class.extends(cRuntimeException) && !class.extends(cError) {
 		c.thrown = append(c.thrown, thrown{class, at})

@@ -11,7 +11,8 @@ func (e *expr) fits(k kind) bool {
 	return e.constant && e.t.kind.isIntegral() && e.t.kind != kLong && k >= kByte && k <= kChar && narrow(k, e.value.n) == e.value.n
 }
 
-// assignable reports whether e can be passed as a t, with or without boxing. Source: JLS 5.3.
+// assignable reports whether e can be passed to a parameter of type t. Boxing and unboxing are allowed only if boxing is set. Source: JLS
+// 5.3.
 func assignable(e *expr, t *typ, boxing bool) bool {
 	switch from := e.t; {
 	case from.kind.isPrimitive() && t.kind.isPrimitive():
@@ -35,7 +36,7 @@ func (c *compiler) assign(at syntax.Node, e *expr, t *typ) *expr {
 	return c.convert(e, t)
 }
 
-// cast converts e as (t) e does. Source: JLS 5.5.
+// cast compiles the Java cast (t) e. Source: JLS 5.5.
 func (c *compiler) cast(at syntax.Node, e *expr, t *typ) *expr {
 	switch {
 	case assignable(e, t, true) || e.t.kind.isNumeric() && t.kind.isNumeric():
@@ -49,7 +50,8 @@ func (c *compiler) cast(at syntax.Node, e *expr, t *typ) *expr {
 	return nil
 }
 
-// checked makes e throw ClassCastException unless its value has its type. Erasure cannot promise that.
+// checked wraps e in a run-time check that throws ClassCastException if the value does not have the static type of e. Type erasure makes
+// such values possible.
 func checked(e *expr) *expr {
 	t, eval := e.t.erased(), e.eval
 	if t == tObject || !t.isReference() {
@@ -64,7 +66,7 @@ func checked(e *expr) *expr {
 	}}
 }
 
-// convert boxes, unboxes, widens or narrows e. The caller has checked that it may.
+// convert boxes, unboxes, widens or narrows e to type t. The caller has checked that the conversion is allowed.
 func (c *compiler) convert(e *expr, t *typ) *expr {
 	from, to, eval := e.t.kind, t.kind, e.eval
 	switch {
@@ -81,7 +83,7 @@ func (c *compiler) convert(e *expr, t *typ) *expr {
 	return &expr{t: t, eval: eval}
 }
 
-// narrow wraps an integer into the range of a kind.
+// narrow drops the high bits of n, as a Java cast to the integer type k does.
 func narrow(k kind, n int64) int64 {
 	switch k {
 	case kByte:
@@ -99,7 +101,7 @@ func narrow(k kind, n int64) int64 {
 func bitsOf(f float64) int64  { return int64(math.Float64bits(f)) }
 func floatOf(n int64) float64 { return math.Float64frombits(uint64(n)) }
 
-// truncate converts a floating-point number to an integer as Java does: NaN is 0, and the rest saturates.
+// truncate converts a floating-point number to an integer as Java does: NaN becomes 0, and values out of range saturate.
 func truncate(k kind, f float64) int64 {
 	lowest := int64(math.MinInt32)
 	if k == kLong {

@@ -16,7 +16,7 @@ var (
 	cTextStyle = declare("final java.time.format.TextStyle")
 )
 
-// textStyle is a TextStyle, without the forms that stand alone.
+// textStyle is Java's TextStyle, without the STANDALONE variants.
 type textStyle int
 
 const (
@@ -25,10 +25,11 @@ const (
 	narrowText
 )
 
-// isRoot reports whether an optional Locale is Locale.ROOT. All others that a body has are English.
+// isRoot reports whether argument i is given and is Locale.ROOT. All other locales that a user function can use are English.
 func (a args) isRoot(i int) bool { return i < len(a) && as[*enum](a[i].o).name == "" }
 
-// fieldNames returns the names of a field's values, from its lowest on. The root locale has only short ones.
+// fieldNames returns the names of a field's values, such as the names of the months, beginning with the lowest value. Locale.ROOT has only
+// short names.
 func fieldNames(f *timeField, style textStyle, root bool) []string {
 	switch {
 	case f == fieldOfHalfDay:
@@ -61,7 +62,7 @@ type cyclic struct {
 	number int64
 }
 
-// cycle holds the constants of such an enum.
+// cycle holds the constants of the enum DayOfWeek or Month.
 type cycle []*cyclic
 
 var weekCycle, monthCycle = newCycle(cDayOfWeek, fieldOfWeekday), newCycle(cMonth, fieldOfMonth)
@@ -100,7 +101,7 @@ func (x *cyclic) adjust(t time.Time) time.Time {
 	return t.AddDate(0, 0, int(x.number-x.field.get(t)))
 }
 
-// adjuster is one of TemporalAdjusters. days returns how far it moves a date.
+// adjuster is one of the adjusters of the class TemporalAdjusters. Its function days returns by how many days a date is moved.
 type adjuster struct{ days func(t time.Time) int }
 
 func (*adjuster) class() *class                  { return cAdjuster }
@@ -164,7 +165,8 @@ func defineCyclics() {
 		x := ref(&adjuster{days})
 		cAdjusters.def("static TemporalAdjuster "+name+"()", func(*machine, args) value { return x })
 	}
-	// Each of these finds a weekday among seven days. The functions return how far away the first of those days is.
+	// Each of these adjusters finds a weekday within a window of seven days. The function in the map returns the distance in days from t
+	// to the start of that window.
 	for name, first := range map[string]func(t time.Time) int{
 		"next": func(time.Time) int { return 1 }, "nextOrSame": func(time.Time) int { return 0 }, "previous": func(time.Time) int { return -7 },
 		"previousOrSame": func(time.Time) int { return -6 }, "firstInMonth": func(t time.Time) int { return 1 - t.Day() },

@@ -39,7 +39,7 @@ func (d *date) text(m *machine) units {
 	return (&dateFormat{pattern: ascii("EEE MMM dd HH:mm:ss zzz y"), zone: utc}).format(m, d.millis)
 }
 
-// zone is a TimeZone or a ZoneId. The default zone is UTC on every node, so that all give the same results.
+// zone is a TimeZone or a ZoneId. The default zone is UTC on every node, so that all nodes compute the same results.
 type zone struct {
 	of *class
 	id string
@@ -55,10 +55,11 @@ var (
 	zoneForms = sync.OnceValues(func() (offset, region *regexp.Regexp) {
 		return regexp.MustCompile(`^(?:GMT|UTC)?([+-])(\d\d?)(?::?(\d\d))?$`), regexp.MustCompile(`^(?:[A-Z][A-Za-z]+(?:/[\w+-]+)+|UTC|GMT|CET|EET|WET|EST)$`)
 	})
-	regions sync.Map // *time.Location by name
+	// regions caches each loaded *time.Location by its name.
+	regions sync.Map
 )
 
-// location returns a zone by its name or its offset, or nil.
+// location returns the time zone that name gives as a region or as an offset, or nil if the zone is unknown.
 func (m *machine) location(name string) *time.Location {
 	m.step(200 + 8*len(name))
 	offset, region := zoneForms()
@@ -84,17 +85,19 @@ func (m *machine) location(name string) *time.Location {
 	return l
 }
 
-// civil is a moment in the calendar of java.util, which is Julian before 15 October 1582. month counts from 0, and the
-// year before 1 is 0. Values out of range carry over.
+// civil is a date and time in the calendar of java.util, which is Julian before 15 October 1582. Months count from 0, and year 0 is 1 BC.
+// A value that is out of range carries over into the next larger unit.
 type civil struct {
 	year, month, day int64
-	millis           int64 // of the day
+	// millis is the time since midnight.
+	millis int64
 }
 
 // firstGregorianDay is 15 October 1582, in days since 1970.
 const firstGregorianDay = -141427
 
-// ruled returns a time with the offset that a TimeZone has at a moment. Before 1900 that is today's standard time.
+// ruled returns a time that has the UTC offset which Java's TimeZone uses at the instant millis. For instants before 1900, Java uses the
+// offset of today's standard time.
 func ruled(millis int64, l *time.Location) time.Time {
 	const year1900 = -2_208_988_800_000
 	if millis >= year1900 {
@@ -118,7 +121,9 @@ func civilOf(millis int64, in *time.Location) civil {
 	days := floorDiv(millis, dayMillis) + floorDiv(local, dayMillis)
 	c := civil{millis: floorMod(local, dayMillis)}
 	shift := int64(0)
-	if days < firstGregorianDay { // Julian years repeat every four, and 1968 to 1971 have the same days
+	// The Julian calendar repeats every four years. So the date is shifted into the years 1968 to 1971, whose leap days are the same in
+	// both calendars.
+	if days < firstGregorianDay {
 		shift = floorDiv(days+718, 1461)
 		days -= 1461*shift + 13
 	}
@@ -140,15 +145,15 @@ func (c civil) days() int64 {
 	return gregorian(year-4*shift) + 1461*shift + 13
 }
 
-// weekday counts from 0 for Sunday.
+// weekday returns the day of the week, with 0 for Sunday.
 func (c civil) weekday() int64 { return floorMod(c.days()+4, 7) }
 func (c civil) yearDay() int64 { return c.days() - civil{year: c.year, day: 1}.days() + 1 }
 
-// yearOfEra counts backward before the year 1.
+// yearOfEra returns the year within its era. The years BC count backward from 1.
 func (c civil) yearOfEra() int64 { return max(c.year, 1-c.year) }
 
-// fromLocal returns the moment at which the clocks of a zone show some milliseconds since 1970. When the clocks change, the
-// time is taken as standard time.
+// fromLocal converts a local time in zone l to an instant. Both are in milliseconds since 1970. A local time that a change of the clocks
+// skips or repeats is taken as standard time.
 func fromLocal(local int64, l *time.Location) int64 {
 	if after := offsetAt(local+dayMillis, l); offsetAt(local-after, l) == after {
 		return local - after
@@ -213,7 +218,8 @@ func defineDates() {
 	c.def("int getDay()", func(_ *machine, a args) value { return integer(a[0].o.(*day).time().Day()) })
 }
 
-// timeZone refuses what it does not know. Java would take GMT, but it knows more names.
+// timeZone implements TimeZone.getTimeZone. It refuses an unknown name. Java falls back to GMT, but that could be wrong here, because Java
+// knows more names.
 func (m *machine) timeZone(name *str) *zone {
 	id := m.goText(name.u)
 	l := m.location(id)

@@ -18,13 +18,15 @@ type dateFormat struct {
 	pattern units
 	zone    *zone
 	strict  bool
-	root    bool // its locale is Locale.ROOT
+	// root is true if the format's locale is Locale.ROOT.
+	root bool
 }
 
 func (*dateFormat) class() *class           { return cSimpleDateFormat }
 func (f *dateFormat) held(func(object)) int { return 4*objectBytes + 2*len(f.pattern) }
 
-// datePart is a run of count letters, or with count 0 a character that stands for itself.
+// datePart is one element of a SimpleDateFormat pattern: a pattern letter that is repeated count times, or a literal character if count is
+// 0.
 type datePart struct {
 	letter uint16
 	count  int
@@ -57,7 +59,7 @@ func (m *machine) dateParts(pattern units) (parts []datePart) {
 	return parts
 }
 
-// dateLetters are the letters of a pattern that stand for fields, and dateLetterFields are those fields.
+// dateLetters lists the pattern letters that stand for Calendar fields. dateLetterFields has the field of each letter at the same index.
 const dateLetters = "GyYMLwWdDEuFaHkKhmsS"
 
 var dateLetterFields = [len(dateLetters)]int{
@@ -69,7 +71,7 @@ func (p datePart) field() int {
 	return dateLetterFields[strings.IndexByte(dateLetters, byte(p.letter))]
 }
 
-// names returns the words for the values of a part that is no number, from the lowest on.
+// names returns the words that a textual pattern element can show, such as the names of the months, beginning with the lowest value.
 func (p datePart) names(style textStyle, root bool) []string {
 	switch {
 	case p.letter == 'G' && root:
@@ -91,7 +93,7 @@ func (p datePart) isNumber() bool {
 	return p.count > 0 && !strings.ContainsRune("GaEzZX", rune(p.letter)) && (p.count <= 2 || p.field() != fieldMonth)
 }
 
-// of returns the number that a part shows, or the index of its name.
+// of returns the number that the pattern element p shows for the date c. If p shows a word, the result is the word's index in p.names.
 func (p datePart) of(c civil) int64 {
 	switch v := c.field(p.field(), americanWeeks); p.letter {
 	case 'Y':
@@ -146,7 +148,7 @@ func (f *dateFormat) zoneText(p datePart, t time.Time) string {
 	return (&timePart{least: 2, most: 2}).offsetText(offsetOf(t) / 60 * 60)
 }
 
-// dateReader reads the parts of a date from a text into a calendar.
+// dateReader parses a text with a SimpleDateFormat, and sets the parsed fields in a calendar.
 type dateReader struct {
 	*dateFormat
 	rest string
@@ -163,7 +165,7 @@ func (r *dateReader) word(w string) bool {
 	return ok
 }
 
-// number reads up to width characters.
+// number parses an integer of up to width characters. The returned length is 0 if there is no number.
 func (r *dateReader) number(width int) (n int64, length int) {
 	for length < min(width, len(r.rest)) && (r.rest[length] >= '0' && r.rest[length] <= '9' || length == 0 && r.rest[0] == '-') {
 		length++
@@ -175,7 +177,8 @@ func (r *dateReader) number(width int) (n int64, length int) {
 	return narrow(kInt, n), length
 }
 
-// read reads a part. abuts says that a number follows without anything between.
+// read parses the text for one pattern element, and reports whether it matched. abuts is true if another number follows without a
+// separator.
 func (r *dateReader) read(p datePart, abuts bool) bool {
 	if p.count == 0 {
 		rest, ok := strings.CutPrefix(r.rest, string(rune(p.letter)))
@@ -193,7 +196,8 @@ func (r *dateReader) read(p datePart, abuts bool) bool {
 	}
 	width := len(r.rest)
 	if r.rest = strings.TrimLeft(r.rest, " \t"); p.isZone() {
-		if len(r.rest) < width && p.letter != 'X' && r.rest >= "A" { // Java then overlooks the offset of GMT+01:00
+		// After extra blanks, Java overlooks the offset in a zone such as GMT+01:00, so that case is refused.
+		if len(r.rest) < width && p.letter != 'X' && r.rest >= "A" {
 			panic(unsupported("parsing more blanks before the name of a time zone"))
 		}
 		return r.readZone(p)
@@ -206,7 +210,8 @@ func (r *dateReader) read(p datePart, abuts bool) bool {
 	n, length := r.number(width)
 	switch dial := clockFields[p.field()][1]; p.letter {
 	case 'y', 'Y':
-		if r.byWeeks = p.letter == 'Y'; p.count <= 2 && length == 2 && n >= 0 { // the century is that from 80 years ago on
+		// A two-digit year lies within the hundred years that began 80 years ago.
+		if r.byWeeks = p.letter == 'Y'; p.count <= 2 && length == 2 && n >= 0 {
 			first := int64(time.Now().Year() - 80)
 			n = first + floorMod(n-first, 100)
 		}
@@ -284,7 +289,8 @@ func (f *dateFormat) parse(m *machine, text units) int64 {
 	return x.millis
 }
 
-// applyWeekYear takes the date from the year, the week and the weekday. Java ignores a month and a day beside those.
+// applyWeekYear computes the date from the week-based year, the week and the weekday. Java then ignores any month and day that were also
+// parsed.
 func (r *dateReader) applyWeekYear() {
 	x := &r.into
 	year, weekday := x.fields[fieldYear], x.or(fieldWeekday, 1)

@@ -2,10 +2,10 @@ package java
 
 import "math"
 
-// Go's elementary functions can be off by several units in the last place: Log10(1000) is below 3. Java's are within
-// one, and nearly always the nearest double. So they are computed here with twice the precision and then rounded.
+// Go's elementary functions can be off by several units in the last place: Log10(1000) is below 3. Java's functions are within one unit,
+// and nearly always return the nearest double. So this file computes them with twice the precision, and then rounds the result.
 
-// wide is the unevaluated sum of two doubles, of which hi is the rounded value.
+// wide is a number with twice the precision of a double. Its value is hi + lo, and hi is that value rounded to a double.
 type wide struct{ hi, lo float64 }
 
 var (
@@ -30,7 +30,8 @@ func (a wide) neg() wide       { return wide{-a.hi, -a.lo} }
 func (a wide) sub(b wide) wide { return a.add(b.neg()) }
 
 func (a wide) mul(b wide) wide {
-	p := float64(a.hi * b.hi) // the conversion keeps the compiler from fusing it
+	// The explicit conversion keeps the Go compiler from fusing this product with a later addition.
+	p := float64(a.hi * b.hi)
 	return exactSum(p, math.FMA(a.hi, b.hi, -p)+(a.hi*b.lo+a.lo*b.hi))
 }
 
@@ -44,7 +45,8 @@ func (a wide) sqrt() wide {
 	return exactSum(r.hi, a.sub(r.mul(r)).hi/(2*r.hi))
 }
 
-// series sums first and the terms that next makes, until they no longer matter.
+// series sums a power series. It begins with the term first, and adds the terms that next computes until they are too small to change the
+// sum.
 func series(first wide, next func(term wide, n float64) (carried, added wide)) wide {
 	sum := first
 	for n, term := 1.0, first; ; n++ {
@@ -56,7 +58,7 @@ func series(first wide, next func(term wide, n float64) (carried, added wide)) w
 	}
 }
 
-// expm1 needs |a| below 700.
+// expm1 returns e^a - 1. |a| must be below 700.
 func (a wide) expm1() wide {
 	if math.Abs(a.hi) > 0.5 {
 		return a.exp().sub(wideOne)
@@ -70,7 +72,7 @@ func (a wide) exp() wide {
 	return wide{math.Ldexp(r.hi, int(k)), math.Ldexp(r.lo, int(k))}
 }
 
-// log needs a positive, finite a.
+// log returns the natural logarithm of a, which must be positive and finite.
 func (a wide) log() wide {
 	f, k := math.Frexp(a.hi)
 	if f < math.Sqrt2/2 {
@@ -83,7 +85,7 @@ func (a wide) log() wide {
 	return half.add(half).add(wideLn2.mul(wide{hi: float64(k)}))
 }
 
-// sincos needs |x| below 1e15.
+// sincos returns the sine and the cosine of x. |x| must be below 1e15.
 func sincos(x float64) (sin, cos wide) {
 	k, r := math.Round(x/(math.Pi/2)), wide{hi: x}
 	for _, part := range []float64{1.5707963267948966, 6.123233995736766e-17, -1.4973849048591698e-33} {
@@ -104,10 +106,10 @@ func angle(y, x wide) float64 {
 	return t + y.mul(cos).sub(x.mul(sin)).hi/(x.hi*cos.hi+y.hi*sin.hi)
 }
 
-// moderate reports whether products of x neither overflow nor lose digits.
+// moderate reports whether x can be multiplied by a number of similar size without overflow or underflow.
 func moderate(x float64) bool { return math.Abs(x) > 1e-140 && math.Abs(x) < 1e140 }
 
-// elementary returns Math's functions of one argument. Go's serve for the special cases.
+// elementary returns the one-argument functions of java.lang.Math by name. Special and extreme arguments are passed to Go's own functions.
 func elementary() map[string]func(float64) float64 {
 	within := func(low, high float64, rough func(float64) float64, fine func(x wide) float64) func(float64) float64 {
 		return func(x float64) float64 {
@@ -120,8 +122,9 @@ func elementary() map[string]func(float64) float64 {
 	inf := math.Inf(1)
 	leg := func(x wide) wide { return wideOne.sub(x.mul(x)).sqrt() }
 	return map[string]func(float64) float64{
-		"exp":   within(-708, 709.7, math.Exp, func(x wide) float64 { return x.exp().hi }),
-		"expm1": math.Expm1, // Go and Java have the same algorithms for these three
+		"exp": within(-708, 709.7, math.Exp, func(x wide) float64 { return x.exp().hi }),
+		// Go and Java use the same algorithms for expm1, log1p and cbrt.
+		"expm1": math.Expm1,
 		"log1p": math.Log1p,
 		"cbrt":  math.Cbrt,
 		"log":   within(0, inf, math.Log, func(x wide) float64 { return x.log().hi }),

@@ -13,12 +13,14 @@ import (
 type expr struct {
 	t    *typ
 	eval code
-	// constant says that it is a constant expression with the given value. Source: JLS 15.28.
+	// constant is true for a constant expression, whose result is in the field value. Source: JLS 15.28.
 	constant bool
 	value    value
-	// loose says that its type arguments were inferred, so that its target may widen them.
+	// loose is true if the type arguments of t were inferred. They may then be widened to fit the type to which the expression is
+	// assigned.
 	loose bool
-	// ifTrue and ifFalse are the variables that are assigned after a condition. They are unset for other expressions.
+	// ifTrue and ifFalse are the variables that are definitely assigned after a condition has yielded true or false. They are unset for
+	// expressions that are not conditions.
 	ifTrue, ifFalse varSet
 }
 
@@ -29,7 +31,7 @@ func constant(t *typ, v value) *expr {
 // maxConstant is the length of the longest constant text in a class file.
 const maxConstant = 65535
 
-// fold computes e now if all its operands are constants, unless that fails.
+// fold evaluates e at compile time if all its operands are constants. It returns e unchanged if the evaluation fails.
 func (c *compiler) fold(e *expr, operands ...*expr) *expr {
 	length := 0
 	for _, x := range operands {
@@ -50,14 +52,14 @@ func (c *compiler) fold(e *expr, operands ...*expr) *expr {
 	return constant(e.t, v)
 }
 
-// rehearse runs a function at compile time, and returns its panic.
+// rehearse runs f at compile time. It returns the value with which f panicked, or nil.
 func (c *compiler) rehearse(f func(m *machine)) (failure any) {
 	defer func() { failure = recover() }()
 	f(c.scratch)
 	return nil
 }
 
-// intern makes equal constants the same object, as == shows.
+// intern returns one shared object for all equal String constants, because Java's == is true for such constants.
 func (c *compiler) intern(s *str) *str {
 	key := make([]byte, 0, 2*len(s.u))
 	for _, u := range s.u {
@@ -153,7 +155,8 @@ func (c *compiler) expr(n syntax.Node) *expr {
 	return nil
 }
 
-// literal compiles a literal. negated says that a minus stands before it, which the lowest int and long need.
+// literal compiles a literal. negated is true if a minus precedes it. The digits of the lowest int and the lowest long are valid only
+// after a minus.
 func (c *compiler) literal(n *syntax.Literal, negated bool) *expr {
 	text := strings.ReplaceAll(strings.ToLower(n.Text), "_", "")
 	switch n.Kind {
@@ -210,7 +213,7 @@ func slotExpr(t *typ, slot int) *expr {
 	return &expr{t: t, eval: func(m *machine) value { return m.slots[slot] }}
 }
 
-// qualifier compiles what stands before a dot. It is a class or an expression.
+// qualifier compiles the code before a dot. It returns either the class that the code names, or an expression.
 func (c *compiler) qualifier(n syntax.Node) (*class, *expr) {
 	name, root := "", n
 	for f, ok := root.(*syntax.Field); ok; f, ok = root.(*syntax.Field) {
@@ -264,7 +267,7 @@ func (c *compiler) instanceOf(n *syntax.InstanceOf) *expr {
 	return &expr{t: tBoolean, eval: func(m *machine) value { return boolean(isInstance(of.eval(m).o, t)) }}
 }
 
-// reifiable reports whether erasure takes nothing from t.
+// reifiable reports whether t is fully known at run time, so that type erasure loses nothing of it.
 func (t *typ) reifiable() bool {
 	if slices.ContainsFunc(t.args, func(a *typ) bool { return a.kind != kWildcard || a.elem != tObject }) {
 		return false

@@ -24,11 +24,13 @@ var (
 	cFormatFlagsForKind = declare("java.util.FormatFlagsConversionMismatchException : IllegalFormatException")
 )
 
-// specifier is a part of a format: a text, and the conversion after it, if any. Source: java.util.Formatter.
+// specifier is a piece of a String.format pattern: literal text, and the conversion such as %5d that follows the text, if any. Source:
+// java.util.Formatter.
 type specifier struct {
-	before           units
-	written, flags   string
-	index            int // from 1; 0 for the next argument
+	before         units
+	written, flags string
+	// index is the position of the argument, counted from 1. 0 means the next argument.
+	index            int
 	width, precision int // -1 if not given
 	conversion       byte
 }
@@ -200,7 +202,8 @@ func (s *specifier) floating(m *machine, f float64) units {
 	case math.IsInf(f, 0):
 		return plain.signed(m, f < 0, "", "Infinity", "")
 	}
-	return s.fraction(m, m.decimalOfDouble(f), math.Signbit(f)) // Java rounds the digits that it prints, not the exact value
+	// Java rounds the digits of Double.toString, and not the exact binary value.
+	return s.fraction(m, m.decimalOfDouble(f), math.Signbit(f))
 }
 
 func (s *specifier) fraction(m *machine, d *decimal, negative bool) units {
@@ -224,7 +227,7 @@ func (s *specifier) fraction(m *machine, d *decimal, negative bool) units {
 	return s.signed(m, negative, "", whole, fraction+exponent)
 }
 
-// signed puts a number together, with its sign, groups of digits and leading zeros.
+// signed assembles a formatted number. It adds the sign, the thousands separators and the leading zeros that the flags ask for.
 func (s *specifier) signed(m *machine, negative bool, prefix, whole, rest string) units {
 	switch {
 	case negative && s.has("("):

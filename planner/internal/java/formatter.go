@@ -13,10 +13,14 @@ var cFormatter = declare("final java.time.format.DateTimeFormatter")
 // formatter is a DateTimeFormatter. It is immutable. timepattern.go makes its parts, and timeparse.go parses with them.
 type formatter struct {
 	parts []timePart
-	size  int   // bytes of the parts
-	zone  *zone // of withZone, or nil
-	root  bool  // its locale is Locale.ROOT
-	// iso marks the constants. They parse letters in either case, and take no 30 February for the last day of the month.
+	// size is the memory that parts takes, in bytes.
+	size int
+	// zone is the zone that was set by withZone, or nil.
+	zone *zone
+	// root is true if the formatter's locale is Locale.ROOT.
+	root bool
+	// iso is true for the predefined formatters, such as ISO_LOCAL_DATE. They parse letters in either case. They reject a date such as 30
+	// February, which other formatters read as the last day of the month.
 	iso bool
 }
 
@@ -50,13 +54,14 @@ var (
 	).parts})
 )
 
-// printing is one call of format.
+// printing is the state of one call of DateTimeFormatter.format.
 type printing struct {
 	*formatter
 	m    *machine
 	what temporal
-	in   *zone // nil if there is at most an offset
-	out  units
+	// in is the time zone to print. It is nil if the value has no zone, or only an offset.
+	in  *zone
+	out units
 }
 
 func (f *formatter) format(m *machine, what temporal) value {
@@ -76,7 +81,8 @@ func (f *formatter) format(m *machine, what temporal) value {
 	return m.finish(p.out)
 }
 
-// print returns the first part for which there is no value, or nil.
+// print appends the formatted parts to p.out. If the value lacks a field that a part needs, print stops and returns that part. Otherwise
+// it returns nil.
 func (p *printing) print(parts []timePart) (missing *timePart) {
 	for i := range parts {
 		part := &parts[i]

@@ -14,29 +14,35 @@ var (
 type access uint8
 
 const (
-	writable   access = iota
-	fixedSize         // elements can be replaced
-	unchanging        // it refuses only what would change it
+	writable access = iota
+	// A fixedSize collection lets its elements be replaced, but not added or removed.
+	fixedSize
+	// An unchanging collection throws only for calls that would really change it.
+	unchanging
 	readOnly
 )
 
-// list is a List. A view has a parent, and no items of its own.
+// list is a Java List. A view of another list, such as a sublist, has that list as its parent and holds no items itself.
 type list struct {
 	of     *class
 	access access
 	items  []object
-	// changes counts the changes of its size. In a sublist it is the count of the root that the sublist knows of.
+	// changes counts how often the list's size has changed, like Java's modCount. A sublist holds the last count that it has seen in the
+	// underlying list.
 	changes int
-	// singleton is set for Collections.singletonList, the only unchanging list whose sort leaves an element alone.
+	// singleton is true for Collections.singletonList. Unlike other unmodifiable lists with an element, that list can be sorted without an
+	// exception.
 	singleton bool
 
-	parent    *list
-	offset, n int  // of a sublist
+	parent *list
+	// offset and n are the start of a sublist in its parent, and the sublist's length.
+	offset, n int
 	whole     bool // the view shows all of its parent
-	depth     int  // the number of parents
+	// depth is the length of the chain of parents.
+	depth int
 }
 
-// maxViews bounds the chain of a view's parents.
+// maxViews limits how deeply views of lists, such as sublists, can be nested.
 const maxViews = 64
 
 func (m *machine) newList(c *class, items []object) *list {
@@ -79,7 +85,7 @@ func (l *list) elements() []object {
 	return l.parent.elements()[l.offset : l.offset+l.n]
 }
 
-// settable returns the elements for replacing them.
+// settable returns the list's elements so that the caller can replace them. It throws if the list is unmodifiable.
 func (l *list) settable() []object {
 	if l.access >= unchanging {
 		throw(cUnsupported, "")
@@ -87,7 +93,7 @@ func (l *list) settable() []object {
 	return l.elements()
 }
 
-// splice replaces a range by other elements.
+// splice replaces the elements in the range [from, to) with the given elements.
 func (l *list) splice(m *machine, from, to int, by ...object) {
 	l.checkWritable()
 	if m.step(1 + (len(by)+l.size()-to)/8); l.parent == nil {
@@ -162,7 +168,8 @@ func (l *list) iterate() *iterator {
 	}
 }
 
-// position checks an index. beyond is 1 if the end is one too.
+// position returns the index i, or throws if i is out of range. beyond is 1 if the position after the last element is allowed too, and
+// otherwise 0.
 func (l *list) position(i, beyond int) int {
 	if l.root().access == fixedSize && l.parent == nil {
 		return checkIndex(cArrayIndex, i, l.size()+beyond)
@@ -171,7 +178,8 @@ func (l *list) position(i, beyond int) int {
 }
 
 func (l *list) removeAt(m *machine, i int) value {
-	if l.parent == nil || l.whole { // a sublist checks the index first
+	// Java checks first that the list is writable, except in a sublist, which checks the index first.
+	if l.parent == nil || l.whole {
 		l.checkWritable()
 	}
 	old := l.elements()[l.position(i, 0)]
@@ -184,7 +192,7 @@ func (l *list) insert(m *machine, i int, all ...object) {
 	l.splice(m, l.position(i, 1), i, all...)
 }
 
-// noNulls returns a copy of some elements, none of which may be null.
+// noNulls returns a copy of the given elements. It throws NullPointerException if one of them is null.
 func (m *machine) noNulls(all []object) []object {
 	if slices.Contains(all, nil) {
 		throw(cNullPointer, "")
@@ -250,7 +258,8 @@ func defineLists() {
 		if l.access != unchanging || l.size() > 0 && !l.singleton {
 			m.sort(l.settable(), a.comparator(1))
 		}
-		if l.of == cArrayList { // its iterators notice that
+		// As in Java, sorting an ArrayList invalidates its iterators.
+		if l.of == cArrayList {
 			l.changes++
 		}
 		return value{}

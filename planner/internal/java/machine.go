@@ -12,35 +12,36 @@ import (
 )
 
 const (
-	// stepsPerPause is the number of steps between two looks at the clock. A step takes about 10 ns.
+	// stepsPerPause is the number of interpreter steps between two checks of the time limit. A step is a unit of work of about 10 ns.
 	stepsPerPause = 20_000
-	// maxHeap bounds the memory of a call or an aggregation. The first freeHeap bytes are already charged with the plan.
+	// maxHeap limits the memory of a call or an aggregation, in bytes. The first freeHeap bytes are not charged to the request again,
+	// because the statement's plan already includes them.
 	maxHeap, freeHeap = 64 << 20, 4 << 10
-	// minGarbage is how much must have been allocated before the live objects are measured again.
+	// minGarbage is the minimum number of bytes that must be allocated before the live objects are measured again.
 	minGarbage = 256 << 10
 	// maxNesting bounds the recursion into objects, which may contain themselves.
 	maxNesting = 2000
-	// The sizes of an object without its content, and of a reference to one.
+	// objectBytes is the size that is charged for an object without its content, and refBytes is the size of a reference.
 	objectBytes, refBytes = 48, 16
 )
 
-// value is a Java value. An object is in o. A boolean or an integer is in n, and so are the bits of a float64 for both
-// float and double.
+// value is a Java value. The field o holds an object, and the field n holds a boolean or an integer. For both float and double, n holds
+// the bits of a float64.
 type value struct {
 	n int64
 	o object
 }
 
-// code computes an expression. An exception is a panic with a *throwable.
+// code is a closure that evaluates a Java expression. It throws a Java exception by panicking with a *throwable.
 type code func(m *machine) value
 
-// abort is the panic that ends a call. A body cannot catch it.
+// abort is the panic value that ends a call with an error. The Java code cannot catch it.
 type abort struct{ err error }
 
-// unsupported is the panic of a library method for a pattern that is valid in Java, but outside of the subset.
+// unsupported is the panic value of a library method whose argument, such as a pattern, is valid in Java but not supported by Helenus.
 type unsupported string
 
-// machine is the state of one call, or of the calls of one aggregation.
+// machine is the interpreter's state for one call of a user function, or for all calls of one aggregation.
 type machine struct {
 	host    *Host
 	program *Program
@@ -49,11 +50,13 @@ type machine struct {
 	result  value
 	depth   int
 
-	steps         int // left until the next pause
+	// steps is the work that may still be done before the next call of pause.
+	steps         int
 	began, resume time.Time
 	ran           time.Duration
 
-	// used is the size of the objects that were live when they were last measured, and of all that were made since.
+	// used estimates the memory in use, in bytes. It is the sum of live, the size of the live objects at the last measurement, and of all
+	// allocations since then. paid is the amount that has been charged to the request.
 	used, live, paid int
 	tab              ram.Tab
 }
@@ -64,7 +67,7 @@ func (m *machine) begin(h *Host, p *Program) {
 	clear(m.slots)
 }
 
-// release forgets all objects and gives their memory back.
+// release drops all Java objects and returns their memory to the request's budget.
 func (m *machine) release() {
 	if m.paid > 0 {
 		m.tab.Close()
@@ -74,7 +77,7 @@ func (m *machine) release() {
 	*m = machine{slots: m.slots[:0], stack: m.stack[:0]}
 }
 
-// load decodes arguments, of which the first has the given position.
+// load decodes the encoded arguments into the function's parameters. args[0] goes to the parameter with the index first.
 func (m *machine) load(args [][]byte, first int) {
 	for i, v := range args {
 		t := m.program.Args[first+i]
@@ -86,7 +89,7 @@ func (m *machine) load(args [][]byte, first int) {
 	}
 }
 
-// pass sets an argument.
+// pass sets parameter i of the function to the object o, and unboxes o if the parameter is a primitive.
 func (m *machine) pass(i int, o object) {
 	if m.program.params[i].kind.isPrimitive() {
 		m.slots[i].n = o.(*box).n
@@ -104,7 +107,7 @@ func (m *machine) run() object {
 	return m.result.o
 }
 
-// end, if deferred, ends a call and turns its panics into errors.
+// end finishes a call and turns a panic of the call into an error. It must be deferred.
 func (m *machine) end(err *error) {
 	m.host.steps = stepsPerPause - m.steps + 10
 	switch r := recover().(type) {
@@ -120,14 +123,15 @@ func (m *machine) end(err *error) {
 	}
 }
 
-// step counts work.
+// step accounts for n units of work, each about 10 ns long. It calls pause after every stepsPerPause units.
 func (m *machine) step(n int) {
 	if m.steps -= n; m.steps < 0 {
 		m.pause()
 	}
 }
 
-// pause lets other work go first, and ends a call that has run too long. So most calls never read the clock.
+// pause yields to other goroutines, and aborts a call that has run too long. The time limit is checked only here, so most calls never read
+// the clock.
 func (m *machine) pause() {
 	m.steps = stepsPerPause
 	now := time.Now()
@@ -140,7 +144,8 @@ func (m *machine) pause() {
 	}
 	if m.host.Pause != nil {
 		if err := m.host.Pause(m.ran); err != nil {
-			if limit := m.host.Limit; limit > 0 && time.Since(m.began) > limit { // this call has used up the statement's time
+			// If this call alone has used up the statement's time, the error is the function's timeout.
+			if limit := m.host.Limit; limit > 0 && time.Since(m.began) > limit {
 				err = ErrTimeout
 			}
 			panic(abort{err})
@@ -165,7 +170,7 @@ var (
 	errStack = &Exception{"java.lang.StackOverflowError"}
 )
 
-// alloc counts bytes before they are allocated.
+// alloc charges n bytes to the call's memory. The caller calls it before allocating them.
 func (m *machine) alloc(n int) {
 	if m.used += n; m.used > m.paid+freeHeap {
 		m.pay()
@@ -183,13 +188,15 @@ func (m *machine) pay() {
 	m.paid = min(m.used+m.used/8, maxHeap)
 	if err := m.tab.Fit(m.paid); err != nil {
 		if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeInvalid {
-			err = errHeap // the request can never have that much
+			// The request can never get that much memory.
+			err = errHeap
 		}
 		panic(abort{err})
 	}
 }
 
-// tidy stops counting garbage. Call it between statements, when the variables lead to all live objects.
+// tidy measures the live objects again if much has been allocated, so that garbage no longer counts against the memory limit. Call it only
+// between statements, when all live objects are reachable from the variables.
 func (m *machine) tidy() {
 	if m.used > m.live+m.live/2+minGarbage {
 		m.measure()
@@ -198,7 +205,7 @@ func (m *machine) tidy() {
 
 // holder is an object whose size varies.
 type holder interface {
-	// held visits the objects that it refers to, and returns its own size.
+	// held calls visit for each object that the holder refers to, and returns the holder's own size in bytes.
 	held(visit func(object)) int
 }
 
@@ -229,6 +236,7 @@ func (m *machine) measure() {
 		waiting = waiting[:len(waiting)-1]
 		live += h.held(visit)
 	}
-	m.used = min(m.used, live) // a small object is counted for each reference to it
+	// The measurement can be too high, because it counts a small object once for each reference to it.
+	m.used = min(m.used, live)
 	m.live = m.used
 }

@@ -37,7 +37,8 @@ type tableView struct {
 type part uint8
 
 const (
-	ownKeys part = iota // of a set, which can add to them
+	// ownKeys marks a Set of its own. Unlike the key set of a map, it allows adding elements.
+	ownKeys part = iota
 	mapKeys
 	mapValues
 	mapEntries
@@ -67,7 +68,7 @@ func (x *mapping) checkWritable() {
 	}
 }
 
-// checkChange throws unless an entry may be changed. It is nil if the operation turns out to change none.
+// checkChange throws unless the map allows a change of the entry e. e is nil if the operation would change no entry.
 func (x *mapping) checkChange(e *entry) {
 	if e != nil || x.access != unchanging {
 		x.checkWritable()
@@ -130,7 +131,8 @@ func (v *tableView) add(m *machine, o object) bool {
 	return added
 }
 
-// find returns the first entry that shows as o.
+// find returns the first entry whose key, value or key-value pair equals o, depending on which of these the view shows. It returns nil if
+// there is none.
 func (v *tableView) find(m *machine, o object) *entry {
 	switch v.shows {
 	case mapValues:
@@ -163,7 +165,8 @@ func (v *tableView) remove(m *machine, o object) bool {
 
 func (v *tableView) iterate() *iterator {
 	t := v.t
-	var last, ahead *entry // ahead is set after last was removed
+	// last is the entry that was returned most recently. When last is removed, ahead keeps its successor.
+	var last, ahead *entry
 	passed, left, changes := 0, t.size, t.changes
 	check := func() {
 		if changes != t.changes {
@@ -318,7 +321,7 @@ func defineConstructors(c, set *class) {
 	}
 }
 
-// fixedMap returns a read-only map of keys and values in turn.
+// fixedMap returns an unmodifiable map. pairs holds keys and values alternately.
 func (m *machine) fixedMap(a access, pairs []object) value {
 	x := m.newMap(cMap)
 	for pair := range slices.Chunk(pairs, 2) {
@@ -360,7 +363,8 @@ func defineNavigation() {
 		}
 		return a[0].o.(*mapping).t
 	}
-	// def adds the three methods that give an element, a key or an entry. at returns its index.
+	// def adds three related methods, such as TreeSet.floor, TreeMap.floorKey and TreeMap.floorEntry. The function at returns the index of
+	// the entry that they look for.
 	def := func(name, params string, at func(m *machine, t *table, a args) int) {
 		find := func(m *machine, a args) *entry {
 			t := tableOf(a)
@@ -393,7 +397,9 @@ func defineNavigation() {
 	}
 	def("first", "", func(*machine, *table, args) int { return 0 })
 	def("last", "", func(_ *machine, t *table, _ args) int { return t.size - 1 })
-	for name, offsets := range map[string][2]int{"lower": {-1, -1}, "floor": {-1, 0}, "ceiling": {0, 0}, "higher": {0, 1}} { // if absent, if present
+	// The two offsets are added to the position that the search finds. The first applies if the key is absent, and the second if it is
+	// present.
+	for name, offsets := range map[string][2]int{"lower": {-1, -1}, "floor": {-1, 0}, "ceiling": {0, 0}, "higher": {0, 1}} {
 		def(name, "K", func(m *machine, t *table, a args) int {
 			if t.size == 0 {
 				return -1

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/ram"
 )
 
-// maxBacktrack bounds the recursion of a match. Java's stack ends sooner.
+// maxBacktrack limits the recursion depth of a regular expression match. Java's stack overflows at a lower depth.
 const maxBacktrack = 40_000
 
 // matcher is a Matcher: a search with backtracking.
@@ -17,9 +17,12 @@ type matcher struct {
 	u      units
 	bounds []int // start and end of each group, or -1
 	opened []int // where each group was last entered
-	counts []int // the rounds of each loop
-	began  []int // where the current round of each loop began
-	whole  bool  // a match must end at the end
+	// counts holds the number of iterations of each quantifier.
+	counts []int
+	// began holds the position at which the current iteration of each quantifier began.
+	began []int
+	// whole is true if a match must reach the end of the input.
+	whole  bool
 	depth  int
 	end    int // where an atomic group ended
 	behind int // where a look-behind must end
@@ -40,7 +43,7 @@ func (m *machine) newMatcher(p *pattern, input object) *matcher {
 	}
 }
 
-// matchAt tries one start.
+// matchAt reports whether the pattern matches at position i. If whole is set, the match must reach the end of the input.
 func (x *matcher) matchAt(m *machine, i int, whole bool) bool {
 	x.m, x.whole, x.depth = m, whole, 0
 	m.step(len(x.bounds))
@@ -83,7 +86,7 @@ func (x *matcher) try(n node, i int) bool {
 	return ok
 }
 
-// char returns the position after a character of a set, or -1.
+// char returns the position after the character at i if that character is in set, and otherwise -1.
 func (x *matcher) char(set charSet, i int) int {
 	if x.m.step(2); i < len(x.u) {
 		if r, n := x.u.codePoint(i); set(r) {
@@ -159,7 +162,7 @@ func lookAhead(f fragment, want bool) fragment {
 	return assertion(func(x *matcher, i int) bool { return x.try(inner, i) == want })
 }
 
-// lookBehind tries each start before the position.
+// lookBehind compiles (?<=f) if want is true, and otherwise (?<!f). It tries each possible start of f before the current position.
 func lookBehind(f fragment, want bool) fragment {
 	inner := f.then(func(x *matcher, i int) bool { return i == x.behind })
 	return assertion(func(x *matcher, i int) bool {
@@ -173,7 +176,7 @@ func lookBehind(f fragment, want bool) fragment {
 	})
 }
 
-// atomic matches f once, and never goes back into it.
+// atomic compiles the atomic group (?>f), which matches f once and never backtracks into it.
 func atomic(f fragment) fragment {
 	inner := f.then(func(x *matcher, i int) bool { x.end = i; return true })
 	return fragment{longest: f.longest, then: func(next node) node {
@@ -181,7 +184,7 @@ func atomic(f fragment) fragment {
 	}}
 }
 
-// repetition is a quantifier.
+// repetition is a quantifier of a regular expression, such as * or {2,5}.
 type repetition struct {
 	least, most int
 	lazy        bool
@@ -223,7 +226,7 @@ func (r repetition) ofChar(set charSet, next node) node {
 	}
 }
 
-// loop repeats any fragment. A round that matches nothing is the last.
+// loop applies the quantifier to an arbitrary subexpression f. An iteration that matches no characters ends the repetition.
 func (r repetition) loop(f fragment, next node) node {
 	var body node
 	decide := func(x *matcher, i, done int) bool {

@@ -61,7 +61,7 @@ func floorDiv(a, b int64) int64 {
 
 func floorMod(a, b int64) int64 { return a - floorDiv(a, b)*b }
 
-// exact returns n if it is in the range of a kind.
+// exact returns n as a value of the integer type k. It throws ArithmeticException if n does not fit.
 func exact(k kind, n *big.Int) value {
 	if !n.IsInt64() || narrow(k, n.Int64()) != n.Int64() {
 		throw(cArithmetic, map[kind]string{kInt: "integer", kLong: "long"}[k]+" overflow")

@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// This file has the values of java.time that lie in a calendar or on a clock, and their arithmetic. momentmethods.go
-// declares their methods.
+// This file has the dates and times of java.time, and their arithmetic. momentmethods.go declares their methods.
 
 var (
 	cAccessor       = declare("interface java.time.temporal.TemporalAccessor")
@@ -27,14 +26,16 @@ var (
 	cTemporalType   = declare("java.time.temporal.UnsupportedTemporalTypeException : DateTimeException")
 )
 
-// aspects says what a moment has, or what a field or a unit needs.
+// aspects is a set of components of a java.time value, such as the day, the time of day and the offset. It says which components a class
+// has, or which ones a field or unit needs.
 type aspects uint8
 
 const (
 	hasMonth aspects = 1 << iota // a year and a month
 	hasDay
 	hasClock
-	hasFraction // of a second
+	// hasFraction stands for the fraction of a second.
+	hasFraction
 	hasInstant
 	hasOffset
 )
@@ -55,7 +56,8 @@ func aspectsOf(c *class) aspects {
 	return hasMonth | hasDay | hasClock | hasFraction | hasInstant | hasOffset
 }
 
-// moment is a value of one of the Temporal classes. It is immutable. What its class lacks is as at the start of 1970 in UTC.
+// moment is an immutable value of one of the Temporal classes, such as Instant or LocalDate. The components that its class lacks have the
+// values of 1970-01-01T00:00 UTC.
 type moment struct {
 	of   *class
 	t    time.Time
@@ -68,7 +70,7 @@ const (
 	dayLength  = 24 * time.Hour
 )
 
-// newMoment keeps the aspects of t that a class has. z is the zone of t.
+// newMoment converts t to a value of the java.time class c, and drops the components that c lacks. z is the zone of t.
 func (m *machine) newMoment(c *class, t time.Time, z *zone) *moment {
 	m.step(20)
 	if m.alloc(2 * objectBytes); t.Year() < -maxYear || t.Year() > maxYear {
@@ -96,7 +98,7 @@ func offsetOf(t time.Time) int {
 	return seconds
 }
 
-// wallClock returns the same date and time of day in UTC.
+// wallClock returns the time in UTC that has the same date and time of day as t has in its own zone.
 func wallClock(t time.Time) time.Time { return t.UTC().Add(time.Duration(offsetOf(t)) * time.Second) }
 
 func epochDay(t time.Time) int64 { return floorDiv(wallClock(t).Unix(), daySeconds) }
@@ -111,7 +113,8 @@ func daysInMonth(year int, month time.Month) int {
 
 func daysInYear(year int) int { return 337 + daysInMonth(year, time.February) }
 
-// atWallClock returns the earliest moment at which the clocks of a zone show t, or would have if they had not changed.
+// atWallClock returns the earliest instant at which the local time in zone z is t. If a change of the clocks skips t, it uses the offset
+// from before the change.
 func atWallClock(t time.Time, z *zone) time.Time {
 	at := func(probe time.Duration) time.Time {
 		return t.Add(-time.Duration(offsetOf(t.Add(probe).In(z.Location))) * time.Second).In(z.Location)
@@ -123,7 +126,8 @@ func atWallClock(t time.Time, z *zone) time.Time {
 	return before
 }
 
-// showing returns a moment of the class and zone of x whose clock shows wall. It keeps the offset of x if it can.
+// showing returns a value with the class and zone of x, whose local date and time is wall. It keeps the offset of x if that offset is
+// valid at the new time.
 func (x *moment) showing(m *machine, wall time.Time) *moment {
 	if x.zone == nil {
 		return m.newMoment(x.of, wall, nil)
@@ -139,7 +143,8 @@ func (a args) moment(i int) *moment { return as[*moment](a[i].o) }
 func (x *moment) class() *class         { return x.of }
 func (x *moment) has(some aspects) bool { return aspectsOf(x.of)&some != 0 }
 
-// compare returns the very number that Java does, because bodies print it.
+// compare implements compareTo. It returns exactly the number that Java returns, and not only the same sign, because user functions print
+// that number.
 func (x *moment) compare(m *machine, o object) int {
 	y := as[*moment](o)
 	if x.of != y.of {
@@ -216,14 +221,15 @@ func (x *moment) clockLayout() string {
 	return "15:04"
 }
 
-// checkUnit throws unless the class can be counted in a unit.
+// checkUnit throws unless the class of x supports arithmetic in the unit u.
 func (x *moment) checkUnit(u *timeUnit) {
 	if !x.has(u.needs()) && (x.of != cInstant || u.length == 0) {
 		throw(cTemporalType, "Unsupported unit: "+u.name)
 	}
 }
 
-// addMonths keeps the day, or takes the last of a shorter month. t is in UTC.
+// addMonths adds n months to t, which must be in UTC. If the resulting month is too short for the day of t, the result is that month's
+// last day.
 func addMonths(t time.Time, n int64) time.Time {
 	months := int64(t.Year())*12 + int64(t.Month()) - 1
 	if n < -24*maxYear || n > 24*maxYear {
@@ -237,7 +243,8 @@ func times(a, b int64) *big.Int { return new(big.Int).Mul(big.NewInt(a), big.New
 
 func (x *moment) plus(m *machine, n int64, u *timeUnit) *moment {
 	switch x.checkUnit(u); {
-	case u == unitHalves && x.has(hasDay) && (n >= 256 || n <= -256): // Java 17 miscounts them
+	// Java 17 computes a wrong result for this many half days.
+	case u == unitHalves && x.has(hasDay) && (n >= 256 || n <= -256):
 		panic(unsupported("adding so many half days"))
 	case u.months > 12:
 		return x.plus(m, exact(kLong, times(n, u.months/12)).n, unitYears)
@@ -283,7 +290,8 @@ func (x *moment) until(m *machine, end temporal, u *timeUnit) int64 {
 	y := m.convertTo(x.of, end)
 	from, to := x.t, y.t.In(x.t.Location())
 	switch x.checkUnit(u); {
-	case x.of == cInstant && u.length == time.Millisecond: // Java 17 rounds both ends down
+	// Java 17 rounds both instants down to milliseconds before it subtracts them.
+	case x.of == cInstant && u.length == time.Millisecond:
 		return exact(kLong, new(big.Int).Sub(y.epochMillis(), x.epochMillis())).n
 	case x.of == cInstant && u.length == time.Microsecond:
 		return wholeUnits(nanosBetween(from, to), 1) / 1000
@@ -307,11 +315,11 @@ func (x *moment) truncatedTo(m *machine, u *timeUnit) *moment {
 	return x.showing(m, wallClock(x.t).Add(-clockOf(x.t)%u.length))
 }
 
-// temporal is a TemporalAccessor: a moment, or what a DateTimeFormatter has parsed.
+// temporal is a TemporalAccessor: a java.time value, or the fields that a DateTimeFormatter has parsed.
 type temporal interface {
 	object
 	field(f *timeField) (v int64, ok bool)
-	// zoneID returns nil if there is at most an offset.
+	// zoneID returns the value's time zone. It returns nil if the value has no zone, or only an offset.
 	zoneID() *zone
 }
 
@@ -324,7 +332,7 @@ func (x *moment) zoneID() *zone {
 	return nil
 }
 
-// convertTo is the method from of a class.
+// convertTo converts a value to the java.time class c, as LocalDate.from and the like do.
 func (m *machine) convertTo(c *class, from temporal) *moment {
 	if x, ok := from.(*moment); ok && x.of == c {
 		return x

@@ -6,15 +6,17 @@ import (
 	"time"
 )
 
-// timeNames spells out the classes of java.time whose simple names the driver's classes have too.
+// timeNames expands @Date and @Duration in a signature to the full names of the java.time classes. The simple names are ambiguous, because
+// Cassandra's driver also has a LocalDate and a Duration.
 var timeNames = strings.NewReplacer("@Date", "java.time.LocalDate", "@Duration", "java.time.Duration")
 
-// defTime is def for signatures in which Self is the class, @Date a LocalDate and @Duration a Duration.
+// defTime adds methods to c, as def does. In the signatures, Self stands for the class c, @Date for java.time.LocalDate, and @Duration for
+// java.time.Duration.
 func (c *class) defTime(signatures string, run builtin) {
 	c.def(timeNames.Replace(strings.ReplaceAll(signatures, "Self", c.name)), run)
 }
 
-// defMoment is defTime for methods that return a moment.
+// defMoment adds methods that return a java.time date or time. The signatures are written as for defTime.
 func (c *class) defMoment(signatures string, run func(m *machine, a args) *moment) {
 	c.defTime(signatures, func(m *machine, a args) value { return ref(run(m, a)) })
 }
@@ -35,7 +37,8 @@ func defineMoments() {
 	defineInstant()
 }
 
-// defineMoment adds what all classes of moments have. iso is the form that parse expects.
+// defineMoment adds to c the methods that all date and time classes of java.time share. iso is the format that the class's parse method
+// expects by default.
 func defineMoment(c *class, iso *formatter) {
 	now := func(m *machine, a args) *moment {
 		z := defaultZone
@@ -68,7 +71,7 @@ func defineMoment(c *class, iso *formatter) {
 	}
 }
 
-// inZone returns an instant as the clocks of a zone show it.
+// inZone returns the instant t, seen in zone z, as a value of class c.
 func (m *machine) inZone(c *class, t time.Time, z *zone) *moment {
 	if t = t.In(z.Location); c == cOffsetDateTime {
 		z = m.offsetZone(int64(offsetOf(t)))
@@ -141,7 +144,8 @@ func getterOf(f *timeField) builtin {
 	return func(m *machine, a args) value { m.step(5); return value{n: f.in(a.moment(0))} }
 }
 
-// wallOf returns the date and time that has these values, which are ints or a Month, for these fields.
+// wallOf builds a local date and time from the arguments of a factory such as LocalDateTime.of. Argument i, an int or a Month, is the
+// value of fields[i].
 func wallOf(a args, fields ...*timeField) time.Time {
 	v := map[*timeField]int{fieldOfYear: 1970, fieldOfMonth: 1, fieldOfDay: 1}
 	for i, given := range a {
@@ -206,7 +210,7 @@ func defineMomentMakers() {
 	cLocalDate.constant("EPOCH", cLocalDate.raw, ref(&moment{of: cLocalDate, t: dayAt(0)}))
 }
 
-// joined returns the time of day of one moment on the date of another.
+// joined combines the date of the first argument with the time of day of the second.
 func joined(date, clock *moment) time.Time { return date.t.Add(clockOf(clock.t)) }
 
 func defineMomentConversions() {

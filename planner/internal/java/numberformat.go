@@ -25,7 +25,7 @@ func (*symbols) class() *class { return cSymbols }
 // affixes are the texts around a number.
 type affixes struct{ prefix, suffix units }
 
-// digitRange is how many digits are printed.
+// digitRange is the minimum and the maximum number of digits to print.
 type digitRange struct{ least, most int }
 
 // numberFormat is a DecimalFormat. numberpattern.go reads its pattern.
@@ -37,7 +37,7 @@ type numberFormat struct {
 	multiplier         int64
 	groupSize, mode    int
 	groups, showsPoint bool
-	// wholeOnly makes parse stop at the point.
+	// wholeOnly makes parse stop at the decimal point.
 	wholeOnly bool
 }
 
@@ -55,7 +55,7 @@ func (m *machine) newNumberFormat(pattern units) *numberFormat {
 	return f
 }
 
-// The most digits that Java prints of a double or a long.
+// maxWholeDigits and maxFractionDigits are the most digits that Java prints before and after the decimal point of a double or a long.
 const maxWholeDigits, maxFractionDigits = 309, 340
 
 func (f *numberFormat) primitive() *numberFormat {
@@ -65,7 +65,8 @@ func (f *numberFormat) primitive() *numberFormat {
 	return &g
 }
 
-// formatDouble prints the digits of Double.toString. If those are too many, it rounds the exact value.
+// formatDouble formats x with the digits that Double.toString yields. If the format allows fewer digits, it rounds the exact binary value
+// of x instead.
 func (f *numberFormat) formatDouble(m *machine, x float64) value {
 	if math.IsNaN(x) {
 		return m.text("NaN")
@@ -78,23 +79,26 @@ func (f *numberFormat) formatDouble(m *machine, x float64) value {
 	switch half := g.mode >= halfUp && g.mode <= halfEven; {
 	case g.rounded(m, d, towardZero).compare(m, d) == 0:
 	case half && d.Scale > 3 && int(d.Scale) == g.fraction.most+1 && d.Unscaled.CmpAbs(big.NewInt(5)) == 0 && !g.isUsual():
-		// Java 17 is misled by the 0 of 5.0E-4.
+		// Java 17 takes the trailing 0 in a number such as 5.0E-4 for a further digit, and so does not see the tie.
 		if g.mode == halfDown {
 			g.mode = halfUp
 		}
 	default:
 		d = m.exactDecimal(x)
-		if d.Scale == 0 && math.Abs(x) < 1<<63 && half { // Java sees no tie in a whole number
+		// Java never treats a whole number as a tie, and rounds it half up.
+		if d.Scale == 0 && math.Abs(x) < 1<<63 && half {
 			g.mode = halfUp
 		}
-		if g.exponentDigits == 0 && int(d.Scale)-m.precision(d) > g.fraction.most { // Java drops so small a number in every mode
+		// Java turns a number this small into zero in every rounding mode.
+		if g.exponentDigits == 0 && int(d.Scale)-m.precision(d) > g.fraction.most {
 			d = m.newDecimal(new(big.Int), 0)
 		}
 	}
 	return g.print(m, d, negative)
 }
 
-// isUsual reports whether f rounds and groups as NumberFormat.getInstance does. Java has other code for that.
+// isUsual reports whether f rounds and groups digits as NumberFormat.getInstance does. Java formats numbers with separate code in that
+// case.
 func (f *numberFormat) isUsual() bool {
 	return f.mode == halfEven && f.groups && f.groupSize == 3 && f.multiplier == 1 && !f.showsPoint && f.exponentDigits == 0 &&
 		f.whole.least == 1 && f.whole.most >= 10 && f.fraction == digitRange{0, 3}
@@ -103,7 +107,8 @@ func (f *numberFormat) isUsual() bool {
 func (f *numberFormat) formatDecimal(m *machine, d *decimal) value {
 	d = m.product(d, m.newDecimal(big.NewInt(f.multiplier), 0))
 	negative := d.Unscaled.Sign() < 0
-	if f.exponentDigits == 0 && int(d.Scale)-m.precision(d) > f.fraction.most { // as for a double
+	// Java turns a number this small into zero in every rounding mode, as it does with a double.
+	if f.exponentDigits == 0 && int(d.Scale)-m.precision(d) > f.fraction.most {
 		d = m.newDecimal(new(big.Int), 0)
 	}
 	return f.print(m, d, negative)
@@ -145,13 +150,14 @@ func (f *numberFormat) around(m *machine, negative bool, number units) value {
 	return m.join(f.positive.prefix, number, f.positive.suffix)
 }
 
-// digitRun is a number as its digits without the zeros at their end, and how many places lie before the point.
+// digitRun is a decimal number. digits holds its digits without trailing zeros, and point is the number of places before the decimal
+// point.
 type digitRun struct {
 	digits string
 	point  int
 }
 
-// between returns some places, with zeros where the number has no digit.
+// between returns the digits at the positions [from, to), with zeros where the number has no digit.
 func (r digitRun) between(m *machine, from, to int) units {
 	out := m.repeat(units{'0'}, to-from)
 	for i := max(from, 0); i < min(to, len(r.digits)); i++ {
@@ -191,7 +197,8 @@ func (f *numberFormat) withFraction(m *machine, whole, fraction units) units {
 	return m.add(whole, units{f.symbols.point}, fraction)
 }
 
-// scientific prints a number with an exponent. That is a multiple of the most whole digits, if their number may vary.
+// scientific formats a number with an exponent. If the pattern lets the number of integer digits vary, the exponent is a multiple of the
+// maximum number of integer digits.
 func (f *numberFormat) scientific(m *machine, r digitRun) units {
 	exponent, whole := r.point-f.whole.least, f.whole.least
 	if step := int64(f.whole.most); step > 1 && f.whole.most > f.whole.least {
@@ -211,13 +218,14 @@ func (f *numberFormat) scientific(m *machine, r digitRun) units {
 	return m.add(out, m.repeat(units{'0'}, f.exponentDigits-len(digits)), digits)
 }
 
-// parse reads a number from the beginning of a text. It returns a Long if that can hold it, else a Double.
+// parse reads a number from the beginning of text. It returns a Long if the number fits in one, and otherwise a Double.
 func (f *numberFormat) parse(m *machine, text units) value {
 	begins := func(u, with units) bool { return len(u) >= len(with) && slices.Equal(u[:len(with)], with) }
 	if m.step(100 + 4*len(text)); begins(text, ascii("NaN")) {
 		return ref(m.box(kDouble, bitsOf(math.NaN())))
 	}
-	// longer keeps the signs whose texts match, and of two the one with the longer text.
+	// plus and minus say which signs are still possible. The function longer rules out a sign whose prefix or suffix does not match. If
+	// both match, the longer match wins.
 	plus, minus := true, true
 	longer := func(rest, positive, negative units) units {
 		plus, minus = plus && begins(rest, positive), minus && begins(rest, negative)
@@ -234,7 +242,8 @@ func (f *numberFormat) parse(m *machine, text units) value {
 	if minus {
 		number = "-" + number
 	}
-	x, _ := strconv.ParseFloat(number, 64) // out of range is infinite
+	// The error is ignored, because a number that is out of range becomes infinity.
+	x, _ := strconv.ParseFloat(number, 64)
 	if math.Abs(x) < 1e19 && x != 0 {
 		d := m.parseDecimal(ascii(number))
 		whole := m.setScale(d, 0, towardZero)
@@ -249,7 +258,7 @@ func (f *numberFormat) parse(m *machine, text units) value {
 	return ref(m.box(kDouble, bitsOf(x)))
 }
 
-// readDigits returns a number without its sign as Go writes it, or "" if there is none.
+// readDigits reads an unsigned number from the beginning of text, and returns it in Go's syntax. The result is "" if there is no number.
 func (f *numberFormat) readDigits(m *machine, text units) (number string, rest units) {
 	if len(text) > 0 && text[0] == '∞' {
 		return "Inf", text[1:]
@@ -262,7 +271,8 @@ func (f *numberFormat) readDigits(m *machine, text units) (number string, rest u
 		}
 		return i < len(text) && text[i] >= '0' && text[i] <= '9'
 	}
-	digits, point, end, commas := 0, false, 0, -1 // commas is where the last comma without a digit after it stands
+	// commas is the position of the last grouping separator that no digit has followed yet, or -1.
+	digits, point, end, commas := 0, false, 0, -1
 	for ; end < len(text); end++ {
 		if u := text[end]; isDigit(end) {
 			out, digits, commas = append(out, byte(u)), digits+1, -1
@@ -299,7 +309,8 @@ func defineNumberFormat() {
 	c := cNumberFormatter
 	for name, pattern := range map[string]string{"": "#,##0.###", "Number": "#,##0.###", "Integer": "#,##0", "Percent": "#,##0%"} {
 		c.def("static NumberFormat get"+name+"Instance(); static NumberFormat get"+name+"Instance(Locale)", func(m *machine, a args) value {
-			a.isRoot(0) // it throws for null
+			// isRoot is called only because it throws for a null Locale.
+			a.isRoot(0)
 			f := m.newNumberFormat(ascii(pattern))
 			f.wholeOnly = name == "Integer"
 			return ref(f)
@@ -358,7 +369,8 @@ func defineNumberSettings() {
 	})
 	cSymbols.def("new(); new(Locale); static DecimalFormatSymbols getInstance(); static DecimalFormatSymbols getInstance(Locale)", func(m *machine, a args) value {
 		m.alloc(objectBytes)
-		a.isRoot(0) // it throws for null
+		// isRoot is called only because it throws for a null Locale.
+		a.isRoot(0)
 		return ref(new(englishSymbols))
 	})
 	cSymbols.def("void setDecimalSeparator(char)", func(_ *machine, a args) value { a[0].o.(*symbols).point = uint16(a[1].n); return value{} })

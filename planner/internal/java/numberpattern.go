@@ -16,7 +16,7 @@ func (r *numberPatternReader) malformed() {
 	throwf(cIllegalArgument, `Malformed pattern "%s"`, r.whole[:min(len(r.whole), 64)])
 }
 
-// skip reads a character if it comes next.
+// skip consumes the character u if it comes next, and reports whether it did.
 func (r *numberPatternReader) skip(u uint16) bool {
 	ok := len(r.rest) > 0 && r.rest[0] == u
 	if ok {
@@ -68,7 +68,8 @@ func (r *numberPatternReader) suffix() units {
 
 // digits reads the digits of the positive pattern into f.
 func (r *numberPatternReader) digits(f *numberFormat) {
-	var left, zeros, right int // the marks before, of and after the required digits
+	// zeros counts the 0 marks of the pattern. left and right count the # marks before and after them.
+	var left, zeros, right int
 	point, group := -1, -1
 	for ; r.before(digitMarks); r.rest = r.rest[1:] {
 		switch u := r.rest[0]; {
@@ -98,8 +99,10 @@ func (r *numberPatternReader) digits(f *numberFormat) {
 			r.malformed()
 		}
 	}
-	new(*r).suffix()                          // digits in it would count too
-	if zeros == 0 && left > 0 && point >= 0 { // #.## has one required digit
+	// Look ahead and refuse digit marks in the suffix, because Java would count them too.
+	new(*r).suffix()
+	// A pattern without a 0, such as #.##, still has one required digit.
+	if zeros == 0 && left > 0 && point >= 0 {
 		n := max(point, 1)
 		left, zeros, right = n-1, 1, left-n
 	}
@@ -119,7 +122,7 @@ func (r *numberPatternReader) digits(f *numberFormat) {
 	}
 }
 
-// apply is applyPattern.
+// apply implements DecimalFormat.applyPattern.
 func (f *numberFormat) apply(m *machine, pattern units) {
 	m.alloc(8 * len(pattern))
 	if len(pattern) == 0 {

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// object is a Java object; nil is null. Go's == on two of them is Java's.
+// object is a Java object, and nil is Java's null. Comparing two objects with Go's == gives the same result as Java's ==.
 type object interface{ class() *class }
 
-// An object implements these to override the methods of Object, or to be Comparable.
+// An object implements these interfaces to override the methods of Object, or to be Comparable.
 type (
 	printer interface{ text(m *machine) units }
 	equaler interface {
@@ -35,7 +35,7 @@ func (a args) float(i int) float64 { return floatOf(a[i].n) }
 func (a args) units(i int) units   { return as[sequence](a[i].o).units() }
 func (a args) array(i int) *array  { return as[*array](a[i].o) }
 
-// or returns an optional int.
+// or returns argument i as an int, or the given default if the call has no such argument.
 func (a args) or(i, otherwise int) int {
 	if i < len(a) {
 		return a.int(i)
@@ -54,7 +54,8 @@ func boolean(b bool) value {
 	return value{}
 }
 
-// as returns an object as the Go type that stands for its class. It throws what Java throws if there is none.
+// as converts o to the Go type T that implements its class. If o is null or has another class, it throws the exception that Java would
+// throw.
 func as[T any](o object) T {
 	x, ok := o.(T)
 	if !ok {
@@ -78,7 +79,7 @@ func badCast(o object, to *typ) {
 	throwf(cClassCast, "class %s cannot be cast to class %s", o.class().name, name)
 }
 
-// isInstance is instanceof for an erased type.
+// isInstance implements Java's instanceof. t must have no type arguments.
 func isInstance(o object, t *typ) bool {
 	if o == nil {
 		return false
@@ -91,7 +92,7 @@ func isInstance(o object, t *typ) bool {
 	return ok && subtype(a.t, t, false)
 }
 
-// toText is String.valueOf.
+// toText implements Java's String.valueOf for an object.
 func (m *machine) toText(o object) units {
 	switch x := o.(type) {
 	case nil:
@@ -106,7 +107,7 @@ func (m *machine) toText(o object) units {
 	return ascii(o.class().name + "@0")
 }
 
-// textOf is String.valueOf for a value of any kind.
+// textOf implements Java's String.valueOf for a primitive or an object.
 func (m *machine) textOf(k kind, v value) units {
 	if k.isPrimitive() {
 		return primitiveText(k, v.n)
@@ -114,7 +115,7 @@ func (m *machine) textOf(k kind, v value) units {
 	return m.toText(v.o)
 }
 
-// equal is Objects.equals.
+// equal implements Java's Objects.equals.
 func (m *machine) equal(a, b object) bool {
 	x, ok := a.(equaler)
 	if m.step(1); a == b || !ok || b == nil {
@@ -125,7 +126,7 @@ func (m *machine) equal(a, b object) bool {
 	return x.equals(m, b)
 }
 
-// hashOf is Objects.hashCode. Objects without a hash of their own all have the same.
+// hashOf implements Java's Objects.hashCode. It returns 0 for every object whose class does not override hashCode.
 func (m *machine) hashOf(o object) int32 {
 	x, ok := o.(equaler)
 	if m.step(1); !ok {
@@ -136,7 +137,7 @@ func (m *machine) hashOf(o object) int32 {
 	return x.hash(m)
 }
 
-// hashAll is List.hashCode.
+// hashAll implements Java's List.hashCode.
 func (m *machine) hashAll(all []object) int32 {
 	h := int32(1)
 	for _, o := range all {
@@ -150,7 +151,7 @@ func (m *machine) compare(a, b object) int {
 	return as[comparer](a).compare(m, b)
 }
 
-// hashLong is Long.hashCode.
+// hashLong implements Java's Long.hashCode.
 func hashLong(n int64) int32 { return int32(n ^ n>>32) }
 
 // classObject is the value of a class literal.
@@ -165,7 +166,7 @@ func (c *classObject) name() string {
 	return c.t.name
 }
 
-// plain is the result of new Object(). It has a size, so that each has an address of its own.
+// plain is the result of new Object(). It takes one byte, so that every instance has its own address.
 type plain struct{ _ byte }
 
 func (*plain) class() *class { return cObject }
@@ -223,7 +224,7 @@ func defineObject() {
 	cObjects.def("static T requireNonNull(T)", func(_ *machine, a args) value { return ref(as[object](a[0].o)) })
 }
 
-// sprintf returns a new text.
+// sprintf formats like fmt.Sprintf, and returns the result as a new Java String.
 func (m *machine) sprintf(format string, args ...any) value {
 	return m.text(fmt.Sprintf(format, args...))
 }

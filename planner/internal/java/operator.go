@@ -73,7 +73,8 @@ func (c *compiler) logical(n *syntax.Binary) *expr {
 func (c *compiler) binary(at syntax.Node, op string, l, r *expr) *expr {
 	x, y := l.t.unboxed(), r.t.unboxed()
 	equality := op == "==" || op == "!="
-	k := max(x, y, kInt) // of both operands
+	// k is the type to which both operands are promoted.
+	k := max(x, y, kInt)
 	switch {
 	case op == "+" && (l.t == tString || r.t == tString):
 		return c.fold(concatenation(l, r), l, r)
@@ -151,7 +152,7 @@ func compareFloats(op string, l, r code) code {
 	return func(m *machine) value { return boolean(holds(floatOf(l(m).n), floatOf(r(m).n))) }
 }
 
-// divisor returns n unless it is zero.
+// divisor returns n. It throws ArithmeticException if n is zero.
 func divisor(n int64) int64 {
 	if n == 0 {
 		throw(cArithmetic, "/ by zero")
@@ -159,9 +160,10 @@ func divisor(n int64) int64 {
 	return n
 }
 
-// integerOperator returns an operator on ints, longs or booleans.
+// integerOperator returns the closure that evaluates the binary operator op on ints, longs or booleans.
 func integerOperator(op string, k kind, l, r code) code {
-	spare, places := uint8(32), int64(31) // the unused bits of a value, and the mask of a shift's distance
+	// spare is the number of high bits of an int64 that the type does not use. places is the mask for the distance of a shift.
+	spare, places := uint8(32), int64(31)
 	if k == kLong {
 		spare, places = 0, 63
 	}
@@ -191,7 +193,8 @@ func integerOperator(op string, k kind, l, r code) code {
 	return func(m *machine) value { return wrap(int64(uint64(l(m).n) << spare >> spare >> (r(m).n & places))) }
 }
 
-// floatOperator returns an operator on floats or doubles, or nil. Rounding a double result to float is exact for these.
+// floatOperator returns the closure that evaluates op on floats or doubles, or nil if op is not defined for them. Floats are computed as
+// doubles and then rounded, which gives the same result for these operators.
 func floatOperator(op string, k kind, l, r code) code {
 	f := map[string]func(a, b float64) float64{
 		"+": func(a, b float64) float64 { return a + b }, "-": func(a, b float64) float64 { return a - b },

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Go's regexp would not do: it has no look-around and no back references, knows no UTF-16, and cannot count its steps.
+// This file compiles Java's regular expressions. Go's regexp package is not enough: it has no look-around and no back references, does not
+// work on UTF-16, and cannot count the work that it does.
 
 // The flags of java.util.regex.Pattern.
 const (
@@ -27,19 +28,22 @@ const maxGroupDepth = 200
 type pattern struct {
 	source *str
 	start  node
-	groups int // with group 0
+	// groups is the number of capturing groups, including group 0.
+	groups int
 	loops  int
 	names  map[string]int
 }
 
-// node matches at a position, and then all that follows it.
+// node is a compiled piece of a regular expression. It reports whether that piece, and then the rest of the expression, match at position
+// i.
 type node func(x *matcher, i int) bool
 
-// fragment is a part of a pattern that does not know yet what follows it. set is given if it is a single character.
+// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. The function then makes that link. set
+// is not nil if the fragment matches exactly one character.
 type fragment struct {
 	then func(next node) node
 	set  charSet
-	// longest bounds the units that it matches.
+	// longest is an upper bound on the length of the fragment's match, in UTF-16 code units.
 	longest int
 }
 
@@ -56,7 +60,7 @@ type patternParser struct {
 	quoted bool // between \Q and \E
 }
 
-// nodeBytes is the memory that a pattern takes for each character.
+// nodeBytes is the memory that is charged for each character of a compiled regular expression.
 const nodeBytes = 160
 
 func (m *machine) compilePattern(source *str, flags int) *pattern {
@@ -104,7 +108,7 @@ func (p *patternParser) next(missing string) rune {
 	return p.src[p.i-1]
 }
 
-// until reads the text up to a character, and that.
+// until returns the text before the next occurrence of the character end, and moves past that character.
 func (p *patternParser) until(end rune) string {
 	n := slices.Index(p.src[p.i:], end)
 	if n < 0 {
@@ -172,7 +176,7 @@ func single(set charSet) fragment {
 	}}
 }
 
-// assertion matches no characters.
+// assertion returns a fragment that checks a condition at the current position and consumes no characters.
 func assertion(holds node) fragment {
 	return fragment{then: func(next node) node {
 		return func(x *matcher, i int) bool { return holds(x, i) && x.try(next, i) }
@@ -293,7 +297,8 @@ func (p *patternParser) escape() (rune, charSet) {
 	return 0, set
 }
 
-// namedRanges holds sets of characters as pairs of bounds.
+// namedRanges defines the named character classes, such as \d. Each pair of characters in a value is the first and the last character of a
+// range.
 var namedRanges = map[string]string{
 	"d": "09", "w": "azAZ09__", "s": "  \t\r", "v": "\n\r\u0085\u0085\u2028\u2029",
 	"h":     "  \t\t\u00a0\u00a0\u1680\u1680\u180e\u180e\u2000\u200a\u202f\u202f\u205f\u205f\u3000\u3000",
@@ -334,7 +339,7 @@ func (p *patternParser) span(low, high rune) charSet {
 	return p.folded(func(r rune) bool { return r >= low && r <= high })
 }
 
-// folded makes a set ignore case if the flags say so.
+// folded makes a set of characters case-insensitive if the pattern's flags ask for that.
 func (p *patternParser) folded(set charSet) charSet {
 	if p.flags&ignoreCase == 0 {
 		return set
@@ -345,15 +350,16 @@ func (p *patternParser) folded(set charSet) charSet {
 	}
 }
 
-// maxClassItems bounds the work of testing one character.
+// maxClassItems limits the length of a character class, and with it the work of testing one character against the class.
 const maxClassItems = 1000
 
-// class reads what follows a [.
+// class parses a character class, after its opening bracket.
 func (p *patternParser) class() charSet {
 	p.deeper()
 	defer func() { p.depth-- }()
 	negated, start := p.accept("^"), p.i
-	unions := [][]charSet{nil} // to be intersected
+	// unions holds the operands of &&. The class is their intersection.
+	unions := [][]charSet{nil}
 	for p.quote(); p.quoted || p.i == start || !p.accept("]"); p.quote() {
 		if p.i-start > maxClassItems {
 			panic(unsupported("more than 1000 characters in a class of a regular expression"))
@@ -398,7 +404,7 @@ func (p *patternParser) classItem() charSet {
 	return p.span(low, high)
 }
 
-// group reads what follows a (.
+// group parses a group, after its opening parenthesis.
 func (p *patternParser) group() fragment {
 	flags := p.flags
 	inner := func() fragment {
@@ -453,7 +459,7 @@ func (p *patternParser) inlineFlags() {
 	}
 }
 
-// quantified reads an optional quantifier of f.
+// quantified parses the quantifier after f, if there is one, and applies it to f.
 func (p *patternParser) quantified(f fragment) fragment {
 	r := repetition{most: maxHeap, id: p.loops}
 	switch {

@@ -1,6 +1,6 @@
-// Package java runs user functions that are written in Java. Compile checks a body as Java's compiler does and turns it
-// into closures. A body can reach only its arguments and the library in this package, and every step and allocation is
-// counted. docs/functions.md lists the subset. Main types: Program, Fold and Host.
+// Package java runs user functions that are written in Java. Compile checks a function's body as Java's compiler does, and turns it into
+// Go closures. The body can reach only its arguments and the Java library that this package implements. All its work and all its
+// allocations count against limits. docs/functions.md lists the supported subset of Java. Main types: Program, Fold and Host.
 //
 // Source: The Java Language Specification, org.apache.cassandra.cql3.functions.JavaBasedUDFunction.
 package java
@@ -16,43 +16,47 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// Signature is all that a body sees of its function.
+// Signature is everything that the Java code of a user function can know about the function's declaration.
 type Signature struct {
 	Keyspace string
 	Names    []string
 	Args     []*types.Type
 	Returns  *types.Type
-	// CalledOnNull makes numbers and booleans boxes. Without it they are primitives, and a null argument gives null.
+	// CalledOnNull is true for CALLED ON NULL INPUT. Numbers and booleans are then passed as boxed objects. Otherwise they are passed as
+	// primitives, and a null argument makes the result null.
 	CalledOnNull bool
 	// Types holds the user types of the keyspace by name.
 	Types map[string]*types.Type
 }
 
-// Program is a compiled body. It is immutable and safe for concurrent use.
+// Program is a compiled user function. It is immutable and safe for concurrent use.
 type Program struct {
 	Signature
 	params []*typ
 	result *typ
 	slots  int
-	weight int // the steps of its statements without loops
+	// weight is the cost, in interpreter steps, of the function's statements outside of loops.
+	weight int
 	body   action
 }
 
-// Host is what a call needs from its request. The zero value sets no limit on time. For one goroutine.
+// Host gives a call of a user function the limits of the request that makes the call. The zero value sets no time limit. A Host is not
+// safe for concurrent use.
 type Host struct {
-	// Memory is the request's tab, or nil.
+	// Memory is the account to which the request's memory is charged, or nil.
 	Memory *ram.Tab
-	// Limit is how long a call may run, without its pauses. With them it may take twice as long.
+	// Limit is how long a call may run, not counting the time in which it yields to other work. Including that time, the call may take
+	// twice as long.
 	Limit time.Duration
-	// Pause, if set, is called every few hundred microseconds of a long call, with the time that it has run. Its error
-	// ends the call.
+	// Pause, if not nil, is called every few hundred microseconds during a long call, with the time that the call has run so far. If Pause
+	// returns an error, the call is aborted.
 	Pause func(ran time.Duration) error
 
-	// steps counts the steps since the last pause, so that many short calls pause too.
+	// steps carries the work since the last pause over from call to call, so that a series of short calls pauses too.
 	steps int
 }
 
-// Exception is an exception or error that a body did not catch, as Java prints it.
+// Exception is a Java exception or error that a user function did not catch. Text is what Java prints for it.
 type Exception struct{ Text string }
 
 func (e *Exception) Error() string { return e.Text }
@@ -73,8 +77,8 @@ func Compile(s Signature, body string) (p *Program, err error) {
 
 var machines = sync.Pool{New: func() any { return new(machine) }}
 
-// Call runs the function on valid encoded arguments. The error is an *Exception, ErrTimeout, or one of the host. Sets
-// and maps in the result are in Java's order.
+// Call runs the function on encoded arguments, which must be valid. The error is an *Exception, ErrTimeout, or an error from h.Memory or
+// h.Pause. Sets and maps in the result are in Java's iteration order.
 func (p *Program) Call(h *Host, args [][]byte) (result []byte, err error) {
 	if !p.takes(args, 0) {
 		return nil, nil
@@ -88,7 +92,8 @@ func (p *Program) Call(h *Host, args [][]byte) (result []byte, err error) {
 	return m.encode(p.Returns, m.run()), nil
 }
 
-// takes reports whether p is called with these arguments, of which the first has the given position.
+// takes reports whether the function must run for these arguments. A function that returns null on null input does not run if an argument
+// is null. args[0] belongs to the parameter with the index first.
 func (p *Program) takes(args [][]byte, first int) bool {
 	if !p.CalledOnNull {
 		for i, v := range args {
@@ -100,8 +105,8 @@ func (p *Program) takes(args [][]byte, first int) bool {
 	return true
 }
 
-// Fold computes an aggregate. Its state stays a Java object between rows, as in Cassandra. For one goroutine.
-// Source: org.apache.cassandra.cql3.functions.UDAggregate.
+// Fold computes a user-defined aggregate. As in Cassandra, its state stays a Java object between rows. A Fold is not safe for concurrent
+// use. Source: org.apache.cassandra.cql3.functions.UDAggregate.
 type Fold struct {
 	m       machine
 	step    *Program
@@ -113,7 +118,8 @@ type Fold struct {
 // NewFold starts an aggregation with a state function and the encoded first state.
 func NewFold(step *Program, initial []byte) *Fold { return &Fold{step: step, initial: initial} }
 
-// enter prepares a call of p, whose first argument is the state. It reports whether p takes that state.
+// enter prepares a call of p with the aggregate's state as the first argument. It returns false if the state is null and p is not called
+// on null input.
 func (f *Fold) enter(h *Host, p *Program) bool {
 	f.m.begin(h, p)
 	if !f.begun {
@@ -140,7 +146,7 @@ func (f *Fold) Add(h *Host, args [][]byte) (err error) {
 	return nil
 }
 
-// Result ends the aggregation and gives its memory back. final may be nil.
+// Result ends the aggregation, releases its memory and returns its value. final is the aggregate's final function, or nil.
 func (f *Fold) Result(h *Host, final *Program) (result []byte, err error) {
 	defer f.m.release()
 	defer f.m.end(&err)

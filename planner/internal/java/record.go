@@ -19,7 +19,7 @@ var (
 type record struct {
 	t      *types.Type
 	fields [][]byte
-	// typeBytes is the size of t if the body has made it.
+	// typeBytes is the memory that t takes, if the user function itself created that type.
 	typeBytes int
 }
 
@@ -63,7 +63,7 @@ func (r *record) objects(m *machine) []object {
 	return all
 }
 
-// get returns a field. A null collection is an empty one.
+// get returns field i as a Java value. A null collection is returned as an empty collection.
 func (r *record) get(m *machine, i int) value {
 	if t := r.t.Elems[i]; t.IsCollection() && r.fields[i] == nil {
 		return ref(m.decodeCollection(t, nil))
@@ -131,7 +131,8 @@ func (m *machine) appendLiteral(out units, t *types.Type, o object) units {
 	return m.add(out, ascii(brackets[1:]))
 }
 
-// field returns the index of the field that the second argument names or counts.
+// field returns the receiver, a tuple or UDT value, and the index of the field that a[1] selects. a[1] is the field's name if named is
+// set, and otherwise its position.
 func (a args) field(m *machine, named bool) (*record, int) {
 	r := a[0].o.(*record)
 	if !named {
@@ -151,7 +152,8 @@ func (a args) field(m *machine, named bool) (*record, int) {
 	return r, i
 }
 
-// checkCodec throws unless a field's values have the class. elems are class literals for its type arguments.
+// checkCodec throws CodecNotFoundException unless values of the CQL type t have the Java class c. For a collection, elems holds the
+// expected classes of the elements.
 func checkCodec(t *types.Type, c *class, elems args) {
 	ok := javaClass(t) == c || c == cObject
 	for i, e := range elems {
@@ -162,7 +164,8 @@ func checkCodec(t *types.Type, c *class, elems args) {
 	}
 }
 
-// accessors lists the getters and setters by the ends of their names, with their Java types.
+// accessors lists the getters and setters of tuples and UDT values. In each entry, the word before the colon follows "get" or "set" in the
+// method's name, and the word after it is the Java type.
 const accessors = "Bool:boolean Byte:byte Short:short Int:int Long:long Time:long Float:float Double:double String:String Bytes:ByteBuffer " +
 	"Varint:BigInteger Decimal:BigDecimal Timestamp:Date UUID:UUID Inet:InetAddress TupleValue:TupleValue UDTValue:UDTValue " +
 	"Date:" + driver + "LocalDate List:List<T> Vector:List<T> Set:Set<T> Map:Map<K,V>"
@@ -201,7 +204,8 @@ func defineRecords() {
 	defineAccessors(cUDT, "String")
 }
 
-// defineAccessors adds the methods whose first parameter, of type key, chooses a field.
+// defineAccessors adds the getters and setters to the class of tuples or UDT values. key is the Java type of their first parameter, which
+// selects a field by name or by position.
 func defineAccessors(c *class, key string) {
 	named := key == "String"
 	def := func(signatures string, run func(m *machine, r *record, i int, a args) value) {
@@ -248,7 +252,8 @@ func defineAccessors(c *class, key string) {
 			setter += "; " + strings.TrimSuffix(setter, ")") + literals + ")"
 		}
 		def(setter, func(m *machine, r *record, i int, a args) value {
-			if literals != "" && len(a) == 3 { // it takes the codec of the field
+			// A collection setter that is given no element classes encodes the value by the field's own type.
+			if literals != "" && len(a) == 3 {
 				if c, ok := a[2].o.(collection); ok && r.t.Elems[i].IsCollection() && r.t.Elems[i].Kind != types.Map {
 					r.fields[i] = m.appendCollection(nil, r.t.Elems[i], c)
 					return a[0]
@@ -306,7 +311,7 @@ func defineContext() {
 	}
 }
 
-// namedType returns a user type by its name, or parses a type.
+// namedType returns the user type with the name text if user is set. Otherwise it parses text as a CQL type.
 func (m *machine) namedType(p *Program, text string, user bool) *types.Type {
 	if user {
 		if p.Types[text] == nil {

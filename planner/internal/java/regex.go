@@ -25,7 +25,7 @@ func (x *matcher) held(visit func(object)) int {
 func vetPattern(m *machine, source *str) { m.compilePattern(source, 0) }
 
 func defineRegex() {
-	// onText returns a matcher for the methods of String, whose first argument is the pattern.
+	// onText returns the matcher for a method of String, such as matches or split, whose first argument is a regular expression.
 	onText := func(m *machine, a args) *matcher { return m.newMatcher(m.compilePattern(as[*str](a[1].o), 0), a[0].o) }
 	s := cString
 	s.def("boolean matches(String)", func(m *machine, a args) value { return boolean(onText(m, a).matchAt(m, 0, true)) }).vetted(vetPattern)
@@ -116,7 +116,8 @@ func (x *matcher) split(m *machine, limit int) value {
 	var parts []object
 	done := 0
 	for (limit <= 0 || len(parts) < limit-1) && x.find(m) {
-		if x.bounds[1] > 0 { // an empty match at the start makes no part
+		// An empty match at the start of the input does not produce a leading empty string.
+		if x.bounds[1] > 0 {
 			parts, done = append(grow(m, parts, 1, refBytes), m.part(x.input, done, x.bounds[0]).o), x.bounds[1]
 		}
 	}
@@ -141,7 +142,8 @@ func (x *matcher) replace(m *machine, by object, all bool) value {
 	return m.finish(m.add(out, x.u[x.appended:]))
 }
 
-// expand appends the text before the match, and then the replacement with its references to groups.
+// expand appends to out the input that precedes the current match, and then the replacement text. In the replacement, it substitutes the
+// references to groups, such as $1.
 func (x *matcher) expand(m *machine, out, by units) units {
 	checkRange(cIndex, x.appended, x.bounds[x.checkGroup(0)], len(x.u))
 	out, x.appended = m.add(out, x.u[x.appended:x.bounds[0]]), x.bounds[1]

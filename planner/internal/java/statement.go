@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// flow says how a statement ended. Each target of a jump has two more values, one for break and one for continue.
+// flow says how a statement ended: normally, by return, or by a jump. Each statement that a jump can refer to gets two values from
+// firstJump on, one for break and one for continue.
 type flow int
 
 const (
@@ -21,18 +22,19 @@ type action func(m *machine) flow
 
 func nothing(*machine) flow { return normally }
 
-// target is a loop, a switch or a labeled statement.
+// target is a statement that break or continue can refer to: a loop, a switch or a labeled statement.
 type target struct {
 	labels            []string
 	loop, labeledOnly bool
 	exit, again       jump
 }
 
-// jump is the breaks or the continues of a target.
+// jump describes all break statements, or all continue statements, that refer to one enclosing statement.
 type jump struct {
-	flow     flow
-	taken    bool
-	assigned varSet // before each of them
+	flow  flow
+	taken bool
+	// assigned holds the variables that are definitely assigned before every one of these jumps.
+	assigned varSet
 }
 
 func (c *compiler) enter(labels []string, loop bool) *target {
@@ -42,18 +44,18 @@ func (c *compiler) enter(labels []string, loop bool) *target {
 	return t
 }
 
-// exit ends the innermost target.
+// exit finishes compiling the innermost loop, switch or labeled statement. Its break statements arrive at the current point.
 func (c *compiler) exit() {
 	c.join(c.targets[len(c.targets)-1].exit)
 	c.targets = c.targets[:len(c.targets)-1]
 }
 
-// join notes that jumps arrive here.
+// join updates the flow analysis for the jumps j, which arrive at the point that is being compiled.
 func (c *compiler) join(j jump) {
 	c.reachable, c.assigned = c.reachable || j.taken, c.assigned.and(j.assigned)
 }
 
-// stop notes that a statement never completes normally.
+// stop marks the following code as unreachable, after a statement that never completes normally.
 func (c *compiler) stop() { c.reachable, c.assigned = false, everything }
 
 func (c *compiler) statement(s syntax.Node, labels ...string) action {
@@ -137,7 +139,7 @@ func (c *compiler) local(s *syntax.Local) action {
 	return func(m *machine) flow { m.slots[slot] = eval(m); return normally }
 }
 
-// closed returns t with Object for its open type arguments.
+// closed returns t with Object in place of each type argument that inference has left undetermined.
 func (t *typ) closed() *typ {
 	if t.args == nil {
 		return t
@@ -204,7 +206,7 @@ func (c *compiler) loop(s *syntax.Loop, labels []string) action {
 	}
 }
 
-// round runs the body of a loop once. over says that the loop ends, and f how.
+// round runs one iteration of a loop. over is true if the loop ends, and f then says how the loop statement ends.
 func (t *target) round(m *machine, body action, weight int) (f flow, over bool) {
 	m.step(weight)
 	m.tidy()
@@ -212,7 +214,7 @@ func (t *target) round(m *machine, body action, weight int) (f flow, over bool) 
 	return t.after(f), f != normally && f != t.again.flow
 }
 
-// after returns how a target ends whose body ended with f.
+// after returns how the statement t ends if its body ended with f. A break that refers to t makes t end normally.
 func (t *target) after(f flow) flow {
 	if f == t.exit.flow {
 		return normally
@@ -249,7 +251,8 @@ func (c *compiler) forEach(s *syntax.ForEach, labels []string) action {
 	c.exit()
 	weight := c.weight - before + 2
 	return func(m *machine) flow {
-		m.slots[source] = in.eval(m) // so that it counts as live
+		// The array or collection is kept in a slot, so that the measurement of live memory finds it.
+		m.slots[source] = in.eval(m)
 		next := m.elements(m.slots[source].o)
 		for x, ok := next(); ok; x, ok = next() {
 			m.slots[slot] = x
@@ -287,7 +290,8 @@ func (c *compiler) switchStatement(s *syntax.Switch) action {
 	on := c.value(s.On)
 	k := on.t.unboxed()
 	if !k.isIntegral() || k == kLong {
-		failAt(s.On, "Cannot switch on a value of type %s. Only convertible int values are permitted", on.t) // nor does Cassandra take a text
+		// Cassandra does not accept a switch on a String either.
+		failAt(s.On, "Cannot switch on a value of type %s. Only convertible int values are permitted", on.t)
 	}
 	selector, t, assigned := c.convert(on, tInt).eval, c.enter(nil, false), c.assigned
 	var actions []action

@@ -16,7 +16,8 @@ var (
 )
 
 func defineString() {
-	for _, name := range []string{"ROOT", "US", "ENGLISH"} { // they all format alike
+	// These three locales all format text alike.
+	for _, name := range []string{"ROOT", "US", "ENGLISH"} {
 		cLocale.constant(name, cLocale.raw, ref(&enum{of: cLocale, name: map[string]string{"US": "en_US", "ENGLISH": "en"}[name]}))
 	}
 	s := cCharSequence
@@ -68,7 +69,7 @@ func (m *machine) charsOf(a *array) units {
 	return u
 }
 
-// joinAll prints the elements of an array or collection.
+// joinAll formats the elements of an array or collection, with separator between them, and with open and end around them.
 func (m *machine) joinAll(open, separator, end units, of object) units {
 	out, k := m.add(nil, open), kClass
 	if a, ok := of.(*array); ok {
@@ -98,7 +99,7 @@ func substring(m *machine, a args) value {
 	return m.part(a[0].o, from, to)
 }
 
-// part returns a part of a text. All of a String is that String itself.
+// part returns the substring [from, to) of o. As in Java, the substring that covers a whole String is that same object.
 func (m *machine) part(o object, from, to int) value {
 	u := as[sequence](o).units()
 	switch _, immutable := o.(*str); {
@@ -227,7 +228,7 @@ func defineStringEdits() {
 	})
 }
 
-// changed returns u as a String, or the receiver if that is equal.
+// changed returns u as a new String. If u equals the receiver a[0], it returns the receiver itself, as Java does.
 func (m *machine) changed(a args, u units) value {
 	if slices.Equal(a.units(0), u) {
 		return a[0]
@@ -252,7 +253,8 @@ func (m *machine) changeCase(u units, upper bool) units {
 		if upper {
 			caser = cases.Upper
 		}
-		m.alloc(12 * len(u)) // a letter can become three
+		// A change of case can turn one letter into three.
+		m.alloc(12 * len(u))
 		return encodeUnits(caser(language.Und).String(u.String()))
 	}
 	out, first := m.concat(u), uint16('A')

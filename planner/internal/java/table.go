@@ -16,9 +16,10 @@ const (
 
 // entry is a Map.Entry.
 type entry struct {
-	key, value   object
-	code         uint32 // the key's hash, with its high bits folded into the low ones
-	next         *entry // in its bucket
+	key, value object
+	code       uint32 // the key's hash, with its high bits folded into the low ones
+	// next is the following entry in the same bucket.
+	next         *entry
 	older, newer *entry
 	readOnly     bool
 }
@@ -26,8 +27,8 @@ type entry struct {
 // entryBytes is the size of an entry with its share of the buckets.
 const entryBytes = 112
 
-// table holds the entries of a map or set. Bodies print and walk HashMaps, so its buckets grow and are ordered as
-// Java's are. Source: java.util.HashMap, without the trees that replace long chains.
+// table holds the entries of a Java map or set. User functions can observe the iteration order of a HashMap, so the buckets grow and are
+// ordered as in Java. Source: java.util.HashMap, without the trees that replace long chains.
 type table struct {
 	order   order
 	size    int
@@ -37,7 +38,8 @@ type table struct {
 	first          int // the number of buckets to begin with; 0 for the default
 	oldest, newest *entry
 
-	sorted []*entry // in place of the buckets for keyOrder
+	// sorted holds the entries of a TreeMap or TreeSet, which has no buckets.
+	sorted []*entry
 	by     *comparator
 }
 
@@ -54,7 +56,7 @@ func (t *table) held(visit func(object)) int {
 	return 2*objectBytes + entryBytes*t.size + 8*len(t.buckets)
 }
 
-// bucketsFor returns the power of two that is at least n.
+// bucketsFor returns the smallest power of two that is at least n, but at most 2^30.
 func bucketsFor(n int) int { return 1 << bits.Len(uint(max(min(n, 1<<30), 1)-1)) }
 
 func (t *table) search(m *machine, key object) (int, bool) {
@@ -67,7 +69,8 @@ func (m *machine) spread(key object) uint32 {
 	return h ^ h>>16
 }
 
-// link returns the pointer to the entry of a key, or to the end of its bucket, and how many entries come before.
+// link searches the bucket of key. It returns the pointer that leads to the key's entry, or the nil pointer at the end of the bucket if
+// the key is absent. before is the number of entries that the search passed.
 func (t *table) link(m *machine, key object, code uint32) (at **entry, before int) {
 	for at = &t.buckets[int(code)&(len(t.buckets)-1)]; *at != nil; at, before = &(*at).next, before+1 {
 		if m.step(1); (*at).code == code && m.equal(key, (*at).key) {
@@ -89,7 +92,7 @@ func (t *table) find(m *machine, key object) *entry {
 	return nil
 }
 
-// put returns the entry of a key, and adds it if there is none.
+// put returns the entry of key. If the key is absent, it adds an entry first.
 func (t *table) put(m *machine, key object) (e *entry, added bool) {
 	if t.order == keyOrder {
 		i, ok := t.search(m, key)
@@ -179,7 +182,7 @@ func (t *table) remove(m *machine, e *entry) {
 	e.older, e.newer, e.next = nil, nil, nil
 }
 
-// indexOf returns the place of an entry in sorted, even if its key was changed.
+// indexOf returns the index of e in t.sorted. It finds e even if the key object was modified after the insertion.
 func (t *table) indexOf(m *machine, e *entry) int {
 	if i, ok := t.search(m, e.key); ok && t.sorted[i] == e {
 		return i
@@ -188,8 +191,8 @@ func (t *table) indexOf(m *machine, e *entry) int {
 	return slices.Index(t.sorted, e)
 }
 
-// after returns the entry that follows e in the order of iteration, or the first for nil. passed is the number of
-// entries up to e.
+// after returns the entry that follows e in iteration order, or the first entry if e is nil. passed is the number of entries up to and
+// including e.
 func (t *table) after(m *machine, e *entry, passed int) *entry {
 	switch {
 	case t.order == keyOrder:
@@ -235,7 +238,7 @@ func (e *entry) equals(m *machine, o object) bool {
 	return ok && m.equal(e.key, other.key) && m.equal(e.value, other.value)
 }
 
-// held follows the links, because an entry keeps its whole table alive.
+// held implements holder. It also visits the neighboring entries, because one entry keeps all entries of its table alive.
 func (e *entry) held(visit func(object)) int {
 	visit(e.key)
 	visit(e.value)

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/ram"
 )
 
-// units is a text in UTF-16, as Java counts and cuts it.
+// units is a text in UTF-16 code units, by which Java measures and indexes strings.
 type units []uint16
 
 // sequence is a CharSequence.
@@ -53,7 +53,7 @@ func (m *machine) compareUnits(a, b units, fold func(uint16) uint16) int {
 	return len(a) - len(b)
 }
 
-// scan counts the steps of a pass over a text.
+// scan accounts for the CPU time of one pass over u.
 func (m *machine) scan(u units) { m.step(len(u) / 8) }
 
 func ascii[T string | []byte](s T) units {
@@ -96,7 +96,7 @@ func (u units) appendUTF8(dst []byte) []byte {
 
 func (u units) String() string { return string(u.appendUTF8(make([]byte, 0, len(u)))) }
 
-// goText converts a text for a function of Go's library.
+// goText converts a Java text to a Go string, and charges the memory to the call.
 func (m *machine) goText(u units) string {
 	m.alloc(2 * len(u))
 	return u.String()
@@ -127,14 +127,15 @@ func (m *machine) concat(parts ...units) units {
 	return all
 }
 
-// copyAtOnce is how many units are copied without a pause. Nothing can interrupt a copy, so all requests would wait
-// for it when the garbage collector stops them.
+// copyAtOnce is how many UTF-16 code units are copied in one go. A copy cannot be preempted, so a longer one would make all requests wait
+// whenever the garbage collector stops the world.
 const copyAtOnce = 64 << 10
 
-// join returns a new String of some parts.
+// join concatenates parts into a new String.
 func (m *machine) join(parts ...units) value { return ref(&str{m.concat(parts...)}) }
 
-// grow is slices.Grow, and counts the memory.
+// grow makes room for n more elements, as slices.Grow does, and charges the new memory to the call. size is the size of one element in
+// bytes.
 func grow[S ~[]E, E any](m *machine, s S, n, size int) S {
 	if len(s)+n <= cap(s) {
 		return s
@@ -168,7 +169,8 @@ func (m *machine) repeat(u units, n int) units {
 	return slices.Repeat(u, n)
 }
 
-// search returns the first position of part in u from i on, in a direction, or -1.
+// search returns the first position at which part occurs in u, or -1. It begins at i, and searches forward if direction is 1 and backward
+// if it is -1.
 func (m *machine) search(u, part units, i, direction int) int {
 	if direction > 0 {
 		i = min(max(i, 0), len(u))

@@ -41,7 +41,7 @@ func throw(c *class, message string) {
 
 func throwf(c *class, format string, args ...any) { throw(c, fmt.Sprintf(format, args...)) }
 
-// checkIndex returns i if it is below length.
+// checkIndex returns i if 0 <= i < length. Otherwise it throws an exception of class c.
 func checkIndex(c *class, i, length int) int {
 	if i < 0 || i >= length {
 		throwf(c, "Index %d out of bounds for length %d", i, length)
@@ -85,7 +85,8 @@ func defineThrowables() {
 	cThrowable.def("String getMessage(); String getLocalizedMessage()", func(_ *machine, a args) value { return ref(a[0].o.(*throwable).message) })
 	cThrowable.def("Throwable getCause()", func(_ *machine, a args) value { return ref(a[0].o.(*throwable).cause) })
 	cThrowable.def("Class<?> getClass()", func(m *machine, a args) value { m.alloc(objectBytes); return ref(&classObject{a[0].o.class().raw}) })
-	cThrowable.def("void printStackTrace()", func(*machine, args) value { return value{} }) // a function has no output
+	// printStackTrace does nothing, because a user function has no output stream.
+	cThrowable.def("void printStackTrace()", func(*machine, args) value { return value{} })
 	for _, c := range []*class{
 		cThrowable, cError, cException, cRuntimeException, cIllegalArgument, cIllegalState, cUnsupported,
 	} {

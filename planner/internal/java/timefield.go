@@ -15,7 +15,7 @@ var (
 	cIsoFields   = declare("final java.time.temporal.IsoFields")
 )
 
-// timeUnit is a ChronoUnit. It has a length up to a day, and counts days or months from there on.
+// timeUnit is a ChronoUnit. A unit of up to one day has a fixed length. A unit of one day or more is counted in days or in months.
 type timeUnit struct {
 	name         string
 	length       time.Duration
@@ -56,11 +56,12 @@ type timeField struct {
 	needs     aspects
 	low, high int64
 	get       func(t time.Time) int64
-	// unit is what a moment moves by when the field grows by one. It is nil for a field that cannot be set here.
+	// unit is the amount by which a date or time moves when the field grows by one. It is nil if Helenus does not support setting the
+	// field.
 	unit *timeUnit
 }
 
-// clockField returns a field that counts a unit from 0, and has so many values.
+// clockField returns a field of the time of day, such as MinuteOfHour, that counts the unit u from 0 to values-1.
 func clockField(name string, u *timeUnit, values int64) *timeField {
 	f := &timeField{name, hasClock, 0, values - 1, func(t time.Time) int64 { return int64(clockOf(t)/u.length) % values }, u}
 	if time.Duration(values)*u.length == time.Second {
@@ -69,7 +70,7 @@ func clockField(name string, u *timeUnit, values int64) *timeField {
 	return f
 }
 
-// dialField returns a field of hours that shows its highest value in place of 0.
+// dialField returns a field of hours that counts as a clock face does: it shows 12 or 24 in place of 0.
 func dialField(name string, values int64) *timeField {
 	return &timeField{name, hasClock, 1, values, func(t time.Time) int64 { return (int64(t.Hour())+values-1)%values + 1 }, unitHours}
 }
@@ -78,7 +79,7 @@ func dateField(name string, needs aspects, low, high int64, u *timeUnit, get fun
 	return &timeField{name, needs, low, high, func(t time.Time) int64 { return int64(get(t)) }, u}
 }
 
-// weekFields returns the fields for the week of a year, and for the year that it belongs to.
+// weekFields returns two fields: the number of the week within its year, and the year to which the week belongs.
 func weekFields(r weekRule) (week, year *timeField) {
 	of := func(t time.Time) (year, week int64) {
 		return r.weekOf(epochDay(t), int64(t.Year()), func(year int64) int64 { return epochDay(time.Date(int(year), 1, 1, 0, 0, 0, 0, time.UTC)) })
@@ -116,7 +117,7 @@ var (
 		return int64(t.Year())*12 + int64(t.Month()) - 1
 	}, unitMonths}
 
-	// The fields of weeks in the United States, which only patterns show.
+	// These fields count weeks as in the United States. They are available only through the patterns of a DateTimeFormatter.
 	fieldOfWeek, fieldOfWeekYear = weekFields(americanWeeks)
 	fieldOfWeekdayUS             = dateField("DayOfWeek", hasDay, 1, 7, nil, func(t time.Time) int { return int(t.Weekday()) + 1 })
 	fieldOfMonthWeek             = dateField("WeekOfMonth", hasDay, 0, 6, nil, func(t time.Time) int {
@@ -150,7 +151,7 @@ func (f *timeField) in(x temporal) int64 {
 	return v
 }
 
-// with returns x with another value of a field.
+// with returns a copy of x in which the field f has the value v.
 func (x *moment) with(m *machine, f *timeField, v int64) *moment {
 	if f.unit == nil {
 		panic(unsupported("setting the field " + f.name))
@@ -165,7 +166,8 @@ func (x *moment) with(m *machine, f *timeField, v int64) *moment {
 		if wall = dayAt(epochDay(wall) + by*f.unit.days).Add(clockOf(wall)); (f == fieldOfDay || f == fieldOfYearDay) && f.get(wall) != v {
 			throwf(cDateTime, "Invalid date: %s %d", f.name, v)
 		}
-	case f.unit.length < time.Second: // the finer digits are cleared
+	// Setting the milliseconds or microseconds clears the finer digits.
+	case f.unit.length < time.Second:
 		wall = wall.Add(time.Duration(by)*f.unit.length - clockOf(wall)%f.unit.length)
 	default:
 		wall = wall.Add(time.Duration(by) * f.unit.length)

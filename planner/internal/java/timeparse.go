@@ -13,7 +13,8 @@ import (
 type parsed struct {
 	fields map[*timeField]int64
 	zone   *zone
-	// wall is the date and the time of day that the fields have resulted in, and has says which of the two there are.
+	// wall is the local date and time of day that were derived from the fields. The field has says whether the date, the time of day, or
+	// both are known.
 	wall time.Time
 	has  aspects
 }
@@ -38,7 +39,7 @@ func (p *parsed) field(f *timeField) (int64, bool) {
 	return f.get(p.wall), p.has&f.needs != 0
 }
 
-// parseAs parses a whole text as a value of a class, or with a nil class as it is.
+// parseAs parses all of text as a value of the java.time class c. If c is nil, it returns the parsed fields without converting them.
 func (f *formatter) parseAs(m *machine, text units, c *class) temporal {
 	m.alloc(parsedBytes)
 	defer func() {
@@ -60,7 +61,7 @@ func (f *formatter) parseAs(m *machine, text units, c *class) temporal {
 	return m.convertTo(c, p)
 }
 
-// timeReader reads the parts of a formatter from a text.
+// timeReader parses a text according to the pattern of a DateTimeFormatter.
 type timeReader struct {
 	formatter *formatter
 	parsed
@@ -69,7 +70,7 @@ type timeReader struct {
 	at   int
 }
 
-// word reads a word if it comes next.
+// word consumes w if it comes next, and reports whether it did.
 func (r *timeReader) word(w units) bool {
 	for i, u := range w {
 		if r.at+i == len(r.text) || r.text[r.at+i] != u && (!r.formatter.iso || !isPatternLetter(u) || r.text[r.at+i] != u^0x20) {
@@ -80,7 +81,7 @@ func (r *timeReader) word(w units) bool {
 	return true
 }
 
-// digits returns how many digits come next, up to most.
+// digits returns how many digits come next. It stops counting at the given maximum.
 func (r *timeReader) digits(most int) (n int) {
 	for n < most && r.at+n < len(r.text) && r.text[r.at+n] >= '0' && r.text[r.at+n] <= '9' {
 		n++
@@ -96,7 +97,7 @@ func (r *timeReader) take(n int) (v int64, ok bool) {
 	return v, err == nil
 }
 
-// set notes a field, and reports whether it had no other value.
+// set records the value v for the field f. It returns false if the field already had a different value.
 func (p *parsed) set(f *timeField, v int64) bool {
 	old, was := p.fields[f]
 	p.fields[f] = v
@@ -134,7 +135,8 @@ func (r *timeReader) readPart(p *timePart) bool {
 			return true
 		}
 		n := r.digits(p.most)
-		v, _ := r.take(n) // 0 without digits
+		// The result is 0 if there are no digits.
+		v, _ := r.take(n)
 		for range 9 - n {
 			v *= 10
 		}
@@ -201,7 +203,7 @@ func (r *timeReader) readOffset(p *timePart) (seconds int64, ok bool) {
 	return sign * seconds, true
 }
 
-// readInstant also takes the end of a day as 24:00:00, and a leap second.
+// readInstant parses an ISO instant. It also accepts 24:00:00 for the end of a day, and a leap second.
 func (r *timeReader) readInstant(p *timePart) bool {
 	if !r.read(p.inner) {
 		return false
@@ -255,7 +257,7 @@ func (r *timeReader) readZone(p *timePart) bool {
 	return true
 }
 
-// remove returns a field and forgets it.
+// remove deletes the field f from the parsed fields, and returns the value that it had.
 func (p *parsed) remove(f *timeField) (int64, bool) {
 	v, ok := p.fields[f]
 	delete(p.fields, f)
@@ -271,14 +273,15 @@ func (p *parsed) hold(fields ...*timeField) bool {
 	return true
 }
 
-// derive notes a field that follows from others.
+// derive records a value that was computed from other fields. It throws if the field f already has a different value.
 func (p *parsed) derive(f *timeField, v int64) {
 	if !p.set(f, v) {
 		throw(cDateTime, "Conflict found: "+f.name+" has two values")
 	}
 }
 
-// resolve combines the fields to a date, a time and an instant, as far as there are enough. The other fields must agree.
+// resolve combines the parsed fields into a date, a time of day and an instant, as far as the fields suffice. It throws if a remaining
+// field contradicts the result.
 func (p *parsed) resolve(m *machine, strict bool) {
 	if seconds, ok := p.fields[fieldOfInstant]; ok {
 		if p.zone != nil {
@@ -344,7 +347,8 @@ func (p *parsed) resolveClock(strict bool) {
 	if p.hold(fieldOfHalfDay) && (p.hold(fieldOfHalfHour) || !hour && !minute && !second && !nano) {
 		half, _ := p.remove(fieldOfHalfDay)
 		v, ok := p.remove(fieldOfHalfHour)
-		if hour = true; !ok { // the middle of that half
+		// If only AM or PM is known, the hour is the middle of that half of the day.
+		if hour = true; !ok {
 			v = 6
 		}
 		p.derive(fieldOfHour, 12*half+fieldOfHalfHour.check(v))

@@ -28,22 +28,26 @@ type signRule uint8
 const (
 	noSign signRule = iota
 	minusSign
-	plusIfWide // a plus stands before more than the least digits
+	// plusIfWide puts a plus before a number that has more than the minimum number of digits.
+	plusIfWide
 )
 
 // timePart is a piece of a DateTimeFormatter.
 type timePart struct {
 	kind  partKind
 	field *timeField
-	// text is a literal, what stands for an offset of zero, or the point before a fraction.
+	// text depends on the kind of the part. It is the literal text, the text that stands for an offset of zero, or the decimal point
+	// before a fraction.
 	text units
-	// least and most count digits, or for an offset its hours, minutes and seconds.
+	// least and most are the minimum and maximum number of digits. For an offset, they instead count the groups of hours, minutes and
+	// seconds.
 	least, most int
 	sign        signRule
-	// leaves is the number of digits that the numbers right after this one need.
+	// leaves is the number of digits that parsing must leave for the numbers that follow this one without a separator.
 	leaves int
 	style  textStyle
-	colons bool // of an offset
+	// colons is true if colons separate the hours, minutes and seconds of an offset.
+	colons bool
 	// lenient lets an offset be parsed without its minutes.
 	lenient bool
 	inner   []timePart
@@ -77,7 +81,8 @@ func (m *machine) timeParts(pattern units) []timePart {
 
 // section reads up to the end of the pattern or of an optional section.
 func (r *patternReader) section() (parts []timePart) {
-	first := -1 // the number whose width is open, in a run of numbers
+	// first is the index of the part that begins the current run of adjacent numbers, or -1. Only that number may vary in width.
+	first := -1
 	for len(r.rest) > 0 {
 		if r.rest[0] == ']' {
 			if r.rest = r.rest[1:]; r.depth == 0 {
@@ -155,7 +160,7 @@ var letterFields = map[byte]struct {
 	'X': {fieldOfOffset, 5}, 'x': {fieldOfOffset, 5}, 'Z': {fieldOfOffset, 5}, 'O': {fieldOfOffset, 4}, 'z': {nil, 4}, 'V': {nil, 2},
 }
 
-// letterPart returns the part for a run of one letter.
+// letterPart returns the formatter element for a pattern letter that is repeated count times.
 func letterPart(letter byte, count int) timePart {
 	f, known := letterFields[letter]
 	among := func(letters string) bool { return strings.IndexByte(letters, letter) >= 0 }
@@ -193,7 +198,7 @@ func letterPart(letter byte, count int) timePart {
 	return numberOf(f.timeField, count, 2, noSign)
 }
 
-// offsetLetters returns the part for a run of X, x or Z.
+// offsetLetters returns the formatter element for a zone offset, whose pattern letter X, x or Z is repeated count times.
 func offsetLetters(letter byte, count int) timePart {
 	if letter == 'Z' {
 		if letter = 'X'; count < 4 {

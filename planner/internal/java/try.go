@@ -91,7 +91,8 @@ func (c *compiler) try(s *syntax.Try) action {
 	}
 }
 
-// catch compiles a clause. inside lists what the try block throws, and caught says what earlier clauses take.
+// catch compiles a catch clause. inside lists the checked exceptions that the try block can throw. caught reports whether an earlier
+// clause already catches a class.
 func (c *compiler) catch(clause syntax.Catch, inside []thrown, caught func(*class) bool) *handler {
 	defer c.leave(len(c.scope))
 	h, common := &handler{}, tNull
@@ -121,14 +122,15 @@ func (c *compiler) catch(clause syntax.Catch, inside []thrown, caught func(*clas
 	return h
 }
 
-// attempt runs a statement and returns the exception that ends it.
+// attempt runs a statement. If the statement throws a Java exception, attempt returns that exception.
 func (m *machine) attempt(a action) (f flow, x *throwable) {
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
 		case *throwable:
 			x, m.stack = r, m.stack[:0]
-			m.steps -= 200 // a panic is slow
+			// An exception is charged extra steps, because a Go panic is slow.
+			m.steps -= 200
 			m.used += 2 * objectBytes
 		default:
 			panic(r)

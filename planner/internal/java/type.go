@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// kind is the kind of a type. Numeric kinds are ordered by width.
+// kind classifies a Java type. The numeric kinds are ordered by width.
 type kind uint8
 
 const (
@@ -41,16 +41,21 @@ func (k kind) widens(to kind) bool {
 
 // typ is a static type. It is immutable.
 type typ struct {
-	kind  kind
-	name  string // of a primitive or variable
+	kind kind
+	// name is the name of a primitive type or of a type variable.
+	name  string
 	class *class
 	args  []*typ // nil for a raw type
-	elem  *typ   // of an array; the bound of a wildcard
-	super bool   // the bound is a lower one
-	size  int    // the number of types inside
+	// elem is the element type of an array, or the bound of a wildcard.
+	elem *typ
+	// super is true if a wildcard has a lower bound, as in "? super T".
+	super bool
+	// size is the number of types that are nested in this type.
+	size int
 }
 
-// maxTypeSize bounds typ.size. Inference can double it with each call.
+// maxTypeSize limits how many types may be nested in one type. Without a limit, type inference could double that number with each method
+// call.
 const maxTypeSize = 255
 
 var (
@@ -77,12 +82,12 @@ func failAt(at syntax.Node, format string, args ...any) {
 	panic(&syntax.Error{Line: at.Line(), Message: fmt.Sprintf(format, args...)})
 }
 
-// missingAt refuses what Java may have, but the subset has not.
+// missingAt reports a compile error for code that may be valid Java, but that Helenus does not support.
 func missingAt(at syntax.Node, format string, args ...any) {
 	panic(&syntax.Error{Line: at.Line(), Message: fmt.Sprintf(format, args...), Unsupported: true})
 }
 
-// resolveType resolves a written type. lookup returns the type with a name, or nil.
+// resolveType converts a type of the syntax tree to a static type. lookup returns the type that has a given name, or nil.
 func resolveType(w *syntax.Type, lookup func(name string) *typ) *typ {
 	if w.Name == "?" {
 		t := &typ{kind: kWildcard, elem: tObject, super: w.Super}
@@ -154,7 +159,7 @@ func typeList(list []*typ, separator string) string {
 
 func (t *typ) isReference() bool { return t.kind >= kNull }
 
-// unboxed returns the kind of a primitive or of its box, else kVoid.
+// unboxed returns the primitive kind that t is or that t boxes. It returns kVoid for any other type.
 func (t *typ) unboxed() kind {
 	switch {
 	case t.kind.isPrimitive():
@@ -184,7 +189,8 @@ func (t *typ) erased() *typ {
 	return t
 }
 
-// upper returns the type of the values that are read as t, which may be a type argument.
+// upper returns the upper bound of the type argument t, which is the type that a value read through t is known to have. Any other type is
+// returned unchanged.
 func (t *typ) upper() *typ {
 	switch {
 	case t.kind == kOpen || t.kind == kWildcard && t.super:
@@ -195,7 +201,7 @@ func (t *typ) upper() *typ {
 	return t
 }
 
-// bindings maps type variables to types. A variable that it lacks is open.
+// bindings maps type variables to types. A variable without an entry is undetermined, and fits any type.
 type bindings map[string]*typ
 
 func (t *typ) bindings() bindings {

@@ -50,7 +50,7 @@ func (u *uuid) compare(_ *machine, o object) int {
 	return cmp.Or(cmp.Compare(u.high, other.high), cmp.Compare(u.low, other.low))
 }
 
-// inet is an InetAddress. A body cannot make one, or look one up.
+// inet is an InetAddress. A user function can neither create one nor look up a host name.
 type inet struct{ netip.Addr }
 
 func (*inet) class() *class         { return cInet }
@@ -154,7 +154,8 @@ func defineUUID() {
 	c.def("new(long, long)", func(m *machine, a args) value { m.alloc(objectBytes); return ref(&uuid{a[0].n, a[1].n}) })
 	c.def("static UUID randomUUID()", func(m *machine, _ args) value {
 		var b [16]byte
-		rand.Read(b[:]) // it never fails
+		// rand.Read never fails.
+		rand.Read(b[:])
 		b = types.NewUUID(b)
 		return ref(m.newUUID(b[:]))
 	})

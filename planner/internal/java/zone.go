@@ -65,7 +65,7 @@ var offsetForm = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[+-](?:(\d)|(\d\d)(?:(\d\d)(\d\d)?|:(\d\d)(?::(\d\d))?)?)$`)
 })
 
-// parseOffset is ZoneOffset.of.
+// parseOffset implements Java's ZoneOffset.of.
 func (m *machine) parseOffset(id string) *zone {
 	if m.step(100); id == "Z" {
 		return zoneZ
@@ -74,7 +74,8 @@ func (m *machine) parseOffset(id string) *zone {
 	if parts == nil {
 		throwf(cDateTime, "Invalid ID for ZoneOffset, invalid format: %.64s", id)
 	}
-	number := func(digits string) int64 { n, _ := strconv.ParseInt(id[:1]+digits, 10, 64); return n } // 0 if there are none
+	// number returns 0 if it is given no digits.
+	number := func(digits string) int64 { n, _ := strconv.ParseInt(id[:1]+digits, 10, 64); return n }
 	return m.offsetOfParts(number(parts[1]+parts[2]), number(parts[3]+parts[5]), number(parts[4]+parts[6]))
 }
 
@@ -85,7 +86,7 @@ func (m *machine) offsetOfParts(hours, minutes, seconds int64) *zone {
 	return m.offsetZone(3600*hours + 60*minutes + seconds)
 }
 
-// zoneID is ZoneId.of. It refuses a region that it does not know, because Java may know it.
+// zoneID implements Java's ZoneId.of. An unknown region is reported as unsupported rather than invalid, because Java may know that region.
 func (m *machine) zoneID(id string) *zone {
 	if len(id) <= 1 || id[0] == '+' || id[0] == '-' {
 		return m.parseOffset(id)
@@ -111,8 +112,8 @@ func (m *machine) zoneID(id string) *zone {
 // disputedZones have other names or another standard time in Java than in the tz database.
 var disputedZones = []string{"Africa/Windhoek", "America/Adak", "America/Atka", "Pacific/Johnston", "US/Aleutian"}
 
-// zoneName returns the English name of a zone at a moment. Java calls the past by the names of today, and has names
-// where the tz database has numbers. So only the abbreviations that are in use are known here.
+// zoneName returns the English name of zone z at time t. It supports only the abbreviations that are in use today, because Java and the tz
+// database disagree on the others: Java applies today's names to past dates, and has names where the tz database has numbers.
 func zoneName(z *zone, t time.Time, long bool) string {
 	name, _ := t.Zone()
 	inUse := func(month time.Month) bool {

@@ -12,7 +12,7 @@ func precedence(op string) int {
 	return 0
 }
 
-// operator returns the operator ahead, and of how many tokens it consists.
+// operator returns the next operator, and the number of tokens that form it. An operator such as >>= consists of several tokens.
 func (p *parser) operator() (op string, n int) {
 	t := p.peek()
 	if t.kind != operator && t.kind != Word {
@@ -104,7 +104,8 @@ func (p *parser) unary() Node {
 	}
 }
 
-// maybeCast reads a type in parentheses if an operand follows. (a) - b is a subtraction, but (int) -b is a cast.
+// maybeCast parses the "(type)" of a cast, or returns nil if the parentheses do not begin a cast. For example, (a) - b is a subtraction,
+// but (int) -b is a cast.
 func (p *parser) maybeCast() *Type {
 	start := p.i
 	p.i++
@@ -172,7 +173,7 @@ func (p *parser) primary() Node {
 	return &Name{at, name}
 }
 
-// creation reads what follows new.
+// creation parses the expression after the keyword new.
 func (p *parser) creation(at At) Node {
 	t := p.typ()
 	if t.Dims > 0 {

@@ -13,7 +13,7 @@ import (
 // TokenKind is the kind of a token.
 type TokenKind uint8
 
-// The kinds. Word is a keyword, or one of true, false and null.
+// These are the kinds of tokens. A Word is a keyword, or one of true, false and null.
 const (
 	end TokenKind = iota
 	identifier
@@ -30,14 +30,16 @@ type token struct {
 	text  string
 	units []uint16
 	line  int
-	glued bool // nothing stands between it and the token before
+	// glued is true if this token directly follows the previous one, without a space.
+	glued bool
 }
 
 const keywords = " abstract assert boolean break byte case catch char class const continue default do double else enum extends final finally " +
 	"float for goto if implements import instanceof int interface long native new package private protected public return short static " +
 	"strictfp super switch synchronized this throw throws transient try void volatile while true false null _ "
 
-// operators has longer ones first. Each > is a token of its own, because it may close type arguments.
+// operators lists Java's operators and separators, the longer ones first. Each > is a token of its own, because it may close a list of
+// type arguments.
 const operators = "<<= ... << <= == != && || ++ -- += -= *= /= %= &= |= ^= -> :: ( ) { } [ ] ; , . @ = > < ! ~ ? : + - * / & | ^ %"
 
 func fail(line int, format string, args ...any) {
@@ -50,7 +52,7 @@ type lexer struct {
 	line int
 }
 
-// unescape replaces \uXXXX, which Java does before anything else.
+// unescape replaces the \uXXXX escapes. Java does so before it splits the source into tokens.
 func unescape(text string) []rune {
 	src := []rune(text)
 	out, line := src[:0], 1
@@ -172,7 +174,7 @@ func (l *lexer) next() token {
 	return token{}
 }
 
-// numberForms returns the forms of integers and of floating-point numbers, in lower case.
+// numberForms returns the regular expressions for integer literals and for floating-point literals. They expect text in lower case.
 var numberForms = sync.OnceValues(func() (integer, floating *regexp.Regexp) {
 	digits := strings.NewReplacer("D", `\d(?:[\d_]*\d)?`, "H", `[\da-f](?:[\da-f_]*[\da-f])?`)
 	return regexp.MustCompile(digits.Replace(`^(?:0xH|0b[01](?:[01_]*[01])?|D)l?$`)),

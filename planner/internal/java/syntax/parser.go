@@ -2,7 +2,8 @@ package syntax
 
 import "strings"
 
-// Bounds of a body. Java's own is 64 KiB of byte code. maxDepth bounds the recursion of all that walks the tree.
+// These constants limit the size of a function's body. Java's own limit is 64 KiB of byte code. maxDepth bounds the recursion of all code
+// that walks the syntax tree.
 const (
 	maxBody      = 256 << 10
 	maxDepth     = 1000
@@ -15,7 +16,7 @@ type parser struct {
 	depth  int
 }
 
-// Parse parses a body. The error is an *Error.
+// Parse parses the body of a user function. Any error is an *Error.
 func Parse(body string) (b *Block, err error) {
 	defer Recover(&err)
 	if len(body) > maxBody {
@@ -64,7 +65,8 @@ func (p *parser) accept(text string) bool {
 	return true
 }
 
-// expect skips a token. what names the construct that it completes.
+// expect consumes the token text, and fails if another token comes next. The parameter what names the enclosing construct for the error
+// message.
 func (p *parser) expect(text, what string) {
 	if !p.accept(text) {
 		fail(p.tokens[max(p.i-1, 0)].line, `Syntax error, insert "%s" to complete %s`, text, what)
@@ -85,7 +87,7 @@ func (p *parser) identifier() string {
 	return p.tokens[p.i-1].text
 }
 
-// deeper counts a level of the tree. The caller restores depth.
+// deeper enters one more level of the syntax tree, and fails beyond maxDepth. The caller must restore p.depth.
 func (p *parser) deeper() {
 	if p.depth++; p.depth > maxDepth {
 		fail(p.peek().line, "The body is nested more than %d deep", maxDepth)
@@ -106,7 +108,7 @@ func (p *parser) typ() *Type {
 	return t
 }
 
-// maybeType reads a type. It returns nil at the token that does not fit.
+// maybeType parses a type. If the tokens do not form a type, it returns nil and stays at the token that does not fit.
 func (p *parser) maybeType(depth int) *Type {
 	t := &Type{At: p.at(), Name: p.peek().text}
 	switch {
@@ -134,7 +136,7 @@ func (p *parser) maybeType(depth int) *Type {
 	return t
 }
 
-// maybeTypeArgs reads what follows a <.
+// maybeTypeArgs parses the type arguments after a <. It returns nil if the tokens are not type arguments.
 func (p *parser) maybeTypeArgs(depth int) (args []*Type) {
 	for {
 		var t *Type

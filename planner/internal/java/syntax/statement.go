@@ -10,7 +10,7 @@ func (p *parser) block() *Block {
 	return b
 }
 
-// blockStatement appends a statement, or the variables of a declaration.
+// blockStatement parses one statement and appends it to list. For a declaration, it appends one node for each variable.
 func (p *parser) blockStatement(list []Node) []Node {
 	if !p.atDeclaration() {
 		return append(list, p.statement())
@@ -83,7 +83,7 @@ func (p *parser) statement() Node {
 	return s
 }
 
-// simpleStatement reads a statement that ends with a semicolon, without that.
+// simpleStatement parses a statement that ends with a semicolon. It does not consume the semicolon.
 func (p *parser) simpleStatement(at At) Node {
 	switch t := p.peek(); {
 	case p.accept("do"):
@@ -119,7 +119,8 @@ func (p *parser) effect() Node {
 	return e
 }
 
-// effects reads a list of them, which may be empty, up to a token.
+// effects parses a comma-separated list of expression statements, as in the header of a for loop. The list is empty if the token until
+// comes first.
 func (p *parser) effects(until string) (list []Node) {
 	for more := !p.peek().is(until); more; more = p.accept(",") {
 		list = append(list, p.effect())

@@ -1,14 +1,14 @@
-// Package syntax parses the body of a user function: Java 11's statements and expressions, without classes and lambdas.
-// It knows no types. Source: The Java Language Specification, chapters 3, 14 and 15.
+// Package syntax parses the body of a user function: Java 11's statements and expressions, without classes and lambdas. It does not check
+// types. Source: The Java Language Specification, chapters 3, 14 and 15.
 package syntax
 
 import "fmt"
 
-// Error is a fault in a body. Lines count from 1.
+// Error is a compile error in the body of a user function. Lines count from 1.
 type Error struct {
 	Line    int
 	Message string
-	// Unsupported says that the body may be valid Java, but lies outside of the subset.
+	// Unsupported is true if the code may be valid Java, but uses a feature that Helenus does not support.
 	Unsupported bool
 }
 
@@ -30,13 +30,14 @@ type Type struct {
 	Args    []*Type
 	Diamond bool
 	Dims    int
-	Bound   *Type // of a wildcard, or nil
-	Super   bool  // Bound is a lower bound
+	// Bound is the bound of a wildcard, or nil.
+	Bound *Type
+	Super bool // Bound is a lower bound
 }
 
 // The expressions.
 type (
-	// Literal is a constant. Text is a number as written, or true, false or null. Units is a string or character.
+	// Literal is a constant. Text holds a number as written, or true, false or null. Units holds a string or character in UTF-16.
 	Literal struct {
 		At
 		Kind  TokenKind
@@ -48,13 +49,13 @@ type (
 		At
 		Name string
 	}
-	// Field is Of.Name.
+	// Field is the field access Of.Name.
 	Field struct {
 		At
 		Of   Node
 		Name string
 	}
-	// Call is Of.Name(Args). Of may be nil.
+	// Call is the method call Of.Name(Args). Of is nil if the call has no qualifier.
 	Call struct {
 		At
 		Of       Node
@@ -80,12 +81,12 @@ type (
 		At
 		List []Node
 	}
-	// Index is Of[Index].
+	// Index is the array access Of[Index].
 	Index struct {
 		At
 		Of, Index Node
 	}
-	// Unary is one of + - ~ ! with its operand, or parentheses, whose Op is "(".
+	// Unary applies one of the operators + - ~ ! to an operand. An expression in parentheses is also a Unary, with the Op "(".
 	Unary struct {
 		At
 		Op string
@@ -149,12 +150,12 @@ type (
 		Name  string
 		Init  Node
 	}
-	// If has an optional Else.
+	// If is an if statement. Else may be nil.
 	If struct {
 		At
 		If, Then, Else Node
 	}
-	// Loop is for, while or do. While may be nil.
+	// Loop is a for, while or do loop. While is its condition, and may be nil.
 	Loop struct {
 		At
 		Init, Update []Node
@@ -167,7 +168,7 @@ type (
 		Var      *Local
 		In, Body Node
 	}
-	// Switch has its labels as Case nodes among the statements.
+	// Switch is a switch statement. List holds its statements, with the labels among them as Case nodes.
 	Switch struct {
 		At
 		On   Node
@@ -190,17 +191,17 @@ type (
 		Continue bool
 		Label    string
 	}
-	// Return has an optional Value.
+	// Return is a return statement. Value may be nil.
 	Return struct {
 		At
 		Value Node
 	}
-	// Throw is throw Value.
+	// Throw is a throw statement.
 	Throw struct {
 		At
 		Value Node
 	}
-	// Try has at least one Catch, or Finally.
+	// Try is a try statement. It has at least one catch clause or a finally block.
 	Try struct {
 		At
 		Body    *Block
