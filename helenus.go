@@ -29,7 +29,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Options say what database to open. Either Dir or Memory must be set.
+// Options say which database to open. Either Dir or Memory must be set.
 type Options struct {
 	// Dir is the folder of the data. It is made if it does not exist. One process at a time can open it.
 	Dir string
@@ -44,8 +44,9 @@ type Options struct {
 
 	// Log receives the database's log. If nil, warnings and errors go to [slog.Default] and the rest is dropped.
 	Log *slog.Logger
-	// Settings are settings of cassandra.yaml by name, with the values that they have there, such as "read_request_timeout": "2s". An unknown
-	// name is an error. memory_limit bounds memtables, caches and requests. It is 512MiB unless given, and at most half of the machine's memory.
+	// Settings maps the names of cassandra.yaml settings to values, written as in that file, such as "read_request_timeout": "2s". An
+	// unknown name is an error. The setting memory_limit bounds memtables, caches and requests. It is 512MiB unless given, and at most
+	// half of the machine's memory.
 	Settings map[string]string
 }
 
@@ -56,13 +57,13 @@ type DB struct {
 	err  error // the result of Close
 }
 
-// fixed lists the settings that must be given as fields of Options.
+// fixed lists the settings that Options.Settings must not contain, each with advice on which field of Options to set instead.
 var fixed = map[string]string{
 	"data_file_directories": "set Options.Dir instead", "rpc_address": "set Options.Address instead", "rpc_interface": "set Options.Address instead",
 	"native_transport_port": "set Options.Address instead",
 }
 
-// options maps command-line flags to their equivalents here, for error messages.
+// options maps the flags of the helenus command to the matching option or setting of this package, for error messages.
 var options = map[string]string{
 	"port": "Options.Address", "listen-address": "Options.Address", "insecure": "Options.Insecure", "data-dir": "Options.Dir",
 	"internode-port": "the setting storage_port", "internode-address": "the setting listen_address",

@@ -1,6 +1,6 @@
 package cql
 
-// Dialect says whose language statements may use. It is the setting cql_dialect.
+// Dialect selects the version of the CQL language that statements may use. It is the setting cql_dialect.
 type Dialect string
 
 // The dialects. The zero value means Dialect5.

@@ -2,8 +2,9 @@ package cql
 
 import "fmt"
 
-// PrettySize prints a number of bytes in the unit that fits, with three decimals from KiB on. The separator stands before
-// the unit. No unit is larger than the one named largest. Source: org.apache.cassandra.utils.FBUtilities.prettyPrintMemory.
+// PrettySize formats a number of bytes in a fitting unit, with three decimals from KiB on. The parameter separator goes between the number
+// and the unit. The parameter largest names the largest unit that may be used. Source:
+// org.apache.cassandra.utils.FBUtilities.prettyPrintMemory.
 func PrettySize(n float64, separator, largest string) string {
 	unit, decimals := "B", 0
 	for _, next := range []string{"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"} {

@@ -41,7 +41,8 @@ func WithDeadline(ctx context.Context, end time.Time, late error) context.Contex
 	return &timed{ctx, end, late}
 }
 
-// Remaining returns the time, at least a nanosecond, until the end of WithDeadline; 0 if ctx has none.
+// Remaining returns the time left until the deadline that WithDeadline has set on ctx, but at least one nanosecond. It returns 0 if ctx
+// has no such deadline.
 func Remaining(ctx context.Context) time.Duration {
 	if t, ok := ctx.Value(timedKey{}).(*timed); ok {
 		return max(time.Until(t.end), 1)

@@ -25,7 +25,7 @@ import (
 // maxNodes is how many nodes a cluster may have.
 const maxNodes = 9
 
-// patience bounds the start of a node, even on a busy machine.
+// patience is the timeout for starting a node. It is long enough for a busy machine.
 const patience = time.Minute
 
 // Option changes what Start starts.
@@ -59,7 +59,8 @@ var fixed = func() map[string]string {
 type Cluster struct {
 	nodes []*Node
 	t     testing.TB
-	ended atomic.Bool // nothing may be reported any more
+	// ended is set when the test has ended. No failure may be reported to t after that.
+	ended atomic.Bool
 }
 
 // failed fails the test, unless it has ended.
@@ -69,8 +70,8 @@ func (c *Cluster) failed(what string, err error) {
 	}
 }
 
-// Start starts one node, or as many as the options say, and returns when clients can connect. When the test and its subtests have ended, the
-// nodes end too. Their log is part of the test's. If they cannot be started, it ends the test as t.Fatal does.
+// Start starts one node, or as many as the options say, and returns when clients can connect. The nodes stop when the test and its
+// subtests have ended. They write their log to the test's log. If they cannot be started, Start ends the test with t.Fatal.
 func Start(t testing.TB, with ...Option) *Cluster {
 	t.Helper()
 	o := options{nodes: 1, settings: map[string]string{}}
@@ -122,8 +123,8 @@ func (c *Cluster) Addresses() []string {
 // Node returns a node by its place in Addresses, from 0.
 func (c *Cluster) Node(i int) *Node { return c.nodes[i] }
 
-// Node is one node of a cluster. Its methods may be called from any goroutine. An error fails the test. They do nothing
-// when the test has ended.
+// Node is one node of a cluster. Its methods may be called from any goroutine. They fail the test on an error, and do nothing after the
+// test has ended.
 type Node struct {
 	node    *localring.Node
 	cluster *Cluster

@@ -12,7 +12,8 @@ import (
 const (
 	// sliceBytes is the size of a slice header.
 	sliceBytes = 24
-	// partBytes is the memory for an element of a value that is taken apart, in a slice that grows.
+	// partBytes is the memory that is charged for each element when a value is split into its elements. It allows for the growth of the
+	// slice that holds them.
 	partBytes = 2 * sliceBytes
 	// Values of up to smallValue bytes are not measured.
 	smallValue = 256
@@ -27,7 +28,7 @@ func (env *Env) chargeJoined(values [][]byte, copies int) error {
 	return env.Memory.Take(copies*n + partBytes*len(values))
 }
 
-// chargeParts charges a value that is taken apart and put together again.
+// chargeParts charges the memory for splitting v into its elements and encoding them again.
 func (env *Env) chargeParts(t *types.Type, v []byte) error {
 	if len(t.Elems) == 0 || len(v) <= smallValue || t.Kind == types.Vector && len(t.Elems[0].Elems) == 0 {
 		return nil
@@ -35,7 +36,7 @@ func (env *Env) chargeParts(t *types.Type, v []byte) error {
 	return env.Memory.Take(len(v) + ram.Times(t.Measure(v).Parts, partBytes))
 }
 
-// call charges a function's result and computes it.
+// call charges the memory for the result of the function f, and then calls f.
 func (env *Env) call(f *function.Function, args [][]byte) ([]byte, error) {
 	if f.User != nil {
 		return env.Calls.Call(f.User, args)

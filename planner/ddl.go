@@ -10,12 +10,13 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// SchemaPlan is the body of a statement that changes the schema. Change has no side effects. It is executed on the
-// newest snapshot by the owner of the schema, so that checks and change are atomic.
+// SchemaPlan is the body of a statement that changes the schema. The function Change has no side effects. The owner of the schema calls it
+// on the newest snapshot, so that the statement's checks and its change are atomic.
 type SchemaPlan struct {
 	Change func(*schema.Snapshot, *schema.Env) (schema.Result, error)
 
-	// Guarded plans the statement again, because guardrails can remove properties from it.
+	// The following fields let the method Guarded plan the statement again, which is needed because guardrails can remove properties from
+	// it.
 	statement ast.Statement
 	keyspace  string
 	env       PrepareEnv
@@ -24,8 +25,9 @@ type SchemaPlan struct {
 // UsePlan is the body of USE.
 type UsePlan struct{ Keyspace string }
 
-// TruncatePlan is the body of TRUNCATE. Refusal is an error that execution returns, not preparation; usually nil.
-// Forgets has the same meaning as in ModificationPlan.
+// TruncatePlan is the body of TRUNCATE. Refusal, if not nil, is an error that is returned when the statement is executed rather than when
+// it is prepared. Forgets is true if the table is a virtual table of cached roles or permissions. The statement then only clears those
+// caches.
 type TruncatePlan struct {
 	Table   *schema.Table
 	Refusal error

@@ -50,8 +50,7 @@ func (s *scope) dialectNeeds(st ast.Statement) []auth.Need {
 	return nil
 }
 
-// accordOptions holds the table options of Cassandra 6.0 that steer its own protocol, with the values that Helenus
-// takes and ignores.
+// accordOptions lists the table options that configure Accord in Cassandra 6.0, each with the values that Helenus accepts and ignores.
 var accordOptions = map[string][]string{"transactional_migration_from": {"none"}, "fast_path": {"keyspace", "simple"}}
 
 // tableProperties converts the options of a table or view. In the dialect 6.0 it accepts every option that DESCRIBE prints in Cassandra

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Guarded returns Change with the checks of the guardrails.
+// Guarded returns a function that does what p.Change does, and also checks the guardrails of g.
 func (p *SchemaPlan) Guarded(g *guardrail.Guard) func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 	if g == nil || p.statement == nil {
 		return p.Change
@@ -176,7 +176,8 @@ func (c *schemaGuard) counts() (keyspaces, tables int) {
 	return keyspaces, tables
 }
 
-// properties returns the properties that are not ignored. It must be the first check.
+// properties checks the guardrails for table properties, and returns the properties that they do not tell it to ignore. It must run before
+// the other checks, because it overwrites c.err.
 func (c *schemaGuard) properties(with []ast.Property) []ast.Property {
 	var names, ignored []string
 	names = lists.Append(names, with, func(p ast.Property) string { return p.Name })

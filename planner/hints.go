@@ -79,7 +79,7 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	if p.Nearest == nil || o.table == s.table {
 		return nil
 	}
-	// The replicas choose the nearest rows, so they need the index of the vectors, and must apply every filter.
+	// In a vector search the replicas choose the nearest rows. So they need the vector index, and they must apply every filter themselves.
 	whole := *p.Where
 	whole.Table = s.table
 	for i := range whole.filters {
@@ -93,7 +93,8 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	return nil
 }
 
-// uses reports whether an index serves the statement. Within a partition, a classic index only has to fit a restriction.
+// uses reports whether the statement uses the index x. If the statement gives its partition key, a classic index counts as used as soon as
+// an index supports one of the restrictions.
 func (p *SelectPlan) uses(x *schema.Index) bool {
 	w := p.Where
 	switch {

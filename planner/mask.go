@@ -26,7 +26,8 @@ type Masks struct {
 	maskers map[schema.ColumnID]*masker
 }
 
-// masker computes one mask. If its function is missing, err fails the statements that need it.
+// masker computes the masked value of one column. If the mask's function is missing, err is set, and statements that need the mask fail
+// with it.
 type masker struct {
 	fn   *function.Function
 	args [][]byte

@@ -42,7 +42,7 @@ type ModificationPlan struct {
 	Masks *Masks
 	// Constraints is nil if the table has none.
 	Constraints Constraints
-	// Refusal is an error that execution returns, not preparation; usually nil.
+	// Refusal, if not nil, is an error that is returned when the statement is executed rather than when it is prepared.
 	Refusal error
 	// Forgets says that the statement modifies a virtual table that shows cached roles or permissions. Such a statement writes nothing,
 	// but makes the node read the roles again.

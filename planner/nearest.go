@@ -64,8 +64,8 @@ func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 	return nil
 }
 
-// besideNearest returns the restrictions that a vector search tests on its rows: all but those that select partitions or
-// slices.
+// besideNearest returns the restrictions that a vector search must test on its rows. These are all restrictions except the ones that
+// select partitions or slices.
 func (r *Restrictions) besideNearest() []*restriction {
 	list := slices.Clone(r.other)
 	if r.KeyRange || r.clusteringFilters() {
@@ -87,7 +87,7 @@ func (r *Restrictions) lacksIndex(x *restriction) bool {
 	})
 }
 
-// isFilter reports whether x needs ALLOW FILTERING beside a vector search. A relation of several columns never does.
+// isFilter reports whether the restriction x needs ALLOW FILTERING in a vector search. A relation on several columns never does.
 func (r *Restrictions) isFilter(x *restriction) bool {
 	return len(x.columns) == 1 && r.attachedTo(x) == nil
 }

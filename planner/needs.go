@@ -37,12 +37,15 @@ func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 			return needs, nil
 		}
 		switch st.(type) {
-		case *ast.AlterView, *ast.DropView, *ast.DropIndex, *ast.Other: // what they name does not exist
+		// These statements get here only if the object that they name does not exist, and then need no permission.
+		case *ast.AlterView, *ast.DropView, *ast.DropIndex, *ast.Other:
 			return nil, nil
 		}
-	case *UsePlan, *DescribePlan: // open to each role, as in Cassandra
+	// Every role may run these statements, as in Cassandra.
+	case *UsePlan, *DescribePlan:
 		return nil, nil
-	case *AccessPlan: // package access decides, since that depends on the roles
+	// Package access checks these statements itself, because the required permissions depend on the stored roles.
+	case *AccessPlan:
 		return nil, nil
 	}
 	return nil, cql.Unauthorizedf("No permission is defined for this statement")
@@ -56,8 +59,8 @@ func readResource(t *schema.Table) auth.Resource {
 	return auth.Table(t.Keyspace, t.Name)
 }
 
-// needs appends the permissions that m requires. A condition needs one for reading. If the table has views, reading is
-// needed too, and writing them.
+// needs appends the permissions that m requires. A write needs MODIFY on its table, and a conditional write also needs SELECT. If the
+// table has views, the write needs SELECT on the table and MODIFY on each view.
 func (m *ModificationPlan) needs(out []auth.Need) []auth.Need {
 	table := auth.Table(m.Table.Keyspace, m.Table.Name)
 	out = append(out, auth.Need{Permission: auth.Modify, On: table})

@@ -87,7 +87,7 @@ func (p *Plan) InnerTables() []*schema.Table {
 type PrepareEnv struct {
 	// Partitioner determines the type and value of token(); nil means Murmur3.
 	Partitioner token.Partitioner
-	// Memory pays for values that are computed while planning; nil has no limit.
+	// Memory is charged for the values that are computed while planning. nil means no limit.
 	Memory *ram.Tab
 	// UserFunctions allows CREATE FUNCTION.
 	UserFunctions bool
@@ -243,7 +243,7 @@ type Value struct {
 	Unset bool
 }
 
-// Env holds the data of one execution. For one goroutine. Plans keep no reference to it.
+// Env holds the data of one execution. It is not safe for concurrent use. Plans keep no reference to it.
 type Env struct {
 	// Literals holds the texts of the literals by slot.
 	Literals []string
@@ -264,17 +264,17 @@ type Env struct {
 	Functions *function.Env
 	// Calls runs user functions; nil refuses them.
 	Calls *function.Calls
-	// Overdue, unless nil, returns the error of a request whose time is over. Long computations ask it.
+	// Overdue, if not nil, returns an error once the request has timed out. Long computations call it regularly.
 	Overdue func() error
 	// Unmask says that the client sees the stored values of masked columns.
 	Unmask bool
-	// Unmasked replaces Unmask in a transaction. It lists the tables for which Unmask holds.
+	// Unmasked is used instead of Unmask in a transaction. It lists the tables whose masked columns the client may see unmasked.
 	Unmasked []*schema.Table
 	// Referenced holds what a transaction has read, in the order of TransactionPlan.Sources.
 	Referenced [][]byte
 	// Guard checks the guardrails; nil allows everything.
 	Guard *guardrail.Guard
-	// Memory pays for computed values; nil has no limit.
+	// Memory is charged for computed values. nil means no limit.
 	Memory *ram.Tab
 }
 

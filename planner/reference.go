@@ -21,7 +21,7 @@ type Source struct {
 // Reference is a value that a transaction has read, or a field or an element of it.
 type Reference struct {
 	Source
-	// Masks belongs to the table of the LET. It may be nil.
+	// Masks holds the column masks of the table that the LET reads. It may be nil.
 	Masks  *Masks
 	index  int // in Env.Referenced
 	access Access
@@ -145,11 +145,12 @@ func ElementAt(t *types.Type, v, key []byte) ([]byte, error) {
 	return nil, err
 }
 
-// copiedTerm is a reference as the value of a write.
+// copiedTerm is a value that a transaction writes, taken from a row that one of its LETs has read.
 type copiedTerm struct {
 	of  *Reference
 	typ *types.Type
-	// converts says that the types differ, so that the elements of a collection may need another order.
+	// converts is true if the value that was read has another type than its receiver. The elements of a collection may then have to be
+	// sorted again.
 	converts bool
 }
 

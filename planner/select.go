@@ -47,7 +47,8 @@ type SelectPlan struct {
 	Analyze   bool
 
 	allowFiltering, intersects bool // for guardrails
-	leavesCells                bool // see AppendSpans
+	// leavesCells is true if the table has a multi-cell column that the statement does not read whole; see AppendSpans.
+	leavesCells bool
 }
 
 func (*SelectPlan) planBody() {}

@@ -63,8 +63,7 @@ func (l *selectables) at(i int) (selected, error) {
 	return l.list[i], nil
 }
 
-// any reports whether an item reads a column for which f returns true. It does not resolve the items after the first
-// one.
+// any reports whether an item reads a column for which f returns true. It stops resolving items as soon as it finds such an item.
 func (l *selectables) any(f func(*schema.Column) bool) (bool, error) {
 	found := false
 	for i := 0; i < len(l.items) && !found; i++ {

@@ -262,7 +262,8 @@ func (x *castSelectable) assignable(recv Spec) (types.Assignability, error) {
 }
 
 func (x *castSelectable) name() string {
-	// Cassandra omits a cast that changes nothing. A descending column has a type of its own there.
+	// Cassandra omits a cast to the same type from the name. For Cassandra, a descending column has a different (reversed) type, so its
+	// cast is kept.
 	c, isColumn := x.of.(*columnSelectable)
 	if t := x.of.exactType(); t != nil && t.Equal(x.typ) && (!isColumn || !c.column.Desc) {
 		return x.of.name()

@@ -265,7 +265,8 @@ func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 		return nil, err
 	}
 	read := &columnSelector{b.read(f), x.exactType()}
-	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) { // it would tell which elements exist
+	// The writetime or TTL of an element would reveal which elements of the masked column exist.
+	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) {
 		return unmaskedOnly{read}, nil
 	}
 	return read, nil

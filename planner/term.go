@@ -68,8 +68,8 @@ type nullTerm struct{ typ *types.Type }
 func (t *nullTerm) Type() *types.Type               { return t.typ }
 func (t *nullTerm) Eval(*Env) ([]byte, bool, error) { return nil, false, nil }
 
-// literalTerm is a constant. text is the text in the statement that was planned, and value its value. If the plan is
-// used for another statement with the same shape, that statement's text is parsed at execution.
+// literalTerm is a constant. The field text is the constant as written in the planned statement, and value is its encoding. If the plan is
+// reused for a statement that differs only in its literals, that statement's constant is parsed at execution.
 type literalTerm struct {
 	typ   *types.Type
 	kind  ast.LiteralKind

@@ -32,7 +32,8 @@ func (t *callTerm) Eval(env *Env) ([]byte, bool, error) {
 		values[i] = v
 	}
 	v, err := env.call(t.f, values)
-	if err == nil && t.f.User != nil { // its sets and maps are in any order
+	// A user function may return sets and maps in any order, so its result must be normalized.
+	if err == nil && t.f.User != nil {
 		if err = env.chargeParts(t.f.Return, v); err == nil {
 			v, err = t.f.Return.Normalize(v)
 		}

@@ -168,7 +168,8 @@ func (s *scope) listLiteral(e *ast.List, recv Spec) (Term, error) {
 func (s *scope) checkItems(word, part string, recv Spec, items []ast.Expr, spec Spec) error {
 	for _, item := range items {
 		if l, ok := item.(*ast.Literal); ok && literalFits(l, spec.Type) {
-			continue // how well it fits is dear to find out
+			// Any match is enough here, and finding out how well the literal fits would be expensive.
+			continue
 		}
 		m, err := s.assignable(item, spec)
 		if err != nil {
@@ -224,7 +225,8 @@ type vectorTerm struct {
 func (t *vectorTerm) Type() *types.Type { return t.typ }
 
 func (t *vectorTerm) Eval(env *Env) ([]byte, bool, error) {
-	const size = 8 // of the longest number
+	// size is the length in bytes of the longest fixed-size number.
+	const size = 8
 	if err := env.Memory.Take(size * len(t.items)); err != nil {
 		return nil, false, err
 	}

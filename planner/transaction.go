@@ -73,7 +73,8 @@ func (s *scope) prepareTransaction(st *ast.Transaction) (*Plan, error) {
 	return &Plan{Kind: KindOther, Body: t, Result: t.Result, PKIndexes: s.routing(), CallsUsers: slices.ContainsFunc(t.Masks, (*Masks).callsUsers)}, nil
 }
 
-// enter makes a table the current one, with its masks. what names the statement and its place.
+// enter makes the named table and its masks current for the next statement of a transaction. The parameter what describes that statement
+// and its position, for an error message.
 func (s *scope) enter(name ast.Name, what string) (err error) {
 	if s.table, err = s.tableOf(name); err != nil {
 		return err
@@ -237,14 +238,15 @@ func (s *scope) writes(st *ast.Transaction) error {
 			}
 			computed[o.Column] = o.Kind == OpCompute
 		}
-		// A constraint on a sum tells the client about the stored value.
+		// A constraint on a computed value such as c = c + 1 reveals something about the stored value, so it counts as a test of a masked
+		// column.
 		s.masks.noteTested(func(c *schema.Column) bool { return computed[c] && len(c.Checks) > 0 && s.masks.covers(c) })
 		s.transaction.Writes = append(s.transaction.Writes, m)
 	}
 	return nil
 }
 
-// ErrWrittenTwice refuses a transaction of which one write to a column would hide another.
+// ErrWrittenTwice refuses a transaction in which one write to a column would hide another.
 var ErrWrittenTwice = cql.Invalidf("Transaction contains multiple updates to the same key and fields")
 
 func verbAndTable(st ast.Statement) (string, ast.Name) {

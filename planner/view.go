@@ -59,7 +59,8 @@ func (s *scope) viewTerms(where []ast.Relation) ([]schema.ViewTerm, error) {
 	}
 	var compared []ast.Relation
 	for _, r := range where {
-		if r.Op >= ast.NotIN || r.Op == ast.Like && s.env.Dialect == cql.Dialect6 { // earlier versions could not apply them
+		// Nodes that run older versions of Helenus could not apply these operators to the rows of a view.
+		if r.Op >= ast.NotIN || r.Op == ast.Like && s.env.Dialect == cql.Dialect6 {
 			return nil, cql.Invalidf("Helenus does not allow %s in the WHERE clause of a materialized view", r.Op)
 		}
 		if r.Op != ast.IsNotNull {
@@ -83,7 +84,8 @@ func (s *scope) viewTerms(where []ast.Relation) ([]schema.ViewTerm, error) {
 		on := ast.Relation{Columns: r.Columns, Multi: r.Multi, Op: ast.IsNotNull}
 		t.Text = strings.TrimPrefix(r.String(), strings.TrimSuffix(on.String(), schema.NotNull))
 		if r.Op == ast.IsNotNull || !s.table.ByID[t.Columns[0]].IsPrimaryKey() {
-			continue // nothing to compare, or rejected
+			// IS NOT NULL needs no filter, and a comparison on a column outside the primary key is rejected elsewhere.
+			continue
 		}
 		var err error
 		if t.Filters, err = s.viewFilters(r); err != nil {
@@ -100,7 +102,8 @@ func (s *scope) viewFilters(r *ast.Relation) ([]schema.ViewFilter, error) {
 		return nil, err
 	}
 	if len(x.columns) == 1 {
-		x.multi = false // (a) > (1) is a > 1
+		// A relation on a tuple of one column, such as (a) > (1), means the same as a > 1.
+		x.multi = false
 	}
 	var out []schema.ViewFilter
 	for _, term := range x.asFilters() {

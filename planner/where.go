@@ -38,7 +38,7 @@ type whereOptions struct {
 // Restrictions is a prepared WHERE clause: it determines which partitions and rows to read, and how to filter them. It
 // is immutable. Source: org.apache.cassandra.cql3.restrictions.StatementRestrictions.
 type Restrictions struct {
-	// Table lacks the indexes that hints rule out.
+	// Table is the statement's table, without the indexes that the statement's index hints rule out.
 	Table *schema.Table
 	// KeyRange says that the partition key is not given, so partitions are determined by Range, not by AppendKeys.
 	KeyRange bool
@@ -101,7 +101,8 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 		if err := r.add(&restriction{kind: isEQ, columns: []*schema.Column{o.near.column}}, kind, true); err != nil {
 			return nil, err
 		}
-		r.other = r.other[:len(r.other)-1] // it was only added so that errors in other restrictions come first
+		// Remove the restriction on the vector column again. It was added only so that errors are detected in the right order.
+		r.other = r.other[:len(r.other)-1]
 	}
 	for i := range relations {
 		if x := relations[i].Index; x != nil {

@@ -170,7 +170,8 @@ func (r *Restrictions) checkClustering(kind whereKind, queriable bool, o whereOp
 				missing = append(missing, r.Table.Clustering[i])
 			}
 		}
-		prefix := r.Table.Compact != schema.NotCompact && r.HasClustering() // the other columns become null
+		// A compact table allows a prefix of the clustering. The remaining clustering columns become null.
+		prefix := r.Table.Compact != schema.NotCompact && r.HasClustering()
 		if len(missing) > 0 && !o.onlyStatics && !prefix {
 			return cql.Invalidf("Some clustering keys are missing: %s", columnList(missing, ", "))
 		}
@@ -247,7 +248,8 @@ func (r *Restrictions) plan() {
 			continue
 		}
 		r.slices = append(r.slices, x)
-		if r.KeyRange && r.usesIndex && r.searchable(x) { // slices alone would be applied to every partition
+		// Add a filter too, so that the index is used. With the slices alone, every partition would be read.
+		if r.KeyRange && r.usesIndex && r.searchable(x) {
 			single := *x
 			single.multi = false
 			r.filters = append(r.filters, single.asFilters()...)

@@ -165,7 +165,8 @@ func (x *restriction) tuples(env *Env) ([][][]byte, error) {
 	kept := list[:0]
 	for _, v := range list {
 		if n := len(kept); n > 0 && len(kept[n-1]) <= len(v) && compareValues(x.columns, kept[n-1], v[:len(kept[n-1])]) == 0 {
-			continue // equal to the last one, or included in its rows
+			// Skip v, because it equals the previous tuple or selects a subset of that tuple's rows.
+			continue
 		}
 		kept = append(kept, v)
 	}
@@ -274,7 +275,8 @@ func (r *Restrictions) appendInterval(dst []row.Slice, prefix [][]byte, columns 
 	if columns[0].Desc {
 		start, end = end, start
 	}
-	if r.Table.Compact != schema.DenseCompound { // no row has null
+	// Only a dense compound table can have rows with a null clustering value.
+	if r.Table.Compact != schema.DenseCompound {
 		if end != nil && end.isNull {
 			return dst
 		}
@@ -298,7 +300,7 @@ func mixed(columns []*schema.Column) bool {
 	return slices.ContainsFunc(columns[1:], func(c *schema.Column) bool { return c.Desc != columns[0].Desc })
 }
 
-// edge returns the bound of a slice: prefix followed by the limit's values, if it is not nil.
+// edge returns the bound of a slice, which is prefix followed by the values of l. If l is nil, the bound is prefix alone.
 func edge(prefix [][]byte, l *limit) row.Bound {
 	if l == nil {
 		return row.Bound{Values: prefix, Inclusive: true}

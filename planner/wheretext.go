@@ -43,7 +43,7 @@ func likeIndexes(t *schema.Table, c *schema.Column) (list []*schema.Index) {
 	})
 }
 
-// likeFilter returns the filter for a pattern, by the first index that serves its shape. Source:
+// likeFilter returns the filter for a LIKE pattern. It uses the first index that supports the positions of the pattern's % signs. Source:
 // org.apache.cassandra.index.sasi.conf.ColumnIndex.supports.
 func (f *filterTerm) likeFilter(pattern []byte) (request.Filter, error) {
 	if err := checkLike(pattern); err != nil {
@@ -59,7 +59,7 @@ func (f *filterTerm) likeFilter(pattern []byte) (request.Filter, error) {
 	return request.Filter{}, cql.Invalidf("%s LIKE '%s' %s is only supported on properly indexed columns", f.column.Name, shape, text)
 }
 
-// maxSearchTerms bounds the terms of a query, because each is compared with each term of a row.
+// maxSearchTerms limits the number of terms in a text search, because each of them is compared with each term of a row.
 const maxSearchTerms = 256
 
 func analyzedFilter(x *schema.Index, how request.Matcher, text []byte) (request.Filter, error) {

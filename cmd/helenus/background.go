@@ -64,7 +64,8 @@ func startInBackground(logDir string, stderr io.Writer) error {
 		if err == nil {
 			return nil
 		}
-		said, _ := os.ReadFile(out.Name()) // the exit code tells enough without it
+		// A read error is ignored, because the exit code reports the failure even without the output.
+		said, _ := os.ReadFile(out.Name())
 		fmt.Fprintf(stderr, "%s", said)
 		return exitCode(max(node.ProcessState.ExitCode(), 1))
 	}

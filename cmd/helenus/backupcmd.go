@@ -27,7 +27,7 @@ const (
 	maxJobs     = 16
 )
 
-// storeCommand returns a command whose argument is a store of backups.
+// storeCommand returns a command whose argument is the directory or S3 bucket that holds the backups.
 func storeCommand(verb, short string, run func(context.Context, *cobra.Command, backup.Store) error) *cobra.Command {
 	var o backup.S3Options
 	cmd := &cobra.Command{Use: verb + " STORE", Short: short, Long: short + "." + storeHelp, Args: cobra.ExactArgs(1)}

@@ -96,7 +96,7 @@ func workloadCommand(workload string) *cobra.Command {
 	return cmd
 }
 
-// tableFlags adds the flags that all loads have.
+// tableFlags adds the flags that all benchmark workloads share.
 func tableFlags(f *pflag.FlagSet, o *bench.Options) {
 	f.StringVar(&o.Addr, "addr", "127.0.0.1:9042", "server")
 	f.IntVar(&o.Connections, "connections", 4, "connections")

@@ -73,13 +73,14 @@ func (v *variables) encryption() {
 	}
 }
 
-// bitnamiSettings are variables that stand for settings.
+// bitnamiSettings pairs environment variables of Bitnami's image with the cassandra.yaml settings that they set.
 var bitnamiSettings = [][2]string{
 	{"CQL_PORT_NUMBER", "native_transport_port"}, {"TRANSPORT_PORT_NUMBER", "storage_port"}, {"COMMITLOG_DIR", "commitlog_directory"},
 	{"AUTO_SNAPSHOT_TTL", "auto_snapshot_ttl"}, {"ENABLE_USER_DEFINED_FUNCTIONS", "user_defined_functions_enabled"},
 }
 
-// inImage applies the variables that count only in the image. Elsewhere the same names often belong to an application.
+// inImage applies the environment variables that are honored only inside the container image. Outside the image, variables with these
+// names often belong to an application.
 func (v *variables) inImage() {
 	for _, s := range bitnamiSettings {
 		v.set(s[0], s[1], v.get(s[0]))
@@ -103,7 +104,8 @@ func (v *variables) inImage() {
 			}
 		}
 	}
-	for _, name := range []string{"MOUNTED_CONF_DIR", "JMX_PORT_NUMBER", "IGNORE_INITDB_SCRIPTS", "HOST", "CFG_ENV_JMX_PORT"} { // see imageDefaults
+	// These variables are marked as read, so that they cause no warning. See imageDefaults.
+	for _, name := range []string{"MOUNTED_CONF_DIR", "JMX_PORT_NUMBER", "IGNORE_INITDB_SCRIPTS", "HOST", "CFG_ENV_JMX_PORT"} {
 		v.read[name] = true
 	}
 	for _, name := range bitnamiOptions {
@@ -114,7 +116,7 @@ func (v *variables) inImage() {
 // bitnamiOptions are the variables with options for the JVM that Bitnami's image writes into cassandra-env.sh.
 var bitnamiOptions = []string{"CFG_ENV_JVM_OPTS", "CFG_ENV_JVM_EXTRA_OPTS"}
 
-// bitnamiProperties returns the system properties in those variables.
+// bitnamiProperties returns the Java system properties in the environment variables that bitnamiOptions lists.
 func bitnamiProperties() (out []string) {
 	for _, name := range bitnamiOptions {
 		out = append(out, optionProperties(containerPrefix+name)...)
@@ -122,7 +124,7 @@ func bitnamiProperties() (out []string) {
 	return out
 }
 
-// ownHost returns CASSANDRA_HOST if other containers can reach this one by it, and otherwise "auto".
+// ownHost returns the value of CASSANDRA_HOST if other containers can reach this container by that name, and otherwise "auto".
 func ownHost() string {
 	if host := os.Getenv(containerPrefix + "HOST"); host != "" {
 		if a, err := instance.Resolve(host, 0); err == nil && a.Addr().IsGlobalUnicast() {

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// ccmMark is the file by which a folder is known as one that ccm-home wrote.
+// ccmMark is the name of the file that marks a folder as written by helenus ccm-home.
 const ccmMark = "helenus.txt"
 
 func ccmHomeCommand() *cobra.Command {
@@ -57,8 +57,8 @@ func writeCCMHome(dir string) error {
 	return nil
 }
 
-// ccmFiles returns the names and texts of the files that ccm reads or edits. It copies bin and conf for each node, so
-// they are scripts and not links. Source: ccm, ccmlib/node.py and common.py.
+// ccmFiles returns the names and contents of the files that ccm reads or edits. ccm copies bin and conf for each node, so the programs in
+// bin are scripts and not links. Source: ccm, ccmlib/node.py and common.py.
 func ccmFiles(program string) [][2]string {
 	script := func(lines string) string { return "#!/bin/sh\n" + lines + "\n" }
 	const logback = "<!-- Helenus does not read this file: use nodetool setlogginglevel. -->\n<configuration>\n</configuration>\n"

@@ -16,7 +16,8 @@ var containerSettings = []string{
 	"cluster_name", "num_tokens", "endpoint_snitch", "listen_address", "broadcast_address", "broadcast_rpc_address", "rpc_address",
 }
 
-// fromContainer applies the variables of Cassandra's images to cfg. image says that this is the image's entry point.
+// fromContainer applies the environment variables of Cassandra's container images to cfg. image is true if this program runs as the
+// image's entry point.
 func fromContainer(cfg *config.Config, image bool) *variables {
 	v := &variables{cfg: cfg, read: map[string]bool{}}
 	v.official()
@@ -36,7 +37,8 @@ func (v *variables) official() {
 	for _, name := range append([]string{"seeds", "name", "start_rpc"}, containerSettings...) {
 		given[name] = v.get(strings.ToUpper(name))
 	}
-	if given["name"] != "" && given["seeds"] == "" { // of a linked container
+	// Docker sets CASSANDRA_NAME for a linked container called cassandra. That container is then the seed.
+	if given["name"] != "" && given["seeds"] == "" {
 		given["seeds"] = "cassandra"
 	}
 	if given["listen_address"] == "" && beyondLoopback(given["seeds"]) {
@@ -50,7 +52,9 @@ func (v *variables) official() {
 	known := cmp.Or(given["broadcast_address"], given["listen_address"])
 	if given["seeds"] == "" {
 		given["seeds"] = known
-		if v.cfg.BroadcastAddress != "" { // of a file from another container: the node would not know itself as its seed
+		// The configuration file may come from another container. With that container's broadcast address, this node would not recognize
+		// itself as its seed.
+		if v.cfg.BroadcastAddress != "" {
 			given["broadcast_address"] = known
 		}
 	}
@@ -64,14 +68,15 @@ func (v *variables) official() {
 	if on := given["start_rpc"]; on != "" && !strings.EqualFold(on, "false") {
 		v.warn("CASSANDRA_START_RPC has no effect: Cassandra has removed Thrift")
 	}
-	if os.Getenv(containerPrefix+"SNITCH") == given["endpoint_snitch"] { // Testcontainers sets both
+	// Testcontainers sets both CASSANDRA_SNITCH and CASSANDRA_ENDPOINT_SNITCH, so an equal value causes no warning.
+	if os.Getenv(containerPrefix+"SNITCH") == given["endpoint_snitch"] {
 		v.read["SNITCH"] = true
 	}
 }
 
-// place sets *at to the node's data center or rack. flag is the value of the command-line flag called name, and wins if it is not empty.
-// Otherwise the first variable of names that is set counts. As in Cassandra's images, the variables work only with a snitch that reads
-// cassandra-rackdc.properties. dir is that file's folder, or "".
+// place sets *at to the node's data center or rack. The parameter flag is the value of the command-line flag --NAME, and wins if it is not
+// empty. Otherwise the value comes from the first environment variable in names that is set. As in Cassandra's images, these variables
+// work only with a snitch that reads cassandra-rackdc.properties. dir is that file's folder, or "".
 func (v *variables) place(at *string, dir, name, flag string, names ...string) {
 	variable, value := "", ""
 	for _, n := range names {
@@ -85,7 +90,8 @@ func (v *variables) place(at *string, dir, name, flag string, names ...string) {
 	case reads && value != "":
 		*at = value
 	case reads && dir == "" && os.Getenv(containerPrefix+"ENDPOINT_SNITCH") != "":
-		*at = name + "1" // as the image's file has them
+		// The cassandra-rackdc.properties of Cassandra's image has the values dc1 and rack1.
+		*at = name + "1"
 	case value != "" && value != *at:
 		v.warn(fmt.Sprintf("%s has no effect with %s, as in Cassandra: set CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch, or give --%s %s",
 			variable, v.cfg.Snitch, name, value))

@@ -67,15 +67,16 @@ func demoCommand() *cobra.Command {
 	return cmd
 }
 
-// demo is a ring that people give commands to. It is used by one goroutine.
+// demo is the local cluster of `helenus demo`, which the user controls from a prompt. It is not safe for concurrent use.
 type demo struct {
-	ring    *localring.Ring
-	dir     string       // "" for one in memory
+	ring *localring.Ring
+	// dir is the data folder, or "" if the demo keeps its data in memory.
+	dir     string
 	console *demoConsole // nil if it is off
 	login   client.Options
 }
 
-// checkDemoFolder refuses a folder unless it is empty, or an earlier demo has made it.
+// checkDemoFolder returns an error unless dir is missing, is empty, or was created by an earlier demo.
 func checkDemoFolder(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if dir == "" || errors.Is(err, os.ErrNotExist) {
@@ -183,7 +184,7 @@ func sampleData(nodes int) []string {
 	return text
 }
 
-// greet says what was started and how to reach it.
+// greet prints what was started and how to connect to it.
 func (d *demo) greet(out io.Writer, took time.Duration, settings demoSettings) {
 	first := d.ring.Nodes[0]
 	cqlsh := "helenus cqlsh " + first.Host()

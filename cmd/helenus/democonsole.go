@@ -20,8 +20,9 @@ const demoConsolePort = 7200
 // demoConsole is a reverse proxy that gives the web console one address while nodes come and go. It forwards all requests to one node. The
 // requests keep their Host and Origin headers, so the node checks them as if they had come directly.
 type demoConsole struct {
-	url     string
-	node    *localring.Node // used by the demo's goroutine
+	url string
+	// node is the node that receives the requests. Only the demo's goroutine uses this field.
+	node    *localring.Node
 	target  atomic.Pointer[url.URL]
 	server  *http.Server
 	toNodes http.Transport
@@ -45,7 +46,7 @@ func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
 			r.SetURL(c.target.Load())
 			r.Out.Host = r.In.Host
 		},
-		// The page takes a broken connection for a node that does not answer, and asks again.
+		// Break the connection on an error. The console's page then assumes that the node does not answer, and retries.
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
 	}
 	routes := http.NewServeMux()

@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// demoHelp is the answer to help.
+// demoHelp is the text that the demo's help command prints.
 const demoHelp = `  kill N        end node N without a word to anybody, as when its machine fails
   revive N      start it again with its data
   add           start one more node, which takes over its share of the data
@@ -29,7 +29,7 @@ CQL and the commands of cqlsh go to the first node that runs: SELECT * FROM shop
 With a copy on each of three nodes, QUORUM works while two of them reach each other: CONSISTENCY QUORUM
 `
 
-// demoPatience bounds a command, because nodes wait for each other without end.
+// demoPatience is the timeout of a demo command. It is needed because nodes wait for each other indefinitely.
 const demoPatience = time.Minute
 
 // obey runs commands and statements until ctx or the input ends, or the user quits.
@@ -141,7 +141,7 @@ func (d *demo) add(ctx context.Context, out io.Writer) error {
 	return d.flush(ctx)
 }
 
-// remove lets a node leave.
+// remove decommissions the node x.
 func (d *demo) remove(ctx context.Context, out io.Writer, x *localring.Node) error {
 	if err := d.checkWhole(); err != nil {
 		return err

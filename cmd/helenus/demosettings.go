@@ -19,10 +19,11 @@ var chosenByDemo = strings.Fields(`rpc_address rpc_interface broadcast_rpc_addre
 	listen_address listen_interface broadcast_address storage_port seed_provider initial_token join_ring replace_address_first_boot stable_name
 	data_file_directories commitlog_directory hints_directory saved_caches_directory cdc_raw_directory client_encryption_options admin_encryption_options`)
 
-// demoSettings holds the HELENUS_ variables that count in a demo, by the names of their settings.
+// demoSettings holds the values of the HELENUS_ environment variables that apply to a demo. The keys are the names of the settings.
 type demoSettings map[string]string
 
-// readDemoSettings says which variables it takes, and warns of each that has no effect.
+// readDemoSettings reads the HELENUS_ environment variables. It prints which of them apply to the demo, and warns about each one that has
+// no effect.
 func readDemoSettings(out io.Writer) (demoSettings, error) {
 	all, err := environment(new(pflag.FlagSet))
 	if err != nil {
@@ -66,7 +67,8 @@ func (s demoSettings) apply(cfg *config.Config) error {
 		return err
 	}
 	if password, _ := cfg.Logins(); password {
-		cfg.AuthReplicas = cmp.Or(cfg.AuthReplicas, demoReplicas) // or a dead node could take the logins with it
+		// Replicate the roles, so that logins still work when a node is down.
+		cfg.AuthReplicas = cmp.Or(cfg.AuthReplicas, demoReplicas)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/auth"
 )
 
-// maxPasswordFile is more than bcrypt takes, in bytes.
+// maxPasswordFile limits the size of a password file, in bytes. The limit is well above the longest password that bcrypt accepts.
 const maxPasswordFile = 1 << 10
 
 func hashPasswordCommand() *cobra.Command {

@@ -62,7 +62,7 @@ func arrange(root *cobra.Command) {
 	}
 }
 
-// knownVerb refuses an argument in the place of a verb.
+// knownVerb returns an "unknown command" error if a command that only has subcommands is given an argument.
 func knownVerb(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// entryFlag tells the command cassandra that the image's entry point calls it.
+// entryFlag is the flag that tells `helenus cassandra` that it was started by the container image's entry point.
 const entryFlag = "as-entry-point"
 
 // Folders of the image, and the volume of the StatefulSet in Kubernetes' tutorial.
@@ -69,14 +69,16 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	}
 	if isManaged() && exists(root, operatorConf, "cassandra.yaml") {
 		set[containerPrefix+"CONF"] = operatorConf
-		delete(set, containerPrefix+"LISTEN_ADDRESS") // it would make the node its own seed
+		// With this variable set, the node would become its own seed.
+		delete(set, containerPrefix+"LISTEN_ADDRESS")
 	} else if dir := mountedConfiguration(root); dir != "" {
 		set[containerPrefix+"CONF"] = dir
 	} else if dir := filepath.Join(bitnamiVolume, "conf"); exists(root, dir) {
 		log.Warn(dir + " is not read, because it has no cassandra.yaml")
 	}
 	const dataDir = containerPrefix + "DATA_DIR"
-	if held, _ := os.ReadDir(filepath.Join(root, cassandraHome, "data")); len(held) > 0 { // a node must not come back empty
+	// If Cassandra's default folder already holds data, keep using it. Otherwise the node would restart without its data.
+	if held, _ := os.ReadDir(filepath.Join(root, cassandraHome, "data")); len(held) > 0 {
 		if other := cmp.Or(set[dataDir], os.Getenv(dataDir)); other != "" && !vfs.Same(vfs.OS{}, other, cassandraHome) {
 			log.Warn(other + " is not used, because " + cassandraHome + " has data")
 			set[dataDir] = ""

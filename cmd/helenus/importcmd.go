@@ -80,7 +80,8 @@ func importCommand() *cobra.Command {
 		}
 		b.Obey()
 		cfg.MaterializedViews = true // the source has views
-		cfg.AutoCompaction = false   // after a failure, the next call looks for the SSTables that are already there
+		// Compaction is off, because a repeated import after a failure must recognize the SSTables that were already imported.
+		cfg.AutoCompaction = false
 		made, err := instance.NodeOptions(cfg, &f.Options, &b, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(cfg.NativePort)), log)
 		if err != nil {
 			return err
@@ -137,8 +138,8 @@ func importCommand() *cobra.Command {
 	return cmd
 }
 
-// dataSizes returns the bytes of the user tables in data directories, by KEYSPACE.TABLE and in all. They only serve to
-// show progress, so it leaves out what it cannot read.
+// dataSizes returns the size in bytes of each user table in the given data directories, keyed by KEYSPACE.TABLE, and the total size. The
+// sizes only serve to show progress, so unreadable files are skipped.
 func dataSizes(dirs []string) (sizes map[string]int64, total int64) {
 	sizes = map[string]int64{}
 	for _, dir := range dirs {
@@ -156,7 +157,8 @@ func dataSizes(dirs []string) (sizes map[string]int64, total int64) {
 	return sizes, total
 }
 
-// makeView runs CREATE MATERIALIZED VIEW. The view is filled in the background, if need be by the next start.
+// makeView runs CREATE MATERIALIZED VIEW. The view is built in the background. If the build does not finish now, the node continues it at
+// its next start.
 func makeView(ctx context.Context, node *cluster.Node, text string) error {
 	change, err := migration.PlanChange(node.Schema(), node.Partitioner(), text)
 	if err == nil {

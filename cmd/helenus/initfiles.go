@@ -20,18 +20,20 @@ import (
 )
 
 // initFiles are the *.cql, *.cql.gz and *.sh files that a new node runs before it serves clients. A marker file in the data folder records
-// the progress. It is created first and removed last, so that an interrupted start resumes where it stopped.
+// the progress. The marker is created before any init file runs and removed after all have run, so that an interrupted start resumes where
+// it stopped.
 type initFiles struct {
 	files []initFile
-	mark  string // "" for a node in memory
-	log   *slog.Logger
+	// mark is the path of the marker file, or "" if the node keeps its data in memory.
+	mark string
+	log  *slog.Logger
 }
 
 // initFile is one init file. name is relative to the folder of init files, and the files run in the order of their names.
 type initFile struct{ name, path string }
 
-// findInitFiles returns the files to run and creates the marker for a new node. An existing node runs them only if it
-// still has the marker. The files in first run before the folder's files, and are sorted by name too.
+// findInitFiles returns the init files to run, and creates the marker file if the node is new. An existing node runs the files only if it
+// still has the marker. The paths in the parameter first run in the given order, before the files of the init folder.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ...string) (*initFiles, error) {
 	i := &initFiles{log: log}
 	for _, path := range first {
@@ -75,7 +77,8 @@ func (i *initFiles) list(dir, prefix string) error {
 	hasOwn := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return isInitFile(e.Name()) })
 	for _, e := range entries {
 		switch path := filepath.Join(dir, e.Name()); {
-		case strings.HasPrefix(e.Name(), "..") && instance.IsKubernetesVolume(dir): // the same files again
+		// In a Kubernetes volume, the folders whose names begin with ".." hold the same files again.
+		case strings.HasPrefix(e.Name(), "..") && instance.IsKubernetesVolume(dir):
 		case e.IsDir() && !strings.HasPrefix(e.Name(), ".") && e.Name() != "lost+found" && (!hasOwn || instance.IsKubernetesVolume(path)):
 			if err := i.list(path, prefix+e.Name()+"/"); err != nil {
 				return err
@@ -96,8 +99,8 @@ func isInitFile(path string) bool {
 	return !strings.HasPrefix(name, "._") && (strings.HasSuffix(name, ".cql") || strings.HasSuffix(name, ".cql.gz") || strings.HasSuffix(name, ".sh"))
 }
 
-// run executes the files in name order. A node that joined an existing cluster skips them, because the first node ran
-// them. accept is called before a shell script, which is a client like any other.
+// run executes the init files in the order of their names. A node that joined an existing cluster skips them, because the cluster's first
+// node ran them. The function accept is called before each shell script, because a script connects like any other client.
 func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func() error) error {
 	if i == nil {
 		return nil
@@ -107,11 +110,13 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func()
 		return err
 	}
 	if !begun {
-		if r.Node.HasPeers() && !r.Node.Members.Founded() { // others may have joined already
+		// The node that founded the cluster runs the files even if other nodes have joined by now.
+		if r.Node.HasPeers() && !r.Node.Members.Founded() {
 			i.log.Info("The files for the first start are not run: the cluster already exists")
 			return i.finish()
 		}
-		if err := i.note(done); err != nil { // others may join from now on
+		// Record that the files have begun, because other nodes may join from now on.
+		if err := i.note(done); err != nil {
 			return err
 		}
 	}

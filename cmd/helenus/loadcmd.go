@@ -68,7 +68,7 @@ func loadCommand() *cobra.Command {
 	return cmd
 }
 
-// loaderTLS returns nil if no file is named.
+// loaderTLS builds the loader's TLS configuration from a CA file and a client certificate file. It returns nil if neither is given.
 func loaderTLS(ca, certificate string) (c *tls.Config, err error) {
 	if ca+certificate == "" {
 		return nil, nil

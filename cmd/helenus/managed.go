@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 )
 
-// This file has what the image does under cass-operator. Source: k8ssandra/cass-operator, construct_podtemplatespec.go.
+// This file has the behavior of the container image under cass-operator. Source: k8ssandra/cass-operator, construct_podtemplatespec.go.
 
 // operatorConf is where the operator's config builder writes the settings.
 const operatorConf = "/config"
@@ -28,7 +28,8 @@ func isManaged() bool { return isYes(os.Getenv("USE_MGMT_API")) }
 
 // serveManaged serves the management API until ctx ends, and runs a node when the operator orders that.
 func serveManaged(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Logger) error {
-	if f.rejoin { // a node that has left would join again, just before the operator deletes its volume
+	// With --rejoin, a node that has left the ring would join again just before the operator deletes its volume.
+	if f.rejoin {
 		return instance.ConfigError{Err: errors.New("--rejoin cannot be used with USE_MGMT_API: the operator decides which pods are members. " +
 			"Its task replacenode brings a removed node back")}
 	}

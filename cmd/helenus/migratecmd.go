@@ -93,7 +93,7 @@ func migrateCommand() *cobra.Command {
 	return cmd
 }
 
-// absolute returns paths as storage takes them.
+// absolute converts dirs to absolute paths with forward slashes, which the storage packages expect.
 func absolute(dirs []string) (out []string, err error) {
 	for _, dir := range dirs {
 		if dir, err = filepath.Abs(dir); err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// liveSteps are the verbs of a live migration, with their help and what they print at the end.
+// liveSteps lists the subcommands of a live migration, each with its help line and the message that it prints when it is done.
 var liveSteps = []struct{ name, short, done string }{
 	{"check", "Say what cannot be moved exactly from a running Cassandra, and copy its schema", "The schema is copied. Next: helenus migrate mirror"},
 	{"mirror", "Check, and then pass the requests of clients on to the origin", "Point the clients at this cluster. When all have moved: helenus migrate copy"},
@@ -49,7 +49,7 @@ func folderNamedAsStep(args []string) []string {
 	return args
 }
 
-// liveFlags are the options of a verb.
+// liveFlags holds the options of a subcommand of a live migration.
 type liveFlags struct {
 	clusterFlags
 	step                               admin.MigrationStep

@@ -24,7 +24,7 @@ type sendFlags struct {
 	sender, tempDir string
 }
 
-// sendCommand brings the snapshot of one node of the origin into a live migration.
+// sendCommand returns `helenus migrate send`, which uploads the snapshot of one Cassandra node to the target cluster of a live migration.
 func sendCommand(short string) *cobra.Command {
 	var f sendFlags
 	cmd := &cobra.Command{

@@ -23,7 +23,7 @@ func migrationStatus(ctx context.Context, c *nodetool.Client) (st admin.Migratio
 	return st, err
 }
 
-// waits returns the lines that say what holds a migration up.
+// waits returns one line of text for each problem that blocks a live migration.
 func waits(st *admin.MigrationStatus) []string {
 	lines := lists.Append(slices.Clone(st.Problems), st.Clients, func(c string) string { return "Still at the origin: " + c })
 	if len(st.Unsent) > 0 {

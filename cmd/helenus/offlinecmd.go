@@ -44,7 +44,7 @@ func (o *toolRun) name(w manifest.Written) string {
 	return o.disks.Real(o.Dir + "/" + w.Descriptor.File(sstable.CompData))
 }
 
-// offlineCommand returns a tool for a table, or for some of its SSTables.
+// offlineCommand returns a command that works on one table of a stopped node, or on some of that table's SSTables.
 func offlineCommand(verb, short string, run func(context.Context, *toolRun) error) *cobra.Command {
 	var f startFlags
 	cmd := &cobra.Command{
@@ -179,7 +179,8 @@ func splitCommand() *cobra.Command {
 		o.chosen = slices.DeleteFunc(o.chosen, func(w manifest.Written) bool {
 			r, err := o.Open(w.Descriptor)
 			if err != nil {
-				return false // Split reports it
+				// Keep the SSTable in the list, so that Split reports the error.
+				return false
 			}
 			defer r.Close()
 			return r.DataSize() <= int64(mib)<<20

@@ -27,13 +27,13 @@ func ownersFS(dir string) vfs.FS {
 	return ownedFS{vfs.OS{}, int(owner.Uid), int(owner.Gid)}
 }
 
-// ownedFS gives all that it creates to one user.
+// ownedFS is a file system that makes one user the owner of every file and folder that it creates.
 type ownedFS struct {
 	vfs.FS
 	uid, gid int
 }
 
-// give gives an open file to the user. It closes the file if that fails.
+// give changes the owner of the open file f to the configured user. It closes f if that fails.
 func (o ownedFS) give(name string, f io.Closer) error {
 	if err := os.Lchown(name, o.uid, o.gid); err != nil {
 		return errors.Join(err, f.Close())

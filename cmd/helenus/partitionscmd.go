@@ -38,7 +38,7 @@ var partitionFigures = [...]string{"Partition size", "Row count", "Cell count", 
 const (
 	partitionColumns = "key,keyBinary,live,offset,size,rowCount,cellCount,tombstoneCount,rowTombstoneCount,rangeTombstoneCount,complexTombstoneCount," +
 		"cellTombstoneCount,rowTtlExpired,cellTtlExpired,directory,keyspace,table,index,snapshot,backup,generation,format,version"
-	// maxListedKeys limits the keys that a summary repeats.
+	// maxListedKeys limits how many partition keys the summary lists.
 	maxListedKeys = 10000
 )
 
@@ -179,7 +179,8 @@ func (p *partitionReport) partition(key string, c *sstable.Census, origin []stri
 	fmt.Fprintln(p.out)
 }
 
-// figures is a distribution. Its histogram cannot tell 0 from 1, so zeros are also counted apart.
+// figures is the distribution of one measure, such as the size, over the partitions. Its histogram cannot tell 0 from 1, so zeros are also
+// counted separately.
 type figures struct {
 	spread                 *sstable.Spread
 	count, zeros, min, max int64

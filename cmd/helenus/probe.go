@@ -11,13 +11,15 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// probeTime bounds a health check.
+// probeTime is the timeout of a health check.
 const probeTime = 5 * time.Second
 
-// probeAddress is the abstract socket at which the node of this container says whether it is ready. Unlike a port, it
-// does not depend on settings, logins or TLS. The mount namespace tells containers apart that share a network.
+// probeAddress returns the abstract Unix socket on which this container's node reports whether it is ready. Unlike a port, the socket does
+// not depend on settings, logins or TLS. Its name contains the mount namespace, so that containers that share a network get different
+// sockets.
 func probeAddress() string {
-	container, _ := os.Readlink("/proc/self/ns/mnt") // without /proc all share one address
+	// Without /proc the name is empty, and all containers share one address.
+	container, _ := os.Readlink("/proc/self/ns/mnt")
 	return "@helenus-ready-" + container
 }
 
@@ -96,7 +98,7 @@ func netcat(args []string) int {
 	return 0
 }
 
-// resetTime is how long accepts waits for a reset.
+// resetTime is how long the function accepts waits to see whether the node resets a new connection.
 const resetTime = 100 * time.Millisecond
 
 // accepts returns an error unless a port takes connections. A node that is not ready resets them at once.

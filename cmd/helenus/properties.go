@@ -60,7 +60,8 @@ var shellSyntax = regexp.MustCompile(`(^|\s)(#.*|\w+\+?=)`)
 
 // propertiesOfFile returns the system properties in a file of options or in a shell script, which it does not run.
 func propertiesOfFile(dir, file string) []string {
-	text, _ := os.ReadFile(filepath.Join(dir, file)) // a file without options may be missing
+	// A missing file simply has no options.
+	text, _ := os.ReadFile(filepath.Join(dir, file))
 	return propertiesIn(shellSyntax.ReplaceAllString(string(text), " "))
 }
 
@@ -99,7 +100,9 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
 		case name == "cassandra-pidfile":
 			f.pidFile = value
 		case name == "cassandra.initial_token":
-			f.KeepTokens = slices.Contains(append(optionProperties("JVM_OPTS"), bitnamiProperties()...), p) // earlier versions ignored it there, and chose tokens
+			// Older versions of Helenus ignored this property in these environment variables and chose tokens themselves. Such a node
+			// keeps its tokens.
+			f.KeepTokens = slices.Contains(append(optionProperties("JVM_OPTS"), bitnamiProperties()...), p)
 			count := strconv.Itoa(1 + strings.Count(value, ","))
 			f.properties = append(f.properties, property{name, "num_tokens", count}, property{name, setting, value})
 		case isSetting:
@@ -113,7 +116,8 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
 	return nil
 }
 
-// unreadProperties returns a warning for each setting that only the JVM's files in the configuration folder have.
+// unreadProperties returns a warning for each setting that appears only in the JVM option files in dir. Helenus does not apply those
+// files.
 func unreadProperties(dir string, defined []string) (warnings []string) {
 	for _, file := range append([]string{"jvm.options"}, jvmFiles...) {
 		for _, found := range propertiesOfFile(dir, file) {

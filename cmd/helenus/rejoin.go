@@ -25,7 +25,8 @@ func serveOrRejoin(ctx context.Context, cfg *config.Config, f *startFlags, log *
 		return err
 	}
 	dir, err := vfs.OS{}.Abs(cfg.DataDir)
-	if err == nil { // the new folder belongs on the disk to which a link leads
+	// Follow symbolic links, so that the new data folder is on the same disk as the old one.
+	if err == nil {
 		dir, err = filepath.EvalSymlinks(dir)
 	}
 	aside := dir + ".removed-" + time.Now().UTC().Format("20060102T150405Z")

@@ -23,7 +23,8 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err != nil {
 		return instance.ConfigError{Err: err}
 	}
-	if !f.Memory { // in-memory tables are unbounded, so the collector could not meet a limit
+	// In-memory tables can grow without bound, so the garbage collector could not keep a memory limit for them.
+	if !f.Memory {
 		b.Obey()
 		var garbage sync.WaitGroup
 		defer garbage.Wait()
@@ -94,7 +95,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	return r.Finish()
 }
 
-// banner says in a few lines what was started and how to reach it.
+// banner prints in a few lines what was started and how to connect to it.
 func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, console string, took time.Duration) {
 	data := "in memory, gone when the process ends"
 	if !f.Memory {
@@ -125,7 +126,7 @@ func banner(cfg *config.Config, f *startFlags, native netip.AddrPort, operator, 
 	fmt.Printf("Stop with Ctrl-C. Next: helenus bench write | helenus --help\n")
 }
 
-// writeReady writes the address so that a reader never sees half of it.
+// writeReady writes the node's address to the file at path. It renames a temporary file, so that a reader never sees a partial address.
 func writeReady(path, addr string) error {
 	tmp := path + "." + strconv.Itoa(os.Getpid())
 	if err := os.WriteFile(tmp, []byte(addr+"\n"), 0o644); err != nil {

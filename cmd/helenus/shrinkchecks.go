@@ -16,9 +16,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// This file has what helenus shrink checks before it lets a StatefulSet change.
+// This file has the checks that helenus shrink makes before it lets a StatefulSet change.
 
-// refusal is an error that another attempt would meet again.
+// refusal is a permanent error: retrying would fail in the same way.
 type refusal struct{ error }
 
 func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
@@ -47,7 +47,8 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 		return err
 	}
 	moved := lists.Sum(lists.Filter(v.members, leaves), func(m admin.Member) int64 { return max(m.Load, 0) })
-	share := moved / int64(max(len(near), 1)) * 3 / 2 // the shares are uneven, and what arrives is compacted
+	// Add half as a margin, because the data are spread unevenly, and compacting the received data needs space too.
+	share := moved / int64(max(len(near), 1)) * 3 / 2
 	for _, x := range vitals.Nodes {
 		stays := slices.ContainsFunc(near, func(m admin.Member) bool { return m.HostID == x.HostID })
 		if stays && x.Vitals != nil && !x.Vitals.InMemory && x.Vitals.DiskFree < share {
@@ -58,7 +59,7 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	return nil
 }
 
-// restartPatience is how long a restart waits for pods that are down, in units of the time for which the ring must be calm.
+// restartPatience is how long a rolling restart waits for pods that are down, as a multiple of the duration numbered.calm.
 const restartPatience = 6
 
 // awaitCalm returns nil when a rolling restart can begin without stopping a second replica. The controller of a StatefulSet with parallel
@@ -68,7 +69,9 @@ func (n *numbered) awaitCalm(ctx context.Context, out io.Writer) error {
 	began, since, last := time.Now(), time.Now(), -1
 	for {
 		v, err := n.look(ctx)
-		down := -1 // without a quorum there is none to lose, and the restart may be what mends the ring
+		// If the ring cannot be read, the restart need not wait: there is no quorum left to lose, and the restart may be what fixes the
+		// ring.
+		down := -1
 		if err == nil {
 			down = v.downBelowUp()
 		}

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// maxNumbered is the highest number that shrink looks for.
+	// maxNumbered is the highest pod number that helenus shrink looks for.
 	maxNumbered = 1024
-	// statusTime bounds a node's answer to status, and shrinkAgain is the pause after a step that has failed.
+	// statusTime is the timeout for asking a node for its status. shrinkAgain is the pause before a failed step is retried.
 	statusTime, shrinkAgain = 5 * time.Second, 2 * time.Second
 )
 
@@ -36,9 +36,9 @@ type numbered struct {
 	address func(i int) string
 	// from is the size of the ring before the change, or 0 if the caller does not know it.
 	from int
-	// noDecommission refuses to take out a member that has data.
+	// noDecommission makes the command fail instead of decommissioning a node that has data.
 	noDecommission bool
-	// calm, unless 0, says that the pods are about to restart: see awaitCalm.
+	// calm is not 0 if the pods are about to restart. It is how long the ring must be safe for a rolling restart first; see awaitCalm.
 	calm      time.Duration
 	isUnknown func(ctx context.Context, host string) bool
 }
@@ -121,7 +121,8 @@ func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) error {
 	name, m := n.name(v.last), v.pods[v.last]
 	switch {
-	case m.State == "JOINING" && !m.Up: // it owns no data, and cannot be decommissioned
+	// A node that went down while joining owns no data, and cannot be decommissioned.
+	case m.State == "JOINING" && !m.Up:
 		fmt.Fprintf(out, "Taking back the join of %s, which is down\n", name)
 		return n.call(ctx, v.through, admin.RemoveNodeVerb.Spec, admin.RemoveArguments{Node: m.HostID}, nil)
 	case m.State == "JOINING":
@@ -133,7 +134,8 @@ func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) 
 			return err
 		}
 	}
-	// A name server may still give the pod's former address, which another pod can have by now. The two calls share a connection.
+	// Ask the node for its identity first, because DNS may still return the pod's former address, which another pod can have by now. The
+	// check and the following call use the same connection.
 	c, err := n.client(v.last)
 	var info admin.Info
 	if err == nil {
@@ -155,10 +157,12 @@ func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) 
 
 // ringView is the ring as one pod sees it.
 type ringView struct {
-	through int // the number of that pod
+	// through is the number of the pod that reported this view.
+	through int
 	members []admin.Member
 	pods    map[int]admin.Member // by number
-	last    int                  // the highest of those numbers, or -1
+	// last is the highest pod number in pods, or -1.
+	last int
 }
 
 // look asks the pods that stay for their views of the ring, and returns the view that has the member with the highest number. If none of
@@ -209,7 +213,7 @@ func (n *numbered) viewOf(ctx context.Context, i int) (*ringView, error) {
 	return v, nil
 }
 
-// numberOf returns the number of a member's pod, or -1 if the member has none of the names.
+// numberOf returns the number of the pod that runs the ring member m, or -1 if m belongs to none of these pods.
 func (n *numbered) numberOf(m admin.Member) int {
 	var host schema.UUID
 	if host.UnmarshalText([]byte(m.HostID)) != nil {

@@ -146,7 +146,7 @@ func eachTable(args []string, f func(r *sstable.Reader, dir string) error) error
 	return nil
 }
 
-// findTables returns the tables that paths name.
+// findTables returns the SSTables that the arguments name. Each argument is a file of an SSTable, or a folder of SSTables.
 func findTables(args []string) ([]tableFile, error) {
 	var out []tableFile
 	for _, arg := range args {

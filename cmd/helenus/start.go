@@ -30,28 +30,31 @@ type startFlags struct {
 	dc, rack              string
 	strict, rejoin        bool
 	pidFile, initDir      string
-	// The rest is set only when the program runs under the name cassandra.
-	home, logDir string             // Cassandra's folders for data and system.log
-	properties   []property         // the -D settings
-	warnings     []string           // about the command line
-	image        bool               // it runs as the image's entry point
-	startupCQL   string             // statements to run before the init files
-	manager      *management.Server // nil unless cass-operator runs the node
+	// The following fields are set only when the program runs under the name cassandra.
+	home, logDir string     // Cassandra's folders for data and system.log
+	properties   []property // the -D settings
+	// warnings holds the warnings about the command line.
+	warnings []string
+	// image is true if the program runs as the container image's entry point.
+	image      bool
+	startupCQL string             // statements to run before the init files
+	manager    *management.Server // nil unless cass-operator runs the node
 }
 
-// settingOf names the setting behind a flag.
+// settingOf maps a command-line flag to the cassandra.yaml setting that it sets.
 var settingOf = map[string]string{
 	"data-dir": "data_file_directories", "listen-address": "rpc_address", "port": "native_transport_port", "cluster-name": "cluster_name",
 	"memory-limit": "memory_limit", "seeds": "seed_provider", "replace-address": "replace_address_first_boot", "internode-address": "listen_address", "internode-port": "storage_port",
 }
 
-// envPrefix begins the environment variables: HELENUS_DATA_DIR is --data-dir.
+// envPrefix is the prefix of Helenus's environment variables. For example, HELENUS_DATA_DIR sets --data-dir.
 const envPrefix = "HELENUS_"
 
 func startCommand() *cobra.Command {
 	f := new(startFlags)
 	cmd := nodeCommand(f)
-	// Runbooks for Cassandra replace a node in this way. Without the property it would join as one more node.
+	// Runbooks for Cassandra replace a node by setting -Dcassandra.replace_address in the environment. If that property were ignored, the
+	// node would join as an additional node.
 	for _, p := range extraProperties() {
 		if name, value, _ := strings.Cut(p, "="); strings.HasPrefix(name, "cassandra.replace_address") && propertySettings[name] != "" {
 			f.properties = append(f.properties, property{name, propertySettings[name], value})

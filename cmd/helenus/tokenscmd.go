@@ -78,5 +78,6 @@ func printTokens(out io.Writer, p token.Partitioner, racks []int, nodes, tokens,
 	}
 }
 
-// rackShift keeps the tokens of racks apart. It is far less than the distance between two nodes.
+// rackShift is the offset between the tokens of different racks, which keeps them from being equal. It is far less than the distance
+// between two nodes.
 const rackShift = 1e-9

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// usageError is a call that was not understood; cmd says how to call it.
+// usageError is the error for a command line that was not understood. cmd is the command whose usage applies.
 type usageError struct {
 	error
 	cmd *cobra.Command
@@ -29,13 +29,13 @@ func (e usageError) advice() string {
 	return fmt.Sprintf("%v\nSee '%s --help'.\n", e.error, e.cmd.CommandPath())
 }
 
-// wanted says what a flag takes, by the name of its type.
+// wanted maps the name of a flag's type to a description of the values that the flag accepts.
 var wanted = map[string]string{
 	"int": "a whole number", "int64": "a whole number", "uint": "a whole number from 0", "uint64": "a whole number from 0", "float64": "a number",
 	"bool": "true or false", "duration": "a duration such as 10s or 500ms",
 }
 
-// flagError returns what is wrong with a flag in a user's words.
+// flagError rewords an error of the flag parser so that a user can understand it.
 func flagError(cmd *cobra.Command, err error) error {
 	if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return fmt.Errorf("--%s: %w", e.GetFlag().Name, valueError(e))

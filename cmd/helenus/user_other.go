@@ -12,7 +12,7 @@ import (
 // becomeUser does nothing: containers of Cassandra's image run on Linux.
 func becomeUser(string, []string, *slog.Logger) error { return nil }
 
-// ownersFS is the file system of the operating system: files there do not belong to one user.
+// ownersFS returns the plain file system, because on this platform there is no file owner to set.
 func ownersFS(string) vfs.FS { return vfs.OS{} }
 
 func ownSession() *syscall.SysProcAttr { return nil }

@@ -14,8 +14,8 @@ import (
 	"syscall"
 )
 
-// becomeUser gives the folders to a user and then drops root for that user. It does nothing unless the process runs as
-// root.
+// becomeUser makes the named user the owner of the folders, and then switches from root to that user. It does nothing unless the process
+// runs as root.
 func becomeUser(name string, folders []string, log *slog.Logger) error {
 	if os.Getuid() != 0 {
 		return nil
@@ -33,7 +33,8 @@ func becomeUser(name string, folders []string, log *slog.Logger) error {
 		return err
 	}
 	for _, dir := range folders {
-		if err := cmp.Or(os.MkdirAll(dir, 0o755), own(dir, uid, gid)); err != nil { // a volume may refuse that and still let the user write
+		// A failure is only a warning, because a volume may refuse the change of owner and still let the user write.
+		if err := cmp.Or(os.MkdirAll(dir, 0o755), own(dir, uid, gid)); err != nil {
 			log.Warn(fmt.Sprintf("%s could not be given to the user %s", dir, name), slog.String("error", err.Error()))
 		}
 	}
@@ -49,7 +50,7 @@ func becomeUser(name string, folders []string, log *slog.Logger) error {
 	return nil
 }
 
-// own gives a folder and all in it to a user.
+// own makes a user the owner of a folder and of everything in it.
 func own(dir string, uid, gid int) error {
 	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

@@ -55,7 +55,8 @@ func (v *variables) fail(name string, err error) {
 	v.err = cmp.Or(v.err, fmt.Errorf("%s%s: %w", containerPrefix, name, err))
 }
 
-// set sets a setting on behalf of a variable, unless the value is empty.
+// set applies value, which comes from the environment variable CASSANDRA_ + name, to a cassandra.yaml setting. It does nothing if value is
+// empty.
 func (v *variables) set(name, setting, value string) {
 	if value == "" || v.err != nil {
 		return
@@ -68,7 +69,7 @@ func (v *variables) set(name, setting, value string) {
 
 func (v *variables) warn(text string) { v.warnings = append(v.warnings, text) }
 
-// unread returns the names of the variables that nobody has asked for, in order.
+// unread returns the sorted names of the CASSANDRA_ variables that are set but have not been read.
 func (v *variables) unread() (names []string) {
 	for _, kv := range os.Environ() {
 		name, value, _ := strings.Cut(kv, "=")

@@ -36,7 +36,7 @@ const (
 // archiveRetry is the time between two attempts to archive a file.
 const archiveRetry = 5 * time.Minute
 
-// files writes a log to a series of files. Write and Close are for one goroutine.
+// files writes a log to a series of files. Write and Close must be called from a single goroutine.
 type files struct {
 	env                       Env
 	o                         Options
@@ -48,7 +48,8 @@ type files struct {
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
 
-	mu   sync.Mutex // held while file changes, and while the keeper reads it
+	// mu is held while the field file is replaced, and while the goroutine that archives old files reads that field.
+	mu   sync.Mutex
 	file *os.File
 }
 
@@ -70,7 +71,8 @@ func (f *files) create() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.began, f.size = time.Now(), 0
-	for at := f.began.UTC(); ; at = at.Add(1) { // a clock can be coarse
+	// With a coarse clock the name may already exist. The next nanosecond is then tried.
+	for at := f.began.UTC(); ; at = at.Add(1) {
 		var err error
 		f.file, err = os.OpenFile(filepath.Join(f.dir, f.prefix+at.Format(nameTime)+f.suffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 		if !errors.Is(err, os.ErrExist) {
@@ -79,7 +81,7 @@ func (f *files) create() error {
 	}
 }
 
-// Write appends whole records. It first closes the current file if that is due to roll, and does only that if records is empty. After an
+// Write appends whole records to the log. If the current file is due to roll, Write closes it first, even if records is empty. After an
 // error the next records go to a new file, so that no record follows a partial one.
 func (f *files) Write(records []byte) (int, error) {
 	cycle := cycles[f.o["roll_cycle"]]
@@ -123,7 +125,7 @@ func (f *files) finish() error {
 	return err
 }
 
-// Close ends a running archive_command. The next start archives what is left.
+// Close stops a running archive_command and closes the current file. Files that are not archived yet are archived after the next start.
 func (f *files) Close() error {
 	f.stop()
 	f.keeper.Wait()
@@ -167,7 +169,8 @@ func (f *files) keep(ctx context.Context) {
 	}
 }
 
-// prune removes the oldest files, so that the others and the current one fit into max_log_size. The newest stays.
+// prune removes the oldest finished log files, so that the remaining files and the current one fit into max_log_size. It never removes the
+// newest finished file.
 func (f *files) prune(paths []string) (err error) {
 	room := f.o.number("max_log_size") / 8 * 7
 	for i, p := range slices.Backward(paths) {
@@ -180,7 +183,7 @@ func (f *files) prune(paths []string) (err error) {
 	return err
 }
 
-// archive runs archive_command for each file until it succeeds or has failed too often. The command must remove it.
+// archive runs archive_command for each file that has neither been archived nor failed too often. The command itself must remove the file.
 func (f *files) archive(ctx context.Context, paths []string, attempts map[string]int64) (err error) {
 	maps.DeleteFunc(attempts, func(p string, _ int64) bool { _, found := slices.BinarySearch(paths, p); return !found })
 	for _, p := range paths {

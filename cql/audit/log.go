@@ -30,7 +30,7 @@ const (
 // Event is something that a client did. Operation must not contain a password.
 type Event struct{ Type, Category, Batch, Keyspace, Scope, Operation string }
 
-// Failed returns the event for a request that ended with an error. reason is what may be shown of it.
+// Failed returns the event for a request that ended with the error err. reason is the part of the error's text that is safe to log.
 func (e Event) Failed(err error, reason string) Event {
 	e.Type, e.Category, e.Operation = "REQUEST_FAILURE", Error, e.Operation+"; "+reason
 	if x, ok := errors.AsType[*cql.Error](err); ok {
@@ -51,7 +51,7 @@ type Log struct {
 	json, off                    bool
 	keyspaces, categories, users filter
 
-	// The last timestamp and its digits. The queue's mutex guards them.
+	// millis is the timestamp of the latest record, and digits caches its decimal text. The queue's mutex guards both.
 	millis int64
 	digits []byte
 }
@@ -85,7 +85,7 @@ func Open(o Options, env Env) (l *Log, err error) {
 // Covers reports whether the log's keyspace filter lets the events of keyspace pass.
 func (l *Log) Covers(keyspace string) bool { return l.keyspaces.passes(keyspace) }
 
-// Part is the encoded client or event of a record. It can be kept and used again with the same Log.
+// Part is one encoded half of an audit record: either the client or the event. It can be cached and used again with the same Log.
 type Part struct {
 	log  *Log
 	text []byte // nil if a filter excludes it
@@ -94,7 +94,7 @@ type Part struct {
 // Of reports whether p was encoded by l, and so can be used with l. p may be nil.
 func (p *Part) Of(l *Log) bool { return p != nil && p.log == l }
 
-// Client encodes who sends requests.
+// Client encodes the user and the address of a client for audit records.
 func (l *Log) Client(user string, from netip.AddrPort) *Part {
 	if l.off || !l.users.passes(user) {
 		return &Part{log: l}
@@ -128,7 +128,8 @@ func (l *Log) Event(e Event) *Part {
 	return &Part{l, append(b, '\n')}
 }
 
-// field appends a separator and a field. In a line only the last field, the operation, can contain the separator.
+// field appends a separator and one named field of a record. In the text format, the separator is escaped in every field except the
+// operation, which comes last.
 func (l *Log) field(b []byte, name, value string) []byte {
 	if !l.json {
 		if name != "operation" {

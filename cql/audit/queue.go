@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// Records are written after flushDelay, or when they have flushBytes.
+	// Queued records are written after flushDelay, or as soon as they add up to flushBytes.
 	flushDelay = 100 * time.Millisecond
 	flushBytes = 256 << 10
 	// maxQueue limits max_queue_weight, whose default is more than the memory of a small node.
@@ -45,7 +45,8 @@ func newQueue(out io.WriteCloser, o Options, log *slog.Logger) *queue {
 	return q
 }
 
-// begin reports whether a record can be added. Then the caller must append it to buf and call end.
+// begin reports whether a record can be added to the queue. If it returns true, the caller must append the record to q.buf and then call
+// q.end.
 func (q *queue) begin() bool {
 	q.mu.Lock()
 	for len(q.buf) >= q.limit && q.block && !q.closed {

@@ -36,9 +36,8 @@ type Password struct {
 	verified map[[sha256.Size]byte]bool
 }
 
-// slots limits the new hashes computed concurrently, because each deliberately takes tens of milliseconds of
-// processor time. With two, most processors remain free for requests while somebody changes a password repeatedly
-// (CVE-2026-32588).
+// slots limits how many new password hashes are computed at once, because each deliberately takes tens of milliseconds of processor time.
+// With a limit of two, most processors remain free for requests even if somebody changes a password repeatedly (CVE-2026-32588).
 var slots = make(chan struct{}, 2)
 
 // maxPasswordBytes is the number of bytes that bcrypt uses. It would silently ignore the rest of a longer password.
@@ -80,7 +79,7 @@ func IsHashOf(hash, password string) bool {
 	return bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
 }
 
-// MaxCost is the highest accepted cost of a hash. With the next one, a login would take more than two seconds of
+// MaxCost is the highest bcrypt cost that is accepted in a password hash. With a higher cost, a login would take more than two seconds of
 // processor time.
 const MaxCost = 14
 

@@ -26,7 +26,9 @@ func (p *Password) matches(hash []byte, password string) bool {
 	}
 	p.slots <- struct{}{}
 	defer func() { <-p.slots }()
-	if known() { // many connections of a client log in at once
+	// Check again after the wait, because a client often logs in on many connections at once, and another one may have verified the
+	// password.
+	if known() {
 		return true
 	}
 	if p.compare(hash, []byte(password)) != nil {

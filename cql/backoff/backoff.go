@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Pause starts at First and doubles with each failure, up to Most. A copy goes on by itself. It is not safe for
-// concurrent use.
+// Pause is an exponential backoff. The delay starts at First and doubles with each failure, up to Most. A copy of a Pause is independent
+// of the original. It is not safe for concurrent use.
 type Pause struct {
 	First, Most time.Duration
 	last        time.Duration

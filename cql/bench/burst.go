@@ -18,7 +18,8 @@ import (
 
 // BurstReport is the result of Burst.
 type BurstReport struct {
-	// Answered counts results, Refused Overloaded errors, and Failed other errors and results after inTime.
+	// Answered covers the successful requests, and Refused covers the requests that got an Overloaded error. Failed covers all other
+	// errors, and the results that took longer than the constant inTime.
 	Answered Outcome `json:"answered"`
 	Refused  Outcome `json:"refused"`
 	Failed   Outcome `json:"failed"`
@@ -104,7 +105,8 @@ type flood struct {
 
 	mu   sync.Mutex // guards the rest
 	free []int16
-	sent [streamIDs]time.Duration // since start
+	// sent[id] is when the request with that stream id was sent, measured from the start of the burst.
+	sent [streamIDs]time.Duration
 	over bool
 }
 
@@ -148,7 +150,8 @@ func (f *flood) send(w *worker) error {
 		over = now >= o.Duration
 		due := int(min(now, o.Duration).Seconds()*o.Rate)/o.Connections - done
 		if over {
-			due = max(due, 1) // its answer ends receive
+			// Send at least one last request, because the method receive ends only when an answer arrives.
+			due = max(due, 1)
 		}
 		f.mu.Lock()
 		left := max(len(f.free)-due, 0)
@@ -197,7 +200,7 @@ func (f *flood) next() (a arrival, err error) {
 	return a, err
 }
 
-// receive records answers until all have come. It reads the clock once for those that came together.
+// receive records the answers until every request has been answered. It reads the clock only once for answers that arrive together.
 func (f *flood) receive() error {
 	batch := make([]arrival, 0, 256)
 	for {

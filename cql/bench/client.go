@@ -32,7 +32,7 @@ type reply struct {
 	err  error
 }
 
-// stream is one worker's place on a connection: it has at most one request in flight.
+// stream is the stream id that one worker uses on a connection. It has at most one request in flight.
 type stream struct {
 	c    *conn
 	id   int16
@@ -40,8 +40,8 @@ type stream struct {
 	body []byte // reused for replies
 }
 
-// conn is one connection with a fixed number of streams. Requests of all streams are coalesced: whoever finds the writer idle
-// wakes it, and it writes all that has gathered.
+// conn is one connection with a fixed number of streams. The requests of all streams are coalesced: a worker that finds the writer
+// goroutine idle wakes it, and that goroutine writes all queued requests at once.
 type conn struct {
 	addr    string
 	net     net.Conn
@@ -188,7 +188,7 @@ func (c *conn) read() {
 	}
 }
 
-// withoutWarnings returns the body of an answer from its message on.
+// withoutWarnings returns the body of a response without the warnings that precede the message.
 func withoutWarnings(flags wire.Flags, body []byte) []byte {
 	if flags&wire.FlagWarning == 0 {
 		return body

@@ -40,7 +40,8 @@ func (l *load) successor(ctx context.Context, lost *conn) *conn {
 			if err != nil {
 				continue
 			}
-			if _, _, err := l.prepare(c.streams[0]); err != nil { // an id is a hash of the text, so it stays the same
+			// The new ids are not needed, because the id of a prepared statement is a hash of its text and so is the same on every node.
+			if _, _, err := l.prepare(c.streams[0]); err != nil {
 				c.close()
 				continue
 			}

@@ -61,7 +61,8 @@ func serveFloor(c net.Conn, row []byte) {
 		op, answer := wire.OpResult, void
 		switch wire.Opcode(h[4]) {
 		case wire.OpExecute:
-			if body[2] == 'r' { // the id says what it was prepared for
+			// The id of a prepared SELECT begins with r.
+			if body[2] == 'r' {
 				answer = row
 			}
 		case wire.OpQuery:

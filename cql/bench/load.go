@@ -101,12 +101,14 @@ const (
 
 // load is one run.
 type load struct {
-	o            Options
-	conns        []*conn
-	nodes        []string // Options.Addr, and the other nodes of its cluster
-	failovers    atomic.Int64
-	write, read  []byte       // prepared ids
-	started      atomic.Int64 // operations given out, for the open loop's clock
+	o           Options
+	conns       []*conn
+	nodes       []string // Options.Addr, and the other nodes of its cluster
+	failovers   atomic.Int64
+	write, read []byte // prepared ids
+	// started counts the operations that have been handed to workers. In an open loop, the count determines when the next operation is
+	// due.
+	started      atomic.Int64
 	ops, errs    atomic.Int64
 	filled, rows atomic.Int64
 	firstErr     atomic.Pointer[string]

@@ -34,8 +34,8 @@ type Options struct {
 	ClientAuth string
 	// Dials says that the node also opens connections, which always needs a Truststore.
 	Dials bool
-	// AcceptedProtocols can contain TLSv1.2 and TLSv1.3. CipherSuites are those for TLSv1.2. If empty, the defaults are
-	// used.
+	// AcceptedProtocols can contain TLSv1.2 and TLSv1.3. CipherSuites lists the cipher suites for TLSv1.2. An empty list means the
+	// defaults.
 	AcceptedProtocols, CipherSuites []string
 }
 
@@ -187,8 +187,8 @@ func parseKey(name string, data []byte, password string) (tls.Certificate, error
 	return tls.X509KeyPair(text, text)
 }
 
-// config returns the configuration for both ends. Session tickets are disabled, so every connection presents its
-// certificate, and removing a root certificate takes effect at once.
+// config returns the TLS configuration that accepted and outgoing connections have in common. Session tickets are disabled, so every
+// connection presents its certificate, and removing a root certificate takes effect at once.
 func (t *Store) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: t.min, MaxVersion: t.max, CipherSuites: t.suites, SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,

@@ -24,7 +24,8 @@ const (
 // trusted certificates. name is the file, for errors.
 func toPEM(name string, data []byte, password string, withKey bool) (text []byte, err error) {
 	defer func() {
-		if recover() != nil { // the libraries trust some lengths
+		// The keystore libraries do not check all lengths, and can panic on a damaged file.
+		if recover() != nil {
 			text, err = nil, errors.New("the store is damaged")
 		}
 	}()
@@ -61,7 +62,8 @@ func appendKey(text []byte, key any) ([]byte, error) {
 	return appendPEM(text, "PRIVATE KEY", der), err
 }
 
-// fromPKCS12 trusts all certificates of a store that also has a key.
+// fromPKCS12 converts a PKCS12 store to PEM. With withKey, it returns the private key and its chain. Otherwise it returns all certificates
+// as trusted, even if the store also has a key.
 func fromPKCS12(data []byte, password string, withKey bool) (text []byte, err error) {
 	key, leaf, others, err := pkcs12.DecodeChain(data, password)
 	list := append([]*x509.Certificate{leaf}, others...)

@@ -81,7 +81,8 @@ func parseRoots(text []byte) (*x509.CertPool, error) {
 		case err == nil:
 			roots.AddCert(c)
 			count++
-		case !strings.Contains(err.Error(), "negative serial number"): // the bundles of systems have such an old root
+		// A negative serial number is no error, because the CA bundles of operating systems contain an old root certificate that has one.
+		case !strings.Contains(err.Error(), "negative serial number"):
 			return nil, fmt.Errorf("certificate %d: %w", count+1, err)
 		}
 	}

@@ -31,7 +31,7 @@ type Options struct {
 	Driver string
 }
 
-// Conn is a connection. For one goroutine. An error from the server is a *cql.Error; after any other error the
+// Conn is a connection to one node. It is not safe for concurrent use. An error from the server is a *cql.Error. After any other error the
 // connection must be closed.
 type Conn struct {
 	// Timeout limits the wait for each answer.
@@ -48,7 +48,7 @@ type Conn struct {
 const (
 	// maxAnswer is the largest frame that the protocol allows.
 	maxAnswer = 256 << 20
-	// bufferSize is the least room for a read, and the memory that is kept between requests.
+	// bufferSize is the minimum free space for a read from the socket. It is also the buffer size that is kept between requests.
 	bufferSize = 64 << 10
 )
 
@@ -130,8 +130,8 @@ func (c *Conn) Send(r Request) (Result, error) {
 	return decode(e)
 }
 
-// SendAll sends up to 32,768 requests without waiting between them. It calls answered with the index of each request
-// that is answered, and nil or the server's error. The order of the calls is the server's.
+// SendAll sends up to 32,768 requests without waiting between them. For each response, it calls the function answered with the request's
+// index and with the server's error, or nil. The calls come in the order in which the server responds.
 func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) (err error) {
 	for i, r := range requests {
 		c.queue(r, int16(i))
@@ -139,7 +139,7 @@ func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) 
 	if err := c.net.SetDeadline(time.Time{}); err != nil {
 		return err
 	}
-	// The server may stop reading until its first answers are read.
+	// Write in another goroutine, because the server may stop reading until its first answers have been read.
 	written := make(chan error, 1)
 	go func() { written <- c.flush() }()
 	defer func() {

@@ -19,7 +19,7 @@ type Result struct {
 	Rows [][][]byte
 	// PagingState is nil after the last page.
 	PagingState []byte
-	// Prepared is the id of a statement that was prepared, and Statement the rest of what the server says of it.
+	// Prepared is the id that a PREPARE returned, and Statement holds the server's other information about the prepared statement.
 	Prepared  []byte
 	Statement wire.Prepared
 	// Keyspace is set after USE.

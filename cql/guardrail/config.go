@@ -14,7 +14,7 @@ const (
 	warn level = iota
 	fail
 	ignore
-	// capacity is the slot of data_disk_usage_max_disk_size.
+	// capacity is not a real level. It is the index under which data_disk_usage_max_disk_size is stored.
 	capacity
 )
 
@@ -95,7 +95,8 @@ func (s Setting) Category() string {
 // LogsOnly reports whether the setting is checked when SSTables are written, and not for statements.
 func (s Setting) LogsOnly() bool { return s.Rule == PartitionSize || s.Rule == PartitionTombstones }
 
-// IsThreshold reports whether the setting is one of a rule's two limits. The one that warns comes first in Settings.
+// IsThreshold reports whether the setting is the warning or the failure threshold of a guardrail. In Settings, the warning threshold comes
+// first.
 func (s Setting) IsThreshold() bool { return s.Category() == "thresholds" }
 
 // Help describes the setting in a sentence. For a threshold it only names what is limited.

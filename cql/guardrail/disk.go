@@ -48,11 +48,12 @@ func (r *Rails) LocalDisk(used, total int64) Disk {
 	if f := g.config.values[DiskUsage][fail]; f.on && percent > f.n {
 		state, name = DiskFull, "Full"
 	}
-	_ = g.Limit(DiskUsage, percent, name) // without a client it only logs
+	// This Guard has no client, so Limit only logs the violation.
+	_ = g.Limit(DiskUsage, percent, name)
 	return state
 }
 
-// SetDisks sets the states of the replicas. Nil says that no node is above a threshold.
+// SetDisks sets the function that reports the disk usage of a partition's replicas. nil means that no node is above a threshold.
 func (r *Rails) SetDisks(d Disks) { r.disks.Store(&d) }
 
 // Replicas checks the disk usage of the replicas of a partition that is written.

@@ -17,7 +17,8 @@ type Client interface {
 	Exempt() bool
 }
 
-// Guard checks one request or one SSTable. A nil Guard allows everything. Errors are *cql.Error. For one goroutine.
+// Guard checks the guardrails for one request or one SSTable. A nil Guard allows everything. Its errors are *cql.Error. It is not safe for
+// concurrent use.
 type Guard struct {
 	rails    *Rails
 	config   *Config
@@ -42,7 +43,7 @@ func (g *Guard) Mark() int {
 	return len(g.warnings)
 }
 
-// Rewind drops the warnings after a mark, before a step is repeated.
+// Rewind drops the warnings that were added since Mark returned the given value. Call it before repeating a step of the request.
 func (g *Guard) Rewind(mark int) {
 	if g != nil {
 		g.warnings = g.warnings[:mark]
@@ -137,7 +138,7 @@ func (g *Guard) UseAs(r Rule, feature string) error {
 	return g.violate(r, warn, feature+" is not recommended")
 }
 
-// Forbids reports whether the client may not use the feature of a flag.
+// Forbids reports whether the guardrail r disables a feature for this client.
 func (g *Guard) Forbids(r Rule) bool {
 	return g != nil && g.config.values[r][fail].on && !g.client.Exempt()
 }

@@ -70,7 +70,7 @@ const (
 // rule describes a guardrail.
 type rule struct {
 	kind kind
-	// stem begins the names of the settings. name is the name in messages, if it is another one.
+	// stem is the common prefix of the names of the rule's settings. name is the rule's name in messages, if that differs from stem.
 	stem, name string
 	// help says for the manual what the rule applies to.
 	help string

@@ -58,9 +58,9 @@ func (h *Histogram) mark() mark {
 	return m
 }
 
-// Summary summarises the histogram. If it only holds a sample, events is the number of all events, and Sum is an
-// estimate for all of them; otherwise events is 0. Count and Sum never fall. With a call at least once a minute, the
-// recent values cover the last one to three minutes.
+// Summary summarises the histogram. If the histogram holds only a sample of the events, pass the number of all events in events; Sum is
+// then an estimate for all of them. Otherwise pass 0. Count and Sum never decrease between calls. If Summary is called at least once a
+// minute, the recent values cover the last one to three minutes.
 func (h *Histogram) Summary(now time.Time, events int64) Summary {
 	if h.min.Load() == 0 {
 		return Summary{Count: events}

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// allowance is what a request may take without the pool, so that small requests work when the pool is empty.
+	// allowance is the number of bytes that a request may use without taking them from the pool, so that small requests work when the pool
+	// is empty.
 	allowance = 32 << 10
 	// A Tab charges its account in multiples of step bytes. It charges nothing until it uses slack bytes more than it has paid for.
 	step, slack = 8 << 10, 4 << 10
@@ -35,9 +36,10 @@ func Times(a, b int) int {
 
 // Ledger holds the state of an Account. It is reused for one request after another. The zero value is ready to use.
 type Ledger struct {
-	mu     sync.Mutex // guards the rest
-	pool   *Pool
-	number uint64 // of the open account
+	mu   sync.Mutex // guards the rest
+	pool *Pool
+	// number identifies the account that is currently open.
+	number uint64
 	// used is the number of bytes that are charged. held is the number of bytes taken from the pool. wanted is the highest total that was
 	// refused because the pool was busy.
 	used, held, wanted int64
@@ -79,7 +81,7 @@ func (a Account) lock() bool {
 	return true
 }
 
-// clearAndUnlock gives everything back.
+// clearAndUnlock resets the account, unlocks it, and returns all its memory to the pool.
 func (a Account) clearAndUnlock() {
 	p, held, beside := a.l.pool, a.l.held, a.l.beside
 	a.l.used, a.l.held, a.l.wanted, a.l.peak, a.l.refusal, a.l.beside = 0, 0, 0, 0, nil, Account{}
@@ -88,7 +90,7 @@ func (a Account) clearAndUnlock() {
 	p.Add(-held)
 }
 
-// Close ends the account and gives everything back.
+// Close ends the account and returns all its memory to the pool.
 func (a Account) Close() {
 	if a.lock() {
 		a.l.number++
@@ -139,7 +141,7 @@ func (a Account) closed() error {
 	return errClosed
 }
 
-// give takes back a charge. The request keeps the memory for later charges.
+// give subtracts n bytes from the account's charges. The memory is not returned to the pool, but stays with the request for later charges.
 func (a Account) give(n int) {
 	if n > 0 && a.lock() {
 		a.l.used = max(a.l.used-int64(n), 0)
@@ -172,12 +174,13 @@ func (a Account) Peak() int {
 	return int(a.l.peak)
 }
 
-// Await forgets all charges and waits until the pool has room for the request to start again. That is at least least bytes, and at least
-// one and a half times the total that was refused. At the deadline it returns Overloaded.
+// Await drops all charges and waits until the pool has room for the request to start again. The minimum that it waits for is the parameter
+// least, or one and a half times the total that was refused, whichever is more. At the deadline it returns Overloaded.
 //
 // If requests start again with too little memory, they make each other fail once more, and possibly none ever finishes. So a refused
-// request waits for all that it is likely to need. That is usual, the Peak of a similar request, or four times the refused total if usual
-// is below that total. The request accepts the smaller amount if the queue of waiters makes no progress.
+// request waits for all the memory that it is likely to need. The parameter usual, the Peak of a similar request, is that estimate. If
+// usual is below the refused total, the estimate is four times that total. The request falls back to the minimum if the queue of waiting
+// requests makes no progress.
 func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time) error {
 	if !a.lock() {
 		return a.closed()
@@ -214,7 +217,7 @@ func (a Account) Queue(ctx context.Context, usual int, deadline time.Time) {
 
 func withMargin(usual int) int64 { return int64(usual) + int64(usual)/8 }
 
-// hold notes bytes that were taken from the pool.
+// hold records that the account has taken n more bytes from the pool.
 func (a Account) hold(n int64) {
 	a.l.mu.Lock()
 	defer a.l.mu.Unlock()
@@ -268,7 +271,7 @@ func (t *Tab) pay() error {
 	return err
 }
 
-// Mark returns what is in use, for Rewind.
+// Mark returns the number of bytes in use, which can later be passed to Rewind.
 func (t *Tab) Mark() int {
 	if t == nil {
 		return 0
@@ -276,7 +279,7 @@ func (t *Tab) Mark() int {
 	return t.used
 }
 
-// Rewind says that what was taken since a Mark is no longer in use.
+// Rewind records that the memory taken since a call of Mark is no longer in use.
 func (t *Tab) Rewind(mark int) {
 	if t != nil {
 		t.used = mark

@@ -46,7 +46,7 @@ func NewPool(limit int64) *Pool { return &Pool{limit: limit} }
 // Used returns the bytes that are taken.
 func (p *Pool) Used() int64 { return p.used.Load() }
 
-// Add counts memory that is in use already, even beyond the limit. A negative n gives memory back.
+// Add counts n bytes that are already allocated, even if the pool then exceeds its limit. A negative n returns memory to the pool.
 func (p *Pool) Add(n int64) {
 	if p == nil || n == 0 {
 		return

@@ -47,7 +47,8 @@ func (x *Index) derive() {
 	}
 }
 
-// IsClassic reports whether the index is a hidden table. All others have structures beside each SSTable and memtable.
+// IsClassic reports whether x is a classic secondary index, which is stored as a hidden table. Storage-attached and SASI indexes instead
+// keep their data beside each SSTable and memtable.
 func (x *Index) IsClassic() bool { return x.Kind != "CUSTOM" }
 
 // Analyzer describes the analyzer of a storage-attached index, as system_views.sai_column_indexes does.

@@ -5,7 +5,8 @@ import "sort"
 // Catalog makes the rows of one table of system_schema or system_virtual_schema. A row has its values in the order of
 // SELECT *, nil for null. Source: org.apache.cassandra.schema.SchemaKeyspace.
 type Catalog struct {
-	virtual bool // it shows the virtual keyspaces and no others
+	// virtual is true if the catalog describes only the virtual keyspaces.
+	virtual bool
 	// These functions return the rows for one keyspace, table or user type. At most one of them is set. In the rows for a table or type,
 	// the first clustering column holds its name.
 	ofKeyspace func(*Keyspace) [][][]byte

@@ -53,8 +53,9 @@ const (
 	opRemoveTable
 	opPutType
 	opRemoveType
-	opPutView   // a table and its View
-	opPutTables // their number, and each as in opPutTable or opPutView
+	opPutView // a table and its View
+	// opPutTables is followed by the number of tables, and then by each table, encoded as for opPutTable or opPutView.
+	opPutTables
 	opPutFunction
 	opRemoveFunction
 	opPutExtended // see codecextras.go
@@ -243,7 +244,8 @@ func appendTableOrView(dst []byte, t *Table) []byte {
 	return appendPlain(dst, t)
 }
 
-// appendPlain appends a table or view without the parts of format 4.
+// appendPlain appends the encoding of a table or view, without the features that storage format 4 has added: compact layout, notes, masks
+// and constraints.
 func appendPlain(dst []byte, t *Table) []byte {
 	v := t.View
 	if v == nil {
@@ -487,7 +489,7 @@ func (d *decoder) table() *Table {
 	return t
 }
 
-// tableOrView decodes a table or view, after the byte op.
+// tableOrView decodes a table or view. op is the byte that gives the kind of the encoding, which the caller has already read.
 func (d *decoder) tableOrView(op byte) *Table {
 	if op != opPutTransactional {
 		return d.withExtras(op)

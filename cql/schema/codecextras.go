@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// A table with a part that format 4 has added is encoded as opPutExtended, the table or view as before, and then its
-// layout, its own note, and for each column its mask, constraints and note.
+// A table that uses a feature of storage format 4 is encoded in this order: the byte opPutExtended, the table or view in the older
+// encoding, the compact layout, and the table's own note. The mask, the constraints and the note of each column follow.
 
 // extended reports whether t uses a feature that format 4 has added: a compact layout, notes, masks or constraints.
 func (t *Table) extended() bool {
@@ -47,7 +47,7 @@ func appendExtras(dst []byte, t *Table) []byte {
 
 func (d *decoder) note() Note { return Note{d.string(), d.string()} }
 
-// extras completes a table that was just decoded.
+// extras decodes the compact layout, notes, masks and constraints of the table t, whose other fields were just decoded.
 func (d *decoder) extras(t *Table) {
 	t.Compact, t.Notes = Compact(d.byte()), map[ColumnID]Note{}
 	note := func(id ColumnID) {

@@ -61,7 +61,7 @@ func (t *Table) flags() (flags []string) {
 	return flags
 }
 
-// compactOf is the inverse of flags.
+// compactOf returns the layout that the flags in system_schema.tables describe.
 func compactOf(flags []string) Compact {
 	switch compound, dense := slices.Contains(flags, "compound"), slices.Contains(flags, "dense"); {
 	case compound && dense:
@@ -135,7 +135,7 @@ func (b *tableBuilder) hiddenColumn(stem string, n int, kind ColumnKind, typ *ty
 	}
 }
 
-// dropCompact executes DROP COMPACT STORAGE. The data stay as they are, and hidden columns show.
+// dropCompact executes DROP COMPACT STORAGE. The data stay unchanged, and the hidden columns become visible.
 func (a *alteration) dropCompact() error {
 	switch {
 	case !a.env.DropCompact:

@@ -122,7 +122,7 @@ func movedType(t *types.Type, keyspace string) *types.Type {
 	return &n
 }
 
-// differentType returns the name of a user type in t that k defines otherwise, or "".
+// differentType returns the name of a user type within t that has a different definition in keyspace k, or "" if there is none.
 func (k *Keyspace) differentType(t *types.Type) string {
 	for _, e := range t.Elems {
 		if name := k.differentType(e); name != "" {

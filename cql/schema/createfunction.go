@@ -65,7 +65,8 @@ func checkUnfrozen(what, keyspace string, refs ...*TypeRef) error {
 	for _, r := range refs {
 		if r.Frozen && !r.isTuple() && !r.isVector() {
 			name := r.String()
-			if what == "State type" { // Cassandra has resolved only this one by now
+			// At this point Cassandra has resolved only the state type, so only that type is printed with its keyspace.
+			if what == "State type" {
 				name = r.written(keyspace)
 			}
 			return cql.Invalidf("%s '%s' cannot be frozen; remove frozen<> modifier from '%[2]s'", what, name)
@@ -85,10 +86,11 @@ func ResolveTypes(s *Snapshot, keyspace string, refs []*TypeRef) (all []*types.T
 	return all, nil
 }
 
-// maxArgs is what a Java method can take.
+// maxArgs is the maximum number of parameters of a Java method.
 const maxArgs = 254
 
-// resolve returns the keyspace, and a function with the types of d. what names the role of result.
+// resolve returns the keyspace of d, and a Function with the resolved argument and result types. The parameter what is the name of the
+// result type in error messages, such as "State type".
 func (d *RoutineDef) resolve(s *Snapshot, what string, result *TypeRef) (*Keyspace, *Function, error) {
 	if err := cmp.Or(checkUnfrozen("Argument", d.Keyspace, d.Args...), checkUnfrozen(what, d.Keyspace, result)); err != nil {
 		return nil, nil, err
@@ -186,7 +188,8 @@ func CreateFunction(s *Snapshot, d FunctionDef) (Result, error) {
 	case !f.Returns.IsCompatibleWith(old.Returns):
 		return Result{}, cql.Invalidf("Cannot replace function '%s', the new return type %s is not compatible with the return type %s of existing function",
 			d.Name, f.Returns, old.Returns)
-	case !f.Returns.Equal(old.Returns) && k.aggregatesOn(old) != nil: // Cassandra allows it, and breaks them
+	// Cassandra allows this change, which breaks the aggregates that use the function.
+	case !f.Returns.Equal(old.Returns) && k.aggregatesOn(old) != nil:
 		return Result{}, cql.Invalidf("Cannot change the return type of function '%s': it is referenced by aggregates %s", d.Name, join(k.aggregatesOn(old)))
 	case !f.Returns.Equal(old.Returns) && len(k.tablesMaskedBy(old)) > 0:
 		return Result{}, cql.Invalidf("Cannot change the return type of function '%s': it is referenced by column masks in tables %s", d.Name, join(k.tablesMaskedBy(old)))

@@ -99,7 +99,8 @@ const (
 // Rename is an entry of RENAME: From TO To.
 type Rename struct{ From, To string }
 
-// TableAlter is ALTER TABLE. IfExists belongs to the table, ColumnIf to IF [NOT] EXISTS after the verb.
+// TableAlter is ALTER TABLE. IfExists is the IF EXISTS before the table's name. ColumnIf is the IF [NOT] EXISTS after ADD, DROP or another
+// such keyword.
 type TableAlter struct {
 	Keyspace, Name string
 	IfExists       bool
@@ -124,7 +125,7 @@ type TypeDef struct {
 	Types          []*TypeRef
 }
 
-// TypeAlterDef is ALTER TYPE. IfExists belongs to the type, FieldIf to IF [NOT] EXISTS after the verb.
+// TypeAlterDef is ALTER TYPE. IfExists is the IF EXISTS before the type's name. FieldIf is the IF [NOT] EXISTS after ADD or RENAME.
 type TypeAlterDef struct {
 	Keyspace, Name string
 	IfExists       bool

@@ -29,10 +29,10 @@ func RecordKeys() map[string][]string {
 	}
 }
 
-// FromRecords converts the rows of a Cassandra's system_schema, without system keyspaces, to changes that recreate the
-// schema. Keyspaces, types and tables come after those that they depend on, and tables keep their ids. views holds
-// statements that recreate the materialized views, which contain no data of their own. left describes what is not
-// supported here, one line each. Functions are in FunctionsFromRecords. Source: org.apache.cassandra.schema.SchemaKeyspace.fetchNonSystemKeyspaces.
+// FromRecords converts the rows of Cassandra's system_schema to changes that recreate the schema, except for the system keyspaces. Each
+// keyspace, type and table comes after the objects that it depends on, and tables keep their ids. The result views holds the statements
+// that recreate the materialized views, which contain no data of their own. The result left has one line for each object that Helenus does
+// not support. FunctionsFromRecords handles the functions. Source: org.apache.cassandra.schema.SchemaKeyspace.fetchNonSystemKeyspaces.
 func FromRecords(r Records) (changes []Change, views, left []string, err error) {
 	f := &fromRecords{r: r}
 	for _, k := range r["keyspaces"] {
@@ -409,7 +409,8 @@ func (f *fromRecords) indexes(t *Table) error {
 		if inner, ok := strings.CutPrefix(column, `"`); ok {
 			column = strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `""`, `"`)
 		}
-		if x.Column = t.ByName[column]; x.Kind == "KEYS" { // of a compact table; indexes are built again from the rows
+		// Only compact tables have KEYS indexes. The kind can be changed, because indexes are rebuilt from the rows.
+		if x.Column = t.ByName[column]; x.Kind == "KEYS" {
 			x.Kind = "COMPOSITES"
 		}
 		if x.Column != nil {

@@ -21,7 +21,8 @@ type Function struct {
 	CalledOnNull bool
 	Body         string
 
-	compiled *compiled // set in a snapshot
+	// compiled caches the compiled body. It is set only once the function belongs to a Snapshot.
+	compiled *compiled
 }
 
 // Aggregate names the scalar functions of an aggregate. FinalFunc may be empty, and Initial nil.
@@ -137,7 +138,8 @@ func (k *Keyspace) Parts(f *Function) (state, final *Function) {
 	return k.Function(a.StateFunc, append([]*types.Type{a.StateType}, f.Args...)), k.Function(a.FinalFunc, []*types.Type{a.StateType})
 }
 
-// complete reports whether k has all that f needs.
+// complete reports whether k contains the state function and the final function that the aggregate f names. It is true for a scalar
+// function.
 func (k *Keyspace) complete(f *Function) bool {
 	if f.Aggregate == nil {
 		return true

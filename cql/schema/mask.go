@@ -53,7 +53,7 @@ func (m *Mask) equal(o *Mask) bool {
 		slices.EqualFunc(m.Values, o.Values, func(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) })
 }
 
-// withUDT returns m with a new version of a user type, or m itself if it does not use that.
+// withUDT returns a copy of m that uses u, the new version of a user type. It returns m itself if m does not use that type.
 func (m *Mask) withUDT(u *UserType) *Mask {
 	if m == nil || !slices.ContainsFunc(m.Types, func(t *types.Type) bool { return t.ReferencesUserType(u.Keyspace, u.Name) }) {
 		return m

@@ -126,5 +126,5 @@ func checkAnalyzer(x *Index) error {
 	return nil
 }
 
-// isNewer reports whether the index needs format 5.
+// isNewer reports whether the index needs storage format 5, which added SASI indexes and analyzers that split a text into several terms.
 func (x *Index) isNewer() bool { return x.SASI != nil || x.Analysis.Splits() }

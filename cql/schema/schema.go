@@ -97,10 +97,10 @@ type Index struct {
 	Options map[string]string
 	Column  *Column
 	Target  IndexTarget
-	// Attached is set for a storage-attached index, and SASI for an index of that class.
+	// Attached is set for a storage-attached index, and SASI is set for a SASI index.
 	Attached *Attached
 	SASI     *SASI
-	// Analysis is nil if texts are found as they are.
+	// Analysis says how texts are turned into index terms. It is nil if texts are indexed unchanged.
 	Analysis *Analysis
 }
 

@@ -18,11 +18,12 @@ type trait struct {
 type traitKind uint8
 
 const (
-	isView   traitKind = iota
-	isViewOf           // name is the id of the base table
-	hasMasks           // some column is masked
-	hasIndex           // the table has an index with the trait's name
-	usesType           // a column or a mask contains the user type of that keyspace and name
+	isView traitKind = iota
+	// For isViewOf, the trait's name is the id of the view's base table.
+	isViewOf
+	hasMasks // some column is masked
+	hasIndex // the table has an index with the trait's name
+	usesType // a column or a mask contains the user type of that keyspace and name
 )
 
 // tableSet holds tables by id.
@@ -57,7 +58,7 @@ func (t *Table) traits() map[trait]bool {
 
 func viewOf(keyspace string, base UUID) trait { return trait{isViewOf, keyspace, string(base[:])} }
 
-// list adds a table to ByID and under its traits.
+// list adds the table t to s.ByID, and to the set of tables for each of its traits.
 func (s *Snapshot) list(t *Table) {
 	s.ByID = s.ByID.With(t.ID, t)
 	for x := range t.traits() {
@@ -65,7 +66,7 @@ func (s *Snapshot) list(t *Table) {
 	}
 }
 
-// unlist undoes list.
+// unlist removes a table from s.ByID and from the sets of tables for its traits.
 func (s *Snapshot) unlist(t *Table) {
 	s.ByID = s.ByID.Without(t.ID)
 	for x := range t.traits() {

@@ -42,7 +42,8 @@ func (t *Table) TakesTransactions() bool {
 	return t.Transactional() && !t.Options.Transactions.Changing
 }
 
-// setMode applies the option transactional_mode, if p has it, to a table without rows that is not shared yet.
+// setMode applies the option transactional_mode to t, if p contains that option. t must be a new table, which has no rows and is not yet
+// shared with other goroutines.
 func setMode(p properties, t *Table) error {
 	name, given, err := p.text(ModeOption)
 	if !given {
@@ -64,7 +65,7 @@ func setMode(p properties, t *Table) error {
 	return nil
 }
 
-// toward returns the state after an ALTER TABLE that asks for a mode.
+// toward returns the table's transaction settings after an ALTER TABLE has asked for the given mode.
 func (x Transactions) toward(mode TransactionalMode) Transactions {
 	if !x.Changing && (x.Mode == TransactionsOff) != (mode == TransactionsOff) {
 		x.Changing, x.From = true, x.Mode

@@ -20,8 +20,8 @@ func (u UUID) MarshalText() ([]byte, error) { return []byte(u.String()), nil }
 // UnmarshalText reads what MarshalText prints.
 func (u *UUID) UnmarshalText(b []byte) error { return u.Parse(string(b)) }
 
-// Parse parses s as leniently as java.util.UUID.fromString: it expects five groups of hexadecimal digits, and uses the
-// last digits of a group that is too long. The error is that for an invalid WITH ID; u is then undefined.
+// Parse parses s as leniently as java.util.UUID.fromString: it expects five groups of hexadecimal digits, and uses the last digits of a
+// group that is too long. On failure it returns Cassandra's error for an invalid WITH ID, and u is undefined.
 func (u *UUID) Parse(s string) error {
 	groups := strings.Split(s, "-")
 	if len(groups) != 5 || len(s) > 36 {

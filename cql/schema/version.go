@@ -58,7 +58,7 @@ func (s *Snapshot) updateVersion(old *Snapshot) {
 // agreed reports whether k is the same on all nodes.
 func (k *Keyspace) agreed() bool { return !k.Virtual && !isLocalSystem(k.Name) }
 
-// restChanges returns the changes that create all of k but its tables. k may be nil.
+// restChanges returns the changes that create the keyspace k with its types, functions and notes, but without its tables. k may be nil.
 func (k *Keyspace) restChanges() []Change {
 	if k == nil {
 		return nil

@@ -369,8 +369,8 @@ func DropView(s *Snapshot, d DropDef) (Result, error) {
 	return done(&RemoveTable{d.Keyspace, d.Name}, event("DROPPED", "TABLE", d.Keyspace, d.Name))
 }
 
-// alterViews updates the views of an altered table: views with all columns get new ones, and names and masks follow
-// the table's.
+// alterViews updates the views of an altered table, and returns the views that changed. A view that selects all columns gets the table's
+// new columns. Every view gets the table's new column names and masks.
 func (a *alteration) alterViews() (changed []*Table) {
 	for _, old := range a.old.Views {
 		v := old.clone()

@@ -58,7 +58,8 @@ func (c *Conn) readBacklog() {
 	if at := c.srv.lastShed.Load(); at != nil && c.arrived.Sub(*at) < pressedTime {
 		c.backlog.patience = pressedPatience
 	}
-	runtime.Gosched() // the wait for a processor counts too
+	// Yield now, so that the time spent waiting for a processor also counts as waiting time of these requests.
+	runtime.Gosched()
 }
 
 // roomForBacklog reports whether the input buffer has free space. It enlarges a full buffer only if the server's budget for large buffers
@@ -86,7 +87,8 @@ func (c *Conn) shed(e *wire.Envelope) bool {
 	if b.late {
 		c.send(e.Version, e.Stream, wire.OpError, func(b []byte) []byte { return append(b, backlogAnswer...) })
 	} else if !e.Copied && len(c.in.b) > keptChunk && len(e.Body) < keptChunk {
-		e.Body, e.Copied = bytes.Clone(e.Body), true // or one slow request would keep the whole chunk
+		// Copy the body, because otherwise one slow request would keep the whole large read buffer alive.
+		e.Body, e.Copied = bytes.Clone(e.Body), true
 	}
 	return b.late
 }

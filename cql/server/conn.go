@@ -65,21 +65,24 @@ type Conn struct {
 	flying, flyingBytes atomic.Int64
 	queued              atomic.Int64 // bytes in queue or being written from it
 	waiting             atomic.Bool
-	gated               atomic.Bool   // requests are waiting at gate
-	room                chan struct{} // receives a value when one of these counters decreases while waiting is true
-	async               sync.WaitGroup
-	watches             watches
+	gated               atomic.Bool // requests are waiting at gate
+	// room receives a value when flying, flyingBytes or queued decreases while waiting is true.
+	room    chan struct{}
+	async   sync.WaitGroup
+	watches watches
 
-	shift atomic.Pointer[shift] // of the connection's goroutine
+	// shift describes the goroutine that currently serves the connection.
+	shift atomic.Pointer[shift]
 
 	// The following fields belong to the connection's goroutine.
-	handler   ConnHandler
-	seated    bool // holds a handshake slot
-	dec       wire.Decoder
-	in        *chunk
-	r, w      int       // in.b[r:w] was read but not processed yet
-	arrived   time.Time // time of that read
-	previous  int       // bytes that the previous message took of in
+	handler ConnHandler
+	seated  bool // holds a handshake slot
+	dec     wire.Decoder
+	in      *chunk
+	r, w    int       // in.b[r:w] was read but not processed yet
+	arrived time.Time // time of that read
+	// previous is the number of bytes that the previous message took up in the input buffer.
+	previous  int
 	backlog   backlog
 	mark      int64
 	got       int // bytes since mark
@@ -92,7 +95,8 @@ type Conn struct {
 	faults    int  // consecutive protocol errors
 	authFails int
 	parting   time.Time // start of the graceful end of the connection
-	last      bool      // all connections without events are closed
+	// last is true during a shutdown once all connections that are not registered for events have been closed.
+	last bool
 
 	wmu     sync.Mutex // held while writing to the socket; taken before mu
 	iov     net.Buffers
@@ -192,7 +196,7 @@ func (c *Conn) serve() {
 	c.work()
 }
 
-// work is the connection's goroutine, until the connection ends or another goroutine relieves this one.
+// work serves the connection on the calling goroutine, until the connection ends or a new goroutine takes it over.
 func (c *Conn) work() {
 	own := c.shift.Load()
 	if linger := c.loop(); !own.relieved {

@@ -12,15 +12,16 @@ import (
 type Limits struct {
 	// MaxFrame is the maximum size of a message (native_transport_max_frame_size). Default 16 MiB.
 	MaxFrame int
-	// MaxConnRequests and MaxConnBytes limit the unanswered requests of one connection in other goroutines. At the
-	// limit, the socket is not read any more. The request that reaches the limit is still handled. Defaults 2048, 1
-	// MiB.
+	// MaxConnRequests and MaxConnBytes limit the number and the size of one connection's requests that are running on other goroutines. At
+	// either limit, the server stops reading from the socket. The request that reaches the limit is still handled. The defaults are 2048
+	// and 1 MiB.
 	MaxConnRequests int
 	MaxConnBytes    int
 	// MaxBytes limits the size of the unanswered requests and unread answers of all connections together. Each request counts with 16 KiB
 	// of overhead. Beyond the limit, connections with few running requests are still served. Default 256 MiB.
 	MaxBytes int64
-	// Memory is what the accounts of requests are charged to. Large unread answers count too. Nil means no limit.
+	// Memory is the pool to which the memory of requests is charged. Large answers that clients have not read yet count too. Nil means no
+	// limit.
 	Memory *ram.Pool
 	// MaxLargeBytes limits the memory for incoming messages of more than 64 KiB and their decompressed content, for all
 	// connections together. One connection at a time can exceed it by two messages. Default 128 MiB.

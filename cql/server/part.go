@@ -15,8 +15,8 @@ import (
 const (
 	// restTime is how long a connection must have been silent, without unanswered requests.
 	restTime = 2 * time.Millisecond
-	// silenceTime is how long all connections of the client's address must have been silent, because a client that gets
-	// an answer on one may send its next request on another. After othersTime this is no longer required.
+	// silenceTime is how long all connections from the client's address must have been silent before one is closed. A client that gets an
+	// answer on one connection may send its next request on another. After othersTime, the other connections no longer need to be silent.
 	silenceTime = 10 * time.Millisecond
 	othersTime  = 100 * time.Millisecond
 	// partTime is how long a connection that is never silent is still served.

@@ -1,11 +1,11 @@
 package server
 
-// quiesceBytes is the size of a connection's answers that are never held back: a client that reads so much rarely sends
-// requests.
+// quiesceBytes is the amount of queued answers from which a connection's answers are no longer held back by Quiesce. A client that reads
+// that much rarely sends requests.
 const quiesceBytes = 64 << 10
 
-// Quiesce holds back answers until it is called with false. Clients that wait for an answer send nothing, and another node
-// uses this pause to close its connections.
+// Quiesce(true) holds back all answers until Quiesce(false) is called. Clients that wait for an answer send nothing, so another node can
+// use this pause to close its own client connections without losing requests.
 func (s *Server) Quiesce(on bool) {
 	if s.quiesced.Swap(on); on {
 		return

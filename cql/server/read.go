@@ -85,7 +85,8 @@ func (c *Conn) read() (int, error) {
 	}
 	end := min(len(c.in.b), c.w+mostRead)
 	if rest := c.r + c.dec.Need(); c.dec.Need() > busyChunk && rest > c.w {
-		end = min(end, rest) // the beginning of the next message would have to be moved
+		// Read only to the end of this large message. The start of the next message would otherwise have to be moved to another buffer.
+		end = min(end, rest)
 	}
 	n, err := c.net.Read(c.in.b[c.w:end])
 	c.inFrame.Store(0)
@@ -97,8 +98,8 @@ func (c *Conn) read() (int, error) {
 	return n, err
 }
 
-// makeRoom makes space after w. If the next message does not fit into the chunk, it grows at most to twice the size of
-// what was received, or of the previous message.
+// makeRoom makes free space in the input buffer after c.w. If the next message does not fit, the buffer grows to at most twice the size of
+// the data received so far, or of the previous message.
 func (c *Conn) makeRoom() error {
 	need := c.dec.Need()
 	if c.in == nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// Request is a message that must be answered exactly once. It belongs to the goroutine that answers it. Its fields and
-// the content of Body are valid until the answer (Reply or Error) or, for a request moved with Go, until the function
-// returns. Then the Request is reused. For one goroutine at a time.
+// Request is a message that must be answered exactly once. It belongs to the goroutine that answers it, and only one goroutine may use it
+// at a time. Its fields and the content of Body are valid until Reply or Error is called. For a request that was moved with Go, they are
+// valid until the function passed to Go returns. Then the Request is reused.
 type Request struct {
 	Version cql.Version
 	Opcode  wire.Opcode // OpQuery, OpPrepare, OpExecute or OpBatch
@@ -38,9 +38,10 @@ type Request struct {
 	ledger   *ram.Ledger
 	account  ram.Account
 	detached bool
-	moved    bool // moved with Go, which reuses the request afterwards
-	watched  *watched
-	done     bool
+	// moved is true if Request.Go runs the request on another goroutine. That goroutine recycles the Request afterwards.
+	moved   bool
+	watched *watched
+	done    bool
 	// stalling is the connection's current shift from MayStall until resume, while a new goroutine may take over the connection. relieved
 	// is set to that shift once the request knows that this has happened. The request is then detached, and stays on its goroutine.
 	stalling, relieved *shift
@@ -132,7 +133,8 @@ func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	out := r.out
 	r.out = nil
 	c := r.conn
-	if r.relieved != nil { // it is reused when Serve has returned
+	// A new goroutine has taken over the connection. The Request is recycled later, when the handler's Serve has returned.
+	if r.relieved != nil {
 		c.enqueue(out)
 		return
 	}

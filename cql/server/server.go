@@ -47,20 +47,22 @@ type Options struct {
 
 // Server serves the native protocol on any number of listeners.
 type Server struct {
-	handler   Handler
-	auth      Authenticator
-	mirror    bool
-	flushLog  func() error
-	limits    Limits
-	onlyV5    *atomic.Bool
-	history   *History
-	log       *slog.Logger
-	rate      *rate.Limiter // nil without a limit
-	budget    budget        // for running requests and unread answers
-	large     budget        // for large incoming messages
-	largeRead atomic.Int64  // when the last of them was complete
-	draft     draft         // for large
-	workers   workers.Pool  // runs requests outside of their connections' goroutines
+	handler  Handler
+	auth     Authenticator
+	mirror   bool
+	flushLog func() error
+	limits   Limits
+	onlyV5   *atomic.Bool
+	history  *History
+	log      *slog.Logger
+	rate     *rate.Limiter // nil without a limit
+	budget   budget        // for running requests and unread answers
+	large    budget        // for large incoming messages
+	// largeRead is the time at which the latest large message was completely received.
+	largeRead atomic.Int64
+	// draft lets one connection at a time exceed the budget for large messages.
+	draft   draft
+	workers workers.Pool // runs requests outside of their connections' goroutines
 
 	lastID    atomic.Uint32
 	coarse    atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor

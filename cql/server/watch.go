@@ -49,7 +49,8 @@ func (w *watched) Err() error {
 	if w.end.Load() == late {
 		return errLate
 	}
-	if now := w.srv.now(); w.seen.Load() != now { // several cores may ask for each partition
+	// Store only a changed time, because several cores may call Err for every partition that they read.
+	if now := w.srv.now(); w.seen.Load() != now {
 		w.seen.Store(now)
 	}
 	return w.Context.Err()

@@ -103,8 +103,8 @@ func (c *Conn) written(n int) {
 	}
 }
 
-// AwaitReader waits until the connection is not clogged or its client has disconnected. Thousands of requests may have
-// been received before the first is answered.
+// AwaitReader waits until the client has read enough of its answers, or has disconnected. Without this wait, answers could pile up,
+// because thousands of requests may have been received before the first is answered.
 func (c *Conn) AwaitReader() {
 	for c.Clogged() {
 		c.mu.Lock()
@@ -114,7 +114,8 @@ func (c *Conn) AwaitReader() {
 		}
 		gate := c.gate
 		c.mu.Unlock()
-		if !c.Clogged() { // written may have checked gated before it was set
+		// Check again, because the method written may have looked at c.gated before it was set above.
+		if !c.Clogged() {
 			return
 		}
 		select {
@@ -148,8 +149,8 @@ func (c *Conn) drainQueue() {
 	}
 }
 
-// takeQueue returns the queued buffers, valid until the next call, and the number of bytes counted for them. With last
-// set, an empty queue ends the flushing goroutine. The caller holds wmu.
+// takeQueue empties the write queue. It returns the queued buffers, which are valid until the next call, and the number of bytes counted
+// for them. If the parameter last is set and the queue is empty, it records that the flushing goroutine has ended. The caller holds wmu.
 func (c *Conn) takeQueue(last bool) (queue []*wire.Output, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

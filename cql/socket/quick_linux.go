@@ -39,7 +39,8 @@ type conn struct {
 	rested  time.Time // when Read last waited or yielded; guarded by in.mu
 }
 
-// direction holds the arguments and results of try, so that no call allocates.
+// direction holds the state for reading from a socket or for writing to it. The arguments and results of the callback try are kept in its
+// fields, so that no call allocates.
 type direction struct {
 	mu     sync.Mutex // guards the rest
 	try    func(fd uintptr) (done bool)

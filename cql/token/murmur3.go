@@ -78,8 +78,8 @@ func (Murmur3) Share(r Range) float64 { return share(r) }
 // At implements Partitioner. It never returns the lowest token, because no key has it.
 func (Murmur3) At(r Range, part float64) Token { return Token{Prefix: max(at(r, part, 0), 1)} }
 
-// at returns the end of the given part of r, as a prefix. The ring has 2^64 prefixes, reduced by the given number of
-// upper bits.
+// at returns the token prefix that lies the fraction part of the way through r. The parameter bits is the number of upper bits of a 64-bit
+// prefix that the partitioner does not use.
 func at(r Range, part float64, bits uint) uint64 {
 	mask := uint64(math.MaxUint64) >> bits
 	size := (r.End.Prefix - r.Start.Prefix) & mask
@@ -89,7 +89,7 @@ func at(r Range, part float64, bits uint) uint64 {
 	return (r.Start.Prefix + uint64(part*float64(size>>1))<<1) & mask
 }
 
-// share returns the fraction of the ring between the prefixes of r.
+// share returns the fraction of the ring that r covers, computed from the prefixes of its tokens.
 func share(r Range) float64 {
 	if r.Start == r.End {
 		return 1

@@ -102,7 +102,7 @@ func (p RandomPartitioner) Random(r *rand.Rand) Token {
 	return fromBytes(b[:])
 }
 
-// Share implements Partitioner. The ring ends at 2^127, half of the prefix's range.
+// Share implements Partitioner. Tokens end at 2^127, so their prefixes use only half of the range of a uint64.
 func (RandomPartitioner) Share(r Range) float64 {
 	if r.Start == r.End {
 		return 1

@@ -21,8 +21,9 @@ func (t *Type) components() (all []*Type) {
 	return tuple.Elems
 }
 
-// compositeFromString parses values that are separated by colons, such as abc:123. A last part ! or _ makes it a bound
-// after or before all that begins with it. Source: org.apache.cassandra.db.marshal.AbstractCompositeType.fromString.
+// compositeFromString parses values that are separated by colons, such as abc:123. If the last part is !, the result is a bound that sorts
+// after every value with the preceding parts as its prefix. If the last part is _, the bound sorts before them. Source:
+// org.apache.cassandra.db.marshal.AbstractCompositeType.fromString.
 func compositeFromString(components []*Type, s string) ([]byte, error) {
 	out := []byte{}
 	for i, rest, more := 0, s, s != ""; more; i++ {

@@ -123,9 +123,10 @@ const (
 
 // nameParser parses Java class names and CQL names of types.
 type nameParser struct {
-	s      string
-	i      int
-	opaque int // how many classes without a CQL name are open
+	s string
+	i int
+	// opaque is the nesting depth of the classes without a CQL name that are being parsed.
+	opaque int
 }
 
 // skip skips blanks.
@@ -303,7 +304,8 @@ func (p *nameParser) javaOpaque(class string, depth int) (*Type, error) {
 	if !opaqueClasses[class] || !p.take('(') {
 		return &Type{Kind: Custom, Class: name}, nil
 	}
-	if p.opaque++; p.opaque > maxTypeDepth { // each level copies the text of those inside
+	// Limit the nesting, because each level copies the text of all the levels inside it.
+	if p.opaque++; p.opaque > maxTypeDepth {
 		return nil, p.javaSyntax("types are nested too deeply")
 	}
 	defer func() { p.opaque-- }()
@@ -317,7 +319,7 @@ func (p *nameParser) javaOpaque(class string, depth int) (*Type, error) {
 		if !first {
 			b.WriteByte(',')
 		}
-		// A dynamic composite has named parameters, such as a=>LongType. Those of a collection are hex:type.
+		// A parameter may have a name. A dynamic composite writes it as in a=>LongType, and a collection writes it as hex:type.
 		mark := p.i
 		if alias := p.word(""); p.take(':') {
 			b.WriteString(alias + ":")

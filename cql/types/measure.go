@@ -64,7 +64,8 @@ func (t *Type) measureParts(v []byte) Measure {
 			if !ok {
 				break
 			}
-			if of := t.Elems[i%len(t.Elems)]; t.Kind == Map && i%2 == 0 && len(of.Elems) > 0 { // such a key is quoted once more
+			// A map key of a compound type is quoted and escaped a second time in JSON.
+			if of := t.Elems[i%len(t.Elems)]; t.Kind == Map && i%2 == 0 && len(of.Elems) > 0 {
 				add(of, elem, 2)
 			} else {
 				add(of, elem, 1)

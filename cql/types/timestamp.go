@@ -180,7 +180,8 @@ func inLocation(local time.Time, loc *time.Location) time.Time {
 		return local.Add(time.Duration(-offset) * time.Second)
 	}
 	t := time.Date(local.Year(), local.Month(), local.Day(), local.Hour(), local.Minute(), local.Second(), local.Nanosecond(), loc)
-	if other := at(t); !other.Equal(t) { // skipped: the later of the two uses the offset before the change
+	// The clocks skip this local time. The later of the two candidates is the one that uses the offset from before the change.
+	if other := at(t); !other.Equal(t) {
 		if other.After(t) {
 			return other
 		}

@@ -110,9 +110,9 @@ func roomFor(b []byte, size int) []byte {
 	return b
 }
 
-// Touch makes the system allocate the memory pages of b, which takes milliseconds for the largest messages. Copying and
-// decompressing would do that too. But the garbage collector cannot interrupt them, so it would have to wait, and the
-// whole process with it.
+// Touch writes to every page of b, so that the operating system maps the memory now. That takes milliseconds for the largest messages. The
+// page faults would otherwise happen while copying or decompressing, which the garbage collector cannot interrupt, so the whole process
+// would have to wait.
 func Touch(b []byte) {
 	const page = 4 << 10
 	for i := 0; i < len(b); i += page {

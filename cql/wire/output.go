@@ -54,7 +54,8 @@ func (o *Output) Clear(keep int) {
 	o.seg = -1
 }
 
-// CopyTo makes dst a copy of o, without the message that was begun. Another goroutine may be appending to that meanwhile.
+// CopyTo makes dst a copy of o, without the unfinished message after the last Begin. Another goroutine may be appending to that message
+// meanwhile.
 func (o *Output) CopyTo(dst *Output) {
 	dst.compression, dst.framed, dst.seg = o.compression, o.framed, o.seg
 	dst.b, dst.raw = append(dst.b[:0], o.b...), append(dst.raw[:0], o.raw...)

@@ -32,8 +32,8 @@ func (u *unpacked) yield() {
 	}
 }
 
-// short is the length of most pieces. If there is enough space, copying always moves this many bytes, in two steps; the
-// next piece overwrites the excess.
+// short is a length that most literals and matches of a compressed block do not exceed. If there is enough space, such a piece is copied
+// as exactly this many bytes, in two steps, and the next piece overwrites the excess.
 const short = 16
 
 // literal appends the first n bytes of src. ok is false if src is too short or the buffer is full.

@@ -32,7 +32,7 @@ type Options struct {
 	Log *slog.Logger
 	// Datacenters returns the names of the existing data centers.
 	Datacenters func() []string
-	// First replaces the default account if it has a password.
+	// First is the initial superuser. If it has a password, it is created instead of the default account cassandra.
 	First FirstRole
 }
 
@@ -44,10 +44,11 @@ type Manager struct {
 	profiles    *cache[profile]
 	permissions *cache[grantSet]
 	credentials *cache[auth.Role]
-	identities  *cache[string]   // their roles
-	networks    *cache[networks] // one entry
-	wake        chan struct{}    // for Refresh
-	cidr        cidrStats
+	// identities maps the identity in a certificate to its role.
+	identities *cache[string]
+	networks   *cache[networks] // one entry
+	wake       chan struct{}    // for Refresh
+	cidr       cidrStats
 }
 
 // New returns a Manager.
@@ -145,7 +146,8 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool) error {
 	if (!ok || r.SaltedHash == defaultPasswordHash) && !loopback {
 		return errDefaultPassword
 	}
-	if !ok { // with timestamp 0, so that a node that starts alone does not overwrite changes that other nodes have
+	// Write with timestamp 0, so that a node that starts alone does not overwrite later changes that other nodes hold.
+	if !ok {
 		_, err = m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, true, true, ?) USING TIMESTAMP 0",
 			[]byte(defaultSuperuser), []byte(defaultPasswordHash))
 		m.logCreated(defaultSuperuser, err)

@@ -18,17 +18,18 @@ import (
 // cache keeps what was read from system_auth, by name. A hit takes no lock. It is safe for concurrent use. Source:
 // org.apache.cassandra.auth.AuthCache.
 type cache[V any] struct {
-	// load returns nil for what does not exist. That is not cached, because anybody can try names.
+	// load reads the entry for a name, and returns nil if none exists. A nil result is not cached, because any client could fill the cache
+	// by trying names.
 	load   func(ctx context.Context, name string) (*V, error)
 	policy atomic.Pointer[auth.CachePolicy]
-	// wake asks for a call of refresh.
+	// wake is signalled to request a call of the method refresh.
 	wake chan<- struct{}
 
 	entries sync.Map // of *entry[V]
 	loading singleflight.Group
 	mu      sync.Mutex // serialises changes of entries, and guards size
 	size    int
-	// epoch counts invalidations. A read that began before one is not cached.
+	// epoch counts the invalidations. The result of a read that began before an invalidation is not cached.
 	epoch atomic.Int64
 }
 

@@ -22,7 +22,8 @@ func (m *Manager) caches() []anyCache {
 	return []anyCache{m.profiles, m.permissions, m.credentials, m.identities, m.networks}
 }
 
-// Refresh reloads cached entries in the background until ctx ends. Without it they are read when they have expired.
+// Refresh reloads cached entries in the background until ctx ends. If Refresh is not running, an entry is reloaded only after it has
+// expired.
 func (m *Manager) Refresh(ctx context.Context) {
 	for {
 		wait := time.Hour
@@ -56,7 +57,7 @@ func (m *Manager) Invalidate(c auth.Cache, roles ...string) {
 // Cached returns the roles in a cache.
 func (m *Manager) Cached(c auth.Cache) []string { return m.caches()[c].keys() }
 
-// CachedResources returns the resources on which each role in the cache of permissions has any.
+// CachedResources maps each role in the permissions cache to the resources on which that role has permissions.
 func (m *Manager) CachedResources() map[string][]string {
 	all := map[string][]string{}
 	for _, name := range m.permissions.keys() {

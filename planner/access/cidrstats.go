@@ -15,7 +15,8 @@ type cidrStats struct {
 	mu       sync.Mutex // guards the fields below
 	accesses map[verdict]int64
 	logged   map[visitor]bool
-	since    time.Time // of logged
+	// since is the time from which the entries of logged were collected.
+	since time.Time
 }
 
 type verdict struct {

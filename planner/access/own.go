@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// own executes the node's own statements. Their values are always bound.
+// own executes the CQL statements with which the node reads and writes system_auth. Values are always passed as bound values, never in the
+// text.
 type own struct {
 	w        exec.Writer
 	modifier *exec.Modifier

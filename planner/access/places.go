@@ -35,7 +35,8 @@ func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) error
 	return m.admitAddress(ctx, p, from)
 }
 
-// allows reports whether the role may be in one of the places. An empty list allows all.
+// allows reports whether the role can log in and list contains one of places. list holds the data centers or CIDR groups that the role is
+// restricted to, and an empty list allows all.
 func (p *profile) allows(list []string, places ...string) bool {
 	return p.canLogin && (len(list) == 0 || slices.ContainsFunc(places, func(s string) bool { return slices.Contains(list, s) }))
 }

@@ -114,7 +114,8 @@ type profile struct {
 
 // grantSet holds the permissions of a role, including inherited ones.
 type grantSet struct {
-	roles map[string]bool // whose permissions these are
+	// roles holds the roles whose permissions are included.
+	roles map[string]bool
 	on    persistent.Map[auth.Resource, auth.Permissions]
 }
 

@@ -18,8 +18,8 @@ import (
 
 // Router is a Reader that can report which replicas a read would go to. EXPLAIN uses it.
 type Router interface {
-	// Route describes how rd would be read at level cl. units is the number of partitions or token ranges. Each unit has replicas
-	// replicas, and asked is how many of them get the request. local says that this node answers alone.
+	// Route describes how rd would be read at level cl. It returns the number of partitions or token ranges (units), the number of
+	// replicas of each (replicas), and how many of these replicas get the request (asked). local is true if this node answers alone.
 	Route(rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool)
 }
 

@@ -20,13 +20,13 @@ type Mirror interface {
 	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on them, and the origin
 	// tests all conditions.
 	OriginDecides() bool
-	// Write sends w to the origin, and calls the function here to apply w in this cluster. The cluster that decides gets the write first.
-	// For a conditional write, the function here fills in w.Statements.
+	// Write sends w to the origin, and calls the callback named here to apply w in this cluster. The write goes first to the cluster that
+	// answers the clients. For a conditional write, the callback fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
 	// EarliestBallot returns a lower bound for the timestamp that the origin will give its next conditional write, or 0 if none is known.
 	EarliestBallot() int64
 	// Decide runs a conditional write at the origin and returns the origin's result. If the origin has applied the write, Decide calls the
-	// function here, which may be nil, to apply it in this cluster.
+	// callback named here, unless it is nil, to apply the write in this cluster too.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 

@@ -148,7 +148,8 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 // oneGroup reports whether the statement aggregates all rows into one.
 func (s *selecting) oneGroup() bool { return s.plan.Group != nil && s.plan.Group.Everything }
 
-// merge adds to g the aggregates of later, which holds rows of the same group from a later piece of the scan.
+// merge adds the aggregates of the group later to g. Both hold rows of the same group, and the parameter later comes from a later token
+// range of the scan.
 func (g *group) merge(later *group) {
 	if !g.any && later.any {
 		g.keepFirst(later.first.Values)

@@ -25,7 +25,8 @@ type piece struct {
 	s               *selecting
 	env             planner.Env
 	opts            Options
-	// values charges the memory account for the values evaluated in env. rows charges it for data.
+	// The field values charges the request's memory for the values evaluated in env. The field rows charges it for the buffered rows in
+	// data.
 	values, rows ram.Tab
 	tally        request.Tally
 	// unwanted is set when the round is over, and cancels the read.

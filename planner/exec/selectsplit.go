@@ -66,7 +66,8 @@ type splitScan struct {
 	split *request.Split
 	// rest is the part of the scan that has not been read yet.
 	rest request.Read
-	// first, at and last are token prefixes, with first <= at <= last. The page begins at first, and rest reaches from at to last.
+	// The fields first, at and last are token prefixes, with first <= at <= last. The page begins at first, and the unread part of the
+	// scan is the range [at, last].
 	first, at, last uint64
 	tally           request.Tally
 	// alone says that a piece has been discarded, so the rest of the page is read without other cores.

@@ -24,7 +24,8 @@ func Added(ks, name string, args []Arg, receiver *types.Type) ([]*Function, erro
 	case "octet_length":
 		all := lists.Append(nil, measured, func(t *types.Type) *Function { return measure(name, t, func(v []byte) int { return len(v) }) })
 		if len(args) == 1 && args[0].Type == types.TTinyint {
-			return all[:1], nil // a constant such as 0x0102 has that type, and a blob takes both
+			// A hex constant such as 0x0102 is typed as tinyint. The overload for blob accepts both such a constant and a real tinyint.
+			return all[:1], nil
 		}
 		return all, nil
 	}
@@ -67,7 +68,7 @@ type quantity struct {
 	// units are sorted from the largest to the smallest. base is the unit of a value that names none.
 	units []unit
 	base  unit
-	// above says that a value must exceed a unit to be shown in it.
+	// above is true if a value must be greater than one unit, and not just equal to it, to be shown in that unit.
 	above   bool
 	unknown string
 }
@@ -150,7 +151,8 @@ func (q *quantity) format(n float64, symbols [][]byte) ([]byte, error) {
 		v = n / (to.size / from.size)
 	}
 	text := strconv.FormatFloat(v, 'f', -1, 64)
-	if v < 1<<52 { // it may have a fraction, whose halves Java rounds up
+	// A number below 2^52 may have a fraction. It is rounded half up to two decimals, as in Java.
+	if v < 1<<52 {
 		text = strings.TrimSuffix(strings.TrimRight(new(big.Rat).SetFloat64(v).FloatString(2), "0"), ".")
 	}
 	return []byte(text + " " + to.symbol), nil

@@ -78,10 +78,10 @@ func floorMonths(ms, start int64, d types.DurationValue) int64 {
 	if millis == 0 {
 		return base
 	}
-	// There cannot be more multiples than of the days and milliseconds alone. This also prevents an overflow.
+	// The number of steps cannot be higher than if the duration had only its days and milliseconds. This bound also prevents an overflow.
 	n = min(n, int64(min(uint64(ms)-uint64(start), math.MaxInt64))/millis)
 	if n > maxFloorSteps {
-		// For so many multiples use a binary search. The different lengths of months are irrelevant here.
+		// With this many steps, use a binary search. The different lengths of the months do not matter here.
 		n = int64(sort.Search(int(n), func(k int) bool { return addMonths(start, int64(k+1)*months) > ms-int64(k+1)*millis }))
 	}
 	base = addMonths(start, n*months)

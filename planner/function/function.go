@@ -34,7 +34,8 @@ type Function struct {
 	// Call computes the value of a scalar function. It is nil for an aggregate. args has one value for each of Args.
 	// The result may share memory with args. Errors are *cql.Error.
 	Call func(env *Env, args [][]byte) ([]byte, error)
-	// cost is Cost, for a function that needs more than two copies of its arguments.
+	// cost, if not nil, computes the result of the method Cost. It is set for functions that need more memory than two copies of their
+	// arguments.
 	cost func(args [][]byte) int
 	// New starts an aggregation. It is nil for a scalar function.
 	New func() Accumulator
@@ -46,7 +47,7 @@ type Function struct {
 	Check func(args [][]byte) error
 }
 
-// Accumulator aggregates the rows of a group. For one goroutine. It keeps no references to its arguments.
+// Accumulator aggregates the rows of a group. It is not safe for concurrent use. It keeps no references to its arguments.
 type Accumulator interface {
 	// Add receives the arguments for one row.
 	Add(args [][]byte) error

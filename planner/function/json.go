@@ -56,15 +56,15 @@ func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function
 // PrintedSize returns the memory for printing a value as JSON, in a buffer that grows.
 func PrintedSize(t *types.Type, v []byte) int { return 2 * t.Measure(v).JSON }
 
-// DecodedSize returns the memory for turning a JSON text into values. An object may leave out fields, and each of those
-// takes room too; fields is the most that one has.
+// DecodedSize estimates the memory for decoding a JSON text into values. Fields that an object omits take memory too, so the parameter
+// fields gives the largest number of fields that an object can have.
 func DecodedSize(text []byte, fields int) int {
 	const itemBytes, objectBytes = 96, 512
 	items := bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("["))
 	return 4*len(text) + ram.Times(items, itemBytes) + ram.Times(bytes.Count(text, []byte("{")), objectBytes+8*fields)
 }
 
-// FieldsIn returns the most fields that a user type within t has.
+// FieldsIn returns the largest number of fields of any user type within t.
 func FieldsIn(t *types.Type) int {
 	n := len(t.Fields)
 	for _, e := range t.Elems {

@@ -31,7 +31,8 @@ func Matches(v, pattern []byte, memory *ram.Tab, overdue func() error) (bool, er
 	if err != nil {
 		return false, err
 	}
-	if overdue != nil { // a batch may have many values that are each too short for a pause
+	// Check the timeout before each value too. A batch may have many values that are each too short for the matcher to check it.
+	if overdue != nil {
 		if err := overdue(); err != nil {
 			return false, err
 		}

@@ -23,14 +23,15 @@ type UserSettings struct {
 
 // Request is the request in which user functions are called.
 type Request interface {
-	// Pause may let other work go first. ran is how long the call has run. Its error ends the call.
+	// Pause is called regularly during a long function call, and may let other work run first. ran is how long the call has run. If Pause
+	// returns an error, the call is aborted.
 	Pause(ran time.Duration) error
 	// Resume says that a call which has paused is over.
 	Resume()
 	Warn(text string)
 }
 
-// Calls runs the user functions of one request. For one goroutine.
+// Calls runs the user functions of one request. It is not safe for concurrent use.
 type Calls struct {
 	settings UserSettings
 	request  Request
@@ -82,7 +83,7 @@ func (c *Calls) begin(f *User) (*java.Program, error) {
 	return p, nil
 }
 
-// end ends a call, and returns its error for the client.
+// end finishes a call of a user function, and converts the call's error to an error for the client.
 func (c *Calls) end(err error) error {
 	if c.paused {
 		c.paused = false
@@ -165,7 +166,8 @@ func load(k *schema.Keyspace, f *schema.Function) *User {
 		return &User{Function: f, State: load(k, state), Final: load(k, final)}
 	}
 	return f.Compiled(func() any {
-		types := &schema.Keyspace{Name: k.Name, Types: k.Types} // k has all tables, which would stay in memory
+		// Keep only the user types. A reference to k itself would keep all its tables in memory.
+		types := &schema.Keyspace{Name: k.Name, Types: k.Types}
 		return &User{Function: f, compile: func() (*java.Program, error) { return compile(types, f) }}
 	}).(*User)
 }

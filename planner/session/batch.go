@@ -49,8 +49,8 @@ func (k *call) serveBatch() {
 	k.finish(answer())
 }
 
-// conditionalBatch is used to return the rows of a conditional batch; other batches return none. The column metadata is
-// always sent.
+// conditionalBatch is a placeholder statement for sending the result rows of a conditional batch. Other batches return no rows. The column
+// metadata is always sent with these rows.
 var conditionalBatch = &statement{plan: &planner.Plan{Body: &planner.BatchPlan{}}}
 
 // batchItems returns the plans and bound values of a batch's statements. waits is true if one of them may block.

@@ -16,25 +16,27 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// call handles one request. The server keeps it in the Request's Scratch and reuses it for later messages. For one
-// goroutine at a time.
+// call handles one request. The server keeps it in the Request's Scratch and reuses it for later messages. Only one goroutine may use it
+// at a time.
 type call struct {
 	h *Handler
 	c *conn
 	r *server.Request
 
-	query    wire.Query
-	execute  wire.Execute
-	batch    wire.Batch
-	env      planner.Env
-	opts     exec.Options
-	values   []planner.Value
-	items    []exec.BatchItem
-	envs     []planner.Env // of items
-	lits     []parser.Literal
-	texts    []string // the texts of lits. Never the literals of a prepared statement, which are shared
-	key      []byte   // keyspace, a zero byte, shape
-	queried  string   // the text of a QUERY or PREPARE
+	query   wire.Query
+	execute wire.Execute
+	batch   wire.Batch
+	env     planner.Env
+	opts    exec.Options
+	values  []planner.Value
+	items   []exec.BatchItem
+	// envs[i] is the environment of items[i].
+	envs []planner.Env
+	lits []parser.Literal
+	// texts holds the texts of the literals in lits. It never refers to the literals of a prepared statement, which other requests share.
+	texts    []string
+	key      []byte // keyspace, a zero byte, shape
+	queried  string // the text of a QUERY or PREPARE
 	recent   recent
 	out      sink
 	turn     *turn // set for a read that takes turns with others
@@ -44,8 +46,10 @@ type call struct {
 	discreet bool          // the trace must not show values
 	deadline time.Time     // of USING TIMEOUT, else zero
 	running  *planner.Plan // of the statement or batch that is executed
-	tab      ram.Tab       // pays for the body, the plan and computed values
-	moved    bool          // see move
+	// tab is charged for the request's body, its plan and its computed values.
+	tab ram.Tab
+	// moved is true once the request runs outside the connection's goroutine; see the method move.
+	moved bool
 
 	// These fields are for the logs: the statement once it is known, the statements of a BATCH, and the keyspace in use.
 	st    *statement
@@ -163,7 +167,8 @@ func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	}
 }
 
-// answerSmall executes st unless its answer turns out to be large. Then it returns errTooLong and leaves k unchanged.
+// answerSmall executes st on the assumption that its answer is small. If the answer turns out to be large, it returns errTooLong and
+// leaves k unchanged.
 func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) error {
 	k.out.small = true
 	k.h.scans.noteShort(k.r.Arrived)
@@ -177,9 +182,10 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 	return err
 }
 
-// answerInTurn executes st independently of the connection's other requests. A read first waits for its turn among the long reads, and for
-// memory for a large answer. It fails if no memory becomes free, and its client can retry later. A read that involves other nodes takes no
-// turn, because it would occupy the turn while it waits for them. For the same reason, a read that seeks on a slow disk takes no turn.
+// answerInTurn executes st independently of the connection's other requests. A read first waits for one of the slots that limit concurrent
+// long reads, and for memory for a large answer. If no memory becomes free, the read fails and its client can retry later. A read that
+// involves other nodes takes no slot, because it would occupy the slot while it waits for them. For the same reason, a read that seeks on
+// a slow disk takes no slot.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:

@@ -66,7 +66,8 @@ func (s *statement) readsData() bool {
 // cold reports whether st is likely to wait for the disk.
 func (h *Handler) cold(st *statement) bool { return h.o.Cold != nil && st.readsData() && h.o.Cold() }
 
-// seeks reports whether st is a read that jumps from key to key. On a slow disk it mostly waits, unlike a scan or a user function.
+// seeks reports whether s is a read that looks up keys instead of scanning, and calls no user function. On a slow disk such a read spends
+// most of its time waiting.
 func (s *statement) seeks() bool {
 	p, reads := s.plan.Body.(*planner.SelectPlan)
 	return reads && p.Where != nil && !p.Where.Scans() && !s.plan.CallsUsers

@@ -42,7 +42,8 @@ func (k *call) chargeBody() error {
 	if k.r.Opcode == wire.OpExecute {
 		return k.tab.Take(len(k.r.Body))
 	}
-	return k.tab.Take(2 * len(k.r.Body)) // texts are copied
+	// Charge the body twice, because the statement texts in it are copied.
+	return k.tab.Take(2 * len(k.r.Body))
 }
 
 // chargeText charges t for the memory that parsing and planning text will take.
@@ -56,7 +57,8 @@ func chargeText(t *ram.Tab, text string) error {
 // chargeSpecs charges the descriptions of columns, which spell out each type.
 func chargeSpecs(t *ram.Tab, specs []planner.Spec) (bytes int, err error) {
 	for i := range specs {
-		n := 2 * (len(specs[i].Name) + specs[i].Type.Size()) // it is encoded for its id and for the client
+		// The description is encoded twice: for the metadata id and for the client.
+		n := 2 * (len(specs[i].Name) + specs[i].Type.Size())
 		if err := t.Take(n); err != nil {
 			return 0, err
 		}
@@ -76,7 +78,7 @@ func (k *call) move(w server.Watch, f func()) {
 	k.r.Go(w, f)
 }
 
-// awaitHere waits for memory without leaving the goroutine.
+// awaitHere blocks the calling goroutine until enough memory is free for the request. The parameter least is the minimum number of bytes.
 func (k *call) awaitHere(least int) error {
 	k.r.Flush()
 	usual := 0
@@ -106,7 +108,8 @@ func (k *call) patience() time.Duration {
 // retry runs a request again if it failed with err for lack of memory, after waiting for that memory. It also runs a request again after
 // request.ErrModeChanged. It reports whether it has taken over the request; if so, the caller must not finish the request.
 func (k *call) retry(err error) bool {
-	if errors.Is(err, request.ErrModeChanged) && time.Since(k.r.Arrived) < k.patience() { // the next plan fits the table
+	// The table's transactional mode has changed. Planning the statement again yields a plan for the new mode.
+	if errors.Is(err, request.ErrModeChanged) && time.Since(k.r.Arrived) < k.patience() {
 		k.out.reset(k)
 		k.r.DropAnswer()
 		k.env.Guard.Rewind(0)

@@ -92,7 +92,8 @@ func (k *call) auditSuccess(l *audit.Log) {
 		if k.r.Opcode == wire.OpPrepare {
 			e.Type, e.Category = "PREPARE_STATEMENT", audit.Prepare
 		}
-		for _, t := range k.st.plan.InnerTables() { // no keyspace may hide the statements on another
+		// Log the event under an audited keyspace if there is one, so that an excluded keyspace cannot hide statements on other keyspaces.
+		for _, t := range k.st.plan.InnerTables() {
 			if e.Keyspace = t.Keyspace; l.Covers(e.Keyspace) {
 				break
 			}
@@ -142,7 +143,8 @@ func (k *call) auditFailure(l *audit.Log, err error) {
 	}
 	reason := cutAtPassword(err.Error())
 	if x, _ := wire.AsError(err); x.Code == cql.CodeSyntax && (k.r.Opcode == wire.OpBatch || e.Operation != k.queried) {
-		reason = obscured // it quotes the statement
+		// A syntax error may quote the statement, including a password.
+		reason = obscured
 	}
 	k.addEvent(l, l.Event(k.inKeyspace(l, e.Failed(err, reason))))
 }

@@ -23,7 +23,7 @@ const (
 type scans struct {
 	slots   chan struct{} // one for each read that can run
 	waiting atomic.Int32
-	// last holds a token for the processor that is kept free, and is nil if there is only one processor. A scan may borrow that processor
+	// last is a semaphore for the processor that is kept free. It is nil if there is only one processor. A scan may borrow that processor
 	// if no short request has come for quietTime.
 	last chan struct{}
 	// short is the arrival time of the latest short request, in nanoseconds since born.
@@ -123,7 +123,7 @@ func (t *turn) take() error {
 	return nil
 }
 
-// leave gives up the turn for good.
+// leave releases the read's slot, if it still holds one.
 func (t *turn) leave() {
 	if !t.over {
 		t.over = true

@@ -100,7 +100,8 @@ type Handler struct {
 	node     planner.Env
 	prepared *cache[[16]byte]
 	plans    *cache[string]
-	followed atomic.Pointer[schema.Snapshot] // of the last SchemaChanged
+	// followed is the schema that the last call of SchemaChanged has handled.
+	followed atomic.Pointer[schema.Snapshot]
 	scans    *scans
 	counters counters
 	slow     slowLog
@@ -156,8 +157,8 @@ func altersTables(old, next *schema.Snapshot) bool {
 	return false
 }
 
-// stale reports whether the client must prepare s again. The columns of a transaction's result may come from any of
-// its tables.
+// stale reports whether the client must prepare s again after a schema change. For a transaction it checks every table, because the result
+// columns may come from any of them.
 func (s *statement) stale(snap *schema.Snapshot) bool {
 	if p, ok := s.plan.Body.(*planner.TransactionPlan); ok {
 		return slices.ContainsFunc(p.Tables, func(t *schema.Table) bool { return stale(t, snap) })

@@ -11,14 +11,15 @@ import (
 
 // sink writes rows to the answer as they are read. It implements exec.Sink.
 type sink struct {
-	k     *call
-	st    *statement
-	skip  bool   // the client requested rows without metadata
-	told  bool   // PREPARE has described the columns, as far as they were known
+	k    *call
+	st   *statement
+	skip bool // the client requested rows without metadata
+	// told is true if the answer to PREPARE has already described the columns, as far as they were known then.
+	told  bool
 	have  []byte // the metadata id that a v5 client has; nil unless it executes a prepared statement
 	rows  wire.RowsWriter
 	begun bool
-	// small is set while the answer is expected to be small and has no turn.
+	// small is true while the answer is expected to be small, so that the read runs without one of the slots for long reads.
 	small bool
 	tab   ram.Tab
 }
@@ -65,7 +66,8 @@ func (s *sink) charge(size int) error {
 	return s.tab.Fit(size)
 }
 
-// errTooLong aborts an answer that is too large to be created without a turn. Clients never see it.
+// errTooLong aborts an answer that has grown too large for a read that holds none of the slots for long reads. Clients never see this
+// error.
 var errTooLong = errors.New("the answer is too large for a request without a turn")
 
 // rowsPerTurn is the number of rows after which a read lets waiting ones run.

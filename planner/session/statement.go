@@ -18,7 +18,8 @@ type statement struct {
 	// variables describes the bind markers.
 	result, variables *wire.Metadata
 	resultID          [16]byte
-	specBytes         int // the size of both when they are encoded
+	// specBytes is the encoded size of result and variables together.
+	specBytes int
 	// A prepared statement keeps its text and keyspace, so that it can be planned again after a schema change. keyspace is ""
 	// if the statement's table is qualified, or if no keyspace was in use.
 	text, keyspace string
@@ -33,7 +34,7 @@ type statement struct {
 	heavy atomic.Bool
 	// memory is the most that the last heavy read held at a time, in bytes.
 	memory atomic.Int64
-	// event classifies the statement. audited caches the record of its executions.
+	// event describes the statement for the audit log. audited caches the encoded form of that event.
 	event   audit.Event
 	audited atomic.Pointer[audit.Part]
 }

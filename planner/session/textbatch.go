@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// joinedBatch plans BEGIN BATCH ... APPLY BATCH from the cached plans of its statements, because batches of the same
-// few statements come in too many lengths and orders to be cached. It returns nil for other texts and for any error:
-// planning the whole then finds the error that Cassandra reports first.
+// joinedBatch plans BEGIN BATCH ... APPLY BATCH from the cached plans of its statements. Whole batches are not worth caching, because the
+// same few statements come in too many numbers and orders. It returns nil if text is not such a batch, or on any error. The caller then
+// plans the whole text, which finds the error that Cassandra would report first.
 func (h *Handler) joinedBatch(snap *schema.Snapshot, keyspace, text string, k *call) *statement {
 	empty, texts := parser.SplitBatch(text)
 	if texts == nil || k.tab.Take(statementBytes*len(texts)) != nil {

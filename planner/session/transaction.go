@@ -22,8 +22,8 @@ func (k *call) transact(ctx context.Context, p *planner.TransactionPlan) (exec.R
 	return k.h.modifier.Transact(ctx, p, &k.env, &k.opts, &k.out)
 }
 
-// allowMasked finds the tables whose masked columns the client may see. It returns an error if the transaction would
-// reveal one of the others.
+// allowMasked finds the tables of a transaction whose masked columns the client may see unmasked. It returns an error if the transaction
+// would reveal a masked column of any other table.
 func (k *call) allowMasked(ctx context.Context, p *planner.TransactionPlan) error {
 	k.env.Unmasked = nil
 	for _, m := range p.Masks {

@@ -35,7 +35,8 @@ func (c *functionCaller) Pause(ran time.Duration) (err error) {
 		return err
 	}
 	if ran > longCall && !k.h.scans.quiet() {
-		_ = backoff.Sleep(c.ctx, restFactor*(ran-c.rested)) // with its turn, so that all long calls together rest that much
+		// The call keeps its slot for long reads while it sleeps, so that other long calls cannot use the time instead.
+		_ = backoff.Sleep(c.ctx, restFactor*(ran-c.rested))
 	}
 	c.rested = ran
 	switch {

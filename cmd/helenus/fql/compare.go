@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// result is the answer of a target to a request. Equal answers have equal digests; of an error only its code counts.
+// result is the answer of one server to a replayed request. Equal answers have equal digests. Errors are compared only by their codes.
 type result struct {
 	Number     int         `json:"number"`
 	Target     string      `json:"target"`
@@ -37,7 +37,7 @@ func report(out io.Writer, results []result) {
 	}
 }
 
-// Compare prints the requests whose results differ between files that Replay wrote, and then returns an error.
+// Compare reads result files that Replay wrote, and prints the requests whose results differ. It returns an error if any do.
 func Compare(paths []string, out io.Writer) error {
 	var inputs []*json.Decoder
 	for _, path := range paths {

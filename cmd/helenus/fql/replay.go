@@ -35,8 +35,9 @@ type Options struct {
 	DDL bool
 }
 
-// skips reports whether an entry is not replayed. The first page stands for a whole SELECT, because a paging state is
-// only valid on the cluster that made it. Statements about roles have lost their passwords.
+// skips reports whether a log entry is left out of the replay. Requests for later pages are skipped, because a paging state is valid only
+// on the cluster that issued it; the request for the first page replays the whole SELECT. Statements about roles are skipped, because the
+// log omits their passwords.
 func (o *Options) skips(e *audit.Entry) bool {
 	wanted := e.Category == audit.Query || e.Category == audit.DML || e.Category == audit.Transaction || e.Category == audit.DDL && o.DDL
 	return !wanted || e.Params().PagingState != nil || o.Keyspace != "" && e.Keyspace != "" && e.Keyspace != o.Keyspace
@@ -64,7 +65,8 @@ func Replay(ctx context.Context, paths []string, o Options, out io.Writer) (err 
 		sent++
 		p := e.Params()
 		p.Flags &^= wire.FlagSkipMetadata | wire.FlagQueryKeyspace | wire.FlagNow
-		if !p.Has(wire.FlagTimestamp) { // the original time, but unique
+		// Use the time of the original request as the write timestamp, but keep the timestamps unique.
+		if !p.Has(wire.FlagTimestamp) {
 			clock = max(clock+1, e.At.UnixMicro())
 			p.Flags, p.Timestamp = p.Flags|wire.FlagTimestamp, clock
 		}

@@ -9,7 +9,8 @@ import (
 // option is a command-line option. Code looks it up by its first name.
 type option struct {
 	names []string
-	value string // what its value is called, "" for an option without one
+	// value is the name of the option's value in the usage text, or "" if the option takes no value.
+	value string
 	help  string
 	// absent says why an option of Cassandra's is refused; "" if it is supported.
 	absent string
@@ -29,7 +30,8 @@ func (o *option) call() string {
 
 // parsed is a command line taken apart.
 type parsed struct {
-	values map[string][]string // by the first name; "" stands for an option that has no value
+	// values maps the first name of each given option to its values. An option that takes no value has the value "".
+	values map[string][]string
 	params []string
 }
 

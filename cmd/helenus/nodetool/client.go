@@ -31,10 +31,11 @@ type Client struct {
 	greeting atomic.Pointer[greeting] // nil until the first call, and after a refusal
 }
 
-// greeting is what a client has to know before its first request.
+// greeting holds what a client must find out about an admin endpoint before its first request.
 type greeting struct {
 	scheme string // "http" or "https"
-	pass   string // shows that the caller is root or the node's user; or ""
+	// pass is a secret that proves to the endpoint that the caller is root or the node's own user. It is "" for other callers.
+	pass string
 }
 
 // NewClient returns a client of the endpoint at host:port.
@@ -55,7 +56,8 @@ func newClient(p *parsed) (*Client, error) {
 	}
 	a := Access{User: p.value("-u"), Password: p.value("-pw"), TLS: p.has("--ssl")}
 	passwords := p.value("-pwf")
-	if p.value("-h") == "" && a.User == "" { // beside a node that has its token from the environment, as in a pod
+	// Without a host or a user, assume that the node is local and takes its token file from the same environment, as in a Kubernetes pod.
+	if p.value("-h") == "" && a.User == "" {
 		passwords = cmp.Or(passwords, os.Getenv("HELENUS_ADMIN_TOKEN_FILE"))
 	}
 	if err := a.ReadFiles(passwords, p.value("--tls-ca")); err != nil {
@@ -112,7 +114,8 @@ func (c *Client) transfer(ctx context.Context, method, path string, args any, si
 		return nil, err
 	}
 	if size == 0 {
-		body = nil // else the length would count as unknown
+		// net/http would treat a body with the length 0 as a body of unknown length.
+		body = nil
 	}
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.address+path+"?arguments="+url.QueryEscape(string(query)), body)
 	if err != nil {
@@ -134,7 +137,8 @@ func (c *Client) greet(ctx context.Context) (*greeting, error) {
 	}
 	var endpoint netip.AddrPort
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
-		endpoint, _ = netip.ParseAddrPort(got.Conn.RemoteAddr().String()) // an invalid one gets no pass
+		// If the address cannot be parsed, no pass is fetched.
+		endpoint, _ = netip.ParseAddrPort(got.Conn.RemoteAddr().String())
 	}})
 	req, err := http.NewRequestWithContext(ctx, http.MethodHead, g.scheme+"://"+c.address+"/v1/", nil)
 	if err != nil {
@@ -182,7 +186,7 @@ func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 	return nil, e
 }
 
-// unreachable makes the error of a node that does not answer.
+// unreachable wraps err in the error for a node that does not answer.
 func (c *Client) unreachable(err error) error {
 	host, port, splitErr := net.SplitHostPort(c.address)
 	if splitErr != nil {
@@ -199,7 +203,7 @@ func (c *Client) unreachable(err error) error {
 	return &unreachable{fmt.Sprintf("Failed to connect to '%s:%s' - %v", host, port, err)}
 }
 
-// unreachable is a node that could not be called.
+// unreachable is the error for a node that could not be reached.
 type unreachable struct{ text string }
 
 func (e *unreachable) Error() string { return e.text }

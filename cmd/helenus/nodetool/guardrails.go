@@ -24,8 +24,8 @@ var (
 
 var guardrailCategories = []string{"flags", "thresholds", "values", "others"}
 
-// guardrailGroups returns the settings by their names in nodetool. The two settings of a threshold share a name, and
-// the one that fails is first.
+// guardrailGroups groups the guardrail settings by the names that nodetool uses. The warning and the failure threshold of a guardrail
+// share one name, and the failure threshold comes first in the group.
 func guardrailGroups() map[string][]guardrail.Setting {
 	groups, short := map[string][]guardrail.Setting{}, strings.NewReplacer("_warn_", "_", "_fail_", "_")
 	for _, s := range slices.Backward(guardrail.Settings) {

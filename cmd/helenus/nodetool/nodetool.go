@@ -100,7 +100,7 @@ func Run(ctx context.Context, args []string, out, errs io.Writer) int {
 }
 
 func run(ctx context.Context, args []string, out, errs io.Writer) error {
-	// Cassandra's script passes these to Java, wherever they stand. Backup tools always give some.
+	// Ignore the -D options. Cassandra's script passes them to the JVM wherever they stand, and backup tools always give some.
 	args = slices.DeleteFunc(slices.Clone(args), func(a string) bool { return strings.HasPrefix(a, "-D") })
 	global, rest, err := parseLeading(globals, args)
 	if err != nil {
@@ -115,7 +115,8 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 			return err
 		}
 		if near := cql.Nearest(rest[0], slices.Collect(maps.Keys(verbs))); near != "" {
-			fmt.Fprintf(errs, "Did you mean %s?\n", near) // the output stays as Cassandra has it
+			// The suggestion goes to stderr, so that stdout stays the same as in Cassandra.
+			fmt.Fprintf(errs, "Did you mean %s?\n", near)
 		}
 		return wrongUse("Found unexpected parameters: [%s]", strings.Join(rest, ", "))
 	}
@@ -155,7 +156,8 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 	return v.run(ctx, c)
 }
 
-// asksForHelp reports whether the arguments of a verb have --help among the options. -h cannot serve, because it names the host.
+// asksForHelp reports whether the options of a verb include --help. The option -h does not ask for help, because in nodetool it names the
+// host.
 func asksForHelp(args []string) bool {
 	at := slices.Index(args, "--help")
 	return at >= 0 && !slices.Contains(args[:at], "--")
@@ -194,7 +196,7 @@ func joined(lists ...map[string]verb) map[string]verb {
 	return all
 }
 
-// act calls a verb that answers nothing.
+// act calls an admin verb that returns no result.
 func act[A any](ctx context.Context, c *call, verb admin.Verb[A, admin.Nothing], args A) error {
 	_, _, err := ask(ctx, c, verb, args)
 	return err

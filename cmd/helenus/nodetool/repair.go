@@ -185,7 +185,8 @@ func autoRepairStatus(ctx context.Context, c *call) error {
 	t.add("keyspace", "| ranges", "| within", "| oldest repair", "| due", "| now")
 	order := func(a, b line) int { return cmp.Or(cmp.Compare(a.keyspace, b.keyspace), cmp.Compare(a.every, b.every)) }
 	for _, l := range slices.SortedFunc(maps.Keys(lines), order) {
-		name, parts := l.keyspace, lines[l] // the most urgent first
+		// The keyspace's token ranges are listed with the most urgent one first.
+		name, parts := l.keyspace, lines[l]
 		oldest, now := parts[0].Last, "waiting"
 		for _, p := range parts {
 			oldest = min(oldest, p.Last)

@@ -23,7 +23,8 @@ func (c *call) address(host string, port int) string {
 	return host
 }
 
-// load formats a node's load. A Cassandra node never has less than a KiB, so monitors do not know the unit "bytes" here.
+// load formats a node's load in KiB or a larger unit. A Cassandra node never has less than a KiB, so monitoring tools that parse this
+// output do not know the unit "bytes".
 func load(bytes int64) string {
 	if bytes == admin.UnknownLoad {
 		return "?"
@@ -127,7 +128,8 @@ func tokens(ctx context.Context, c *call) error {
 	}
 	width, several := 0, false
 	for _, m := range r.Members {
-		width = max(width, len(m.Address+":"+strconv.Itoa(m.Port))) // also where ports are not shown
+		// The column is wide enough for the port even if ports are not shown.
+		width = max(width, len(m.Address+":"+strconv.Itoa(m.Port)))
 		several = several || m.Tokens > 1
 	}
 	line := func(cells ...any) {

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// megabit is the unit of stream throughputs without an option, in bytes.
+// megabit is one megabit in bytes. Stream throughputs are in megabits per second unless an option selects another unit.
 const megabit = 125_000
 
 var (

@@ -164,8 +164,8 @@ func (c *call) tableStats(t *admin.TableStats, indent string) {
 	c.printf("\n")
 }
 
-// statsJSON is the form of nodetool's JSON: keyspaces beside the number of tables, sizes as text, NaN as text, and null for a
-// keyspace's latency that is not known.
+// statsJSON arranges the statistics as in the JSON output of Cassandra's nodetool. The keyspaces are top-level keys beside the number of
+// tables. Sizes and NaN are strings, and an unknown latency of a keyspace is null.
 func statsJSON(tables []admin.TableStats) map[string]any {
 	out := map[string]any{}
 	n := 0

@@ -248,7 +248,7 @@ func onTables(name admin.Verb[admin.Names, admin.Nothing]) func(context.Context,
 	return func(ctx context.Context, c *call) error { return act(ctx, c, name, c.names()) }
 }
 
-// onNothing is a verb that takes nothing and answers nothing.
+// onNothing returns the implementation of a verb that takes no arguments and prints nothing.
 func onNothing(name admin.Verb[admin.Nothing, admin.Nothing]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error { return act(ctx, c, name, admin.Nothing{}) }
 }

@@ -29,7 +29,7 @@ const (
 // Paint returns s in a colour, if f has colours.
 func (f *Format) Paint(c Color, s string) string { return string(f.paint(nil, c, s)) }
 
-// Text returns s like a value of type text, in a colour.
+// Text formats s as cqlsh formats a value of type text, in the colour c.
 func (f *Format) Text(c Color, s string) string { return string(f.text(nil, []byte(s), c, false)) }
 
 func (f *Format) paint(dst []byte, c Color, s string) []byte {

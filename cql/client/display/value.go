@@ -105,7 +105,7 @@ func (f *Format) scalar(dst []byte, t *types.Type, v []byte, precision int) []by
 	return t.AppendText(dst, v)
 }
 
-// printable reports whether Python has a date for t. cqlsh prints others as numbers.
+// printable reports whether t is within the range of Python's dates. cqlsh prints a time outside that range as a number.
 func printable(t time.Time) bool {
 	year := t.Year()
 	return year >= 1 && year <= 9999
@@ -158,7 +158,7 @@ func (f *Format) compound(dst []byte, t *types.Type, v []byte, precision int) []
 	return f.paint(dst, Blue, brackets[1:])
 }
 
-// part is an element, a field, or a key with what it maps to.
+// part is one element of a collection, one field of a tuple or UDT, or one entry of a map.
 type part struct {
 	of            *types.Type
 	value, mapped []byte

@@ -111,7 +111,7 @@ func (e *Error) Unwrap() error { return e.cause }
 func (s *Session) Explain(err error) error {
 	name, message := Class(err)
 	address := s.Target.Address()
-	// The driver tries another node after these, and cqlsh gives it none.
+	// After some errors the Python driver tries another node. cqlsh allows it only one node, so the error becomes NoHostAvailable.
 	const noHost = "NoHostAvailable: ('Unable to complete the operation against any hosts', {<Host: %s %s>: %s})"
 	switch name {
 	case "OperationTimedOut":

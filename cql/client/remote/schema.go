@@ -39,7 +39,8 @@ func (s *Session) Names(ctx context.Context, column, table, keyspace string) (na
 		if keyspace != "" {
 			text, values = text+" WHERE keyspace_name = ?", []string{keyspace}
 		}
-		rows, _ := s.Lookup(ctx, text, values...) // not every table is in both
+		// An error is ignored, because not every table exists in both system_schema and system_virtual_schema.
+		rows, _ := s.Lookup(ctx, text, values...)
 		names = lists.Append(names, rows, func(row [][]byte) string { return string(row[0]) })
 	}
 	slices.Sort(names)

@@ -48,7 +48,7 @@ type Server struct {
 	Cluster, Release, CQL, Datacenter, Partitioner string
 }
 
-// Session is a connection that is opened again when it was lost. For one goroutine.
+// Session is a connection that reconnects when it has been lost. It is not safe for concurrent use.
 type Session struct {
 	Target Target
 	Server Server
@@ -138,10 +138,11 @@ func (s *Session) Lookup(ctx context.Context, text string, values ...string) ([]
 	return res.Rows, err
 }
 
-// revive makes sure that there is a connection. One that lay idle is tested, since the server may have restarted.
+// revive makes sure that the session has a working connection. It tests an idle connection first, because the server may have restarted.
 func (s *Session) revive(ctx context.Context) (err error) {
 	if s.conn != nil && time.Since(s.lastUsed) > 500*time.Millisecond {
-		_, _ = s.send(ctx, client.Request{Op: wire.OpOptions}) // a failure closes it
+		// If the request fails, send closes the connection.
+		_, _ = s.send(ctx, client.Request{Op: wire.OpOptions})
 	}
 	if s.conn != nil {
 		return nil
@@ -150,7 +151,8 @@ func (s *Session) revive(ctx context.Context) (err error) {
 		return err
 	}
 	if _, err = s.conn.Query("USE " + cql.QuoteIdent(s.keyspace)); Refused(err, cql.CodeInvalid) {
-		s.keyspace = "" // it was dropped
+		// The keyspace has been dropped.
+		s.keyspace = ""
 		return nil
 	}
 	if err != nil {
@@ -179,5 +181,5 @@ func (c *Clock) Reserve(n int) int64 {
 	return first
 }
 
-// Ahead returns how far the reserved timestamps are ahead of the time.
+// Ahead returns how far the last reserved timestamp is ahead of the current time.
 func (c *Clock) Ahead() time.Duration { return time.Until(time.UnixMicro(c.last)) }

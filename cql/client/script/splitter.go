@@ -36,26 +36,31 @@ func endsWithLine(first string) bool {
 
 // CharError is a character that cannot occur in CQL outside of quotes.
 type CharError struct {
-	// Line counts from the first line of the dropped input, Char within Text. Both begin at 1.
+	// Line is the line of the character within the rejected input, and Char is its position within Text. Both count from 1.
 	Line, Char int
 	Text       string
 }
 
 func (e *CharError) Error() string { return fmt.Sprintf("Invalid syntax at char %d", e.Char) }
 
-// Splitter collects lines until they end with a complete statement. As in cqlsh, the statements before an incomplete one
-// on its line wait for it.
+// Splitter collects lines until they end with a complete statement. As in cqlsh, if a line ends with an incomplete statement, the complete
+// statements before it are held back until that statement is complete too.
 type Splitter struct {
 	text     strings.Builder
 	lines    int
 	complete []Statement
 
-	current    Statement // First is "" between statements; Text is not set
-	start, end int       // of its tokens in text
-	second     string    // its second token
-	last       [2]string // its last two tokens
-	closer     string    // what the last token lacks
-	openedIn   int       // the line of that token
+	current Statement // First is "" between statements; Text is not set
+	// start and end delimit the tokens of the current statement in text.
+	start, end int
+	// second is the second token of the current statement.
+	second string
+	// last holds the last two tokens of the current statement.
+	last [2]string
+	// closer is the text that would close an open string, quoted name or comment, or "".
+	closer string
+	// openedIn is the line in which the open string, quoted name or comment begins.
+	openedIn int
 }
 
 // Pending returns the lines that were added and not yet taken.
@@ -124,7 +129,7 @@ func (s *Splitter) cut(suffix string) {
 	s.complete, s.current = append(s.complete, s.current), Statement{}
 }
 
-// Terminate adds the semicolon that the last statement lacks, if that is all it lacks.
+// Terminate completes the last statement if only its semicolon is missing.
 func (s *Splitter) Terminate() {
 	if s.current.First != "" && s.closer == "" && !s.inBatch() {
 		s.cut(";")

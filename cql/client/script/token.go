@@ -25,7 +25,7 @@ type Token struct {
 	Kind       Kind
 	Text       string
 	Start, End int
-	// Closer is what an unclosed string, name or comment lacks, else "".
+	// Closer is the text that would close an unclosed string, quoted name or comment. It is "" for all other tokens.
 	Closer string
 }
 
@@ -44,7 +44,7 @@ func (t Token) Value() string {
 	return text[2 : len(text)-2]
 }
 
-// Name returns the name that t means.
+// Name returns the identifier that t stands for: an unquoted word in lower case, or a quoted name without its quotes.
 func (t Token) Name() string {
 	if t.Kind == Word {
 		return strings.ToLower(t.Text)
@@ -73,7 +73,8 @@ func tokenAt(text string, at int) Token {
 		}
 	case c == ' ' || c >= '\t' && c <= '\r':
 		t.Kind = Blank
-	case strings.HasPrefix(rest, "\ufeff"): // where files were joined
+	// A byte order mark can appear in the middle of a script that was concatenated from several files.
+	case strings.HasPrefix(rest, "\ufeff"):
 		t.Kind, t.End = Blank, at+len("\ufeff")
 	case strings.HasPrefix(rest, "--"), strings.HasPrefix(rest, "//"):
 		t.Kind, t.End = Blank, len(text)
@@ -100,8 +101,8 @@ func tokenAt(text string, at int) Token {
 	return t
 }
 
-// closing returns the offset behind closer, or the end of text and closer if it is missing. A doubled quote does not
-// close.
+// closing searches text for the delimiter closer, and returns the offset just after it. If the delimiter is missing, it returns len(text)
+// and the delimiter. A doubled quote does not count as a delimiter.
 func closing(text string, from int, closer string) (end int, missing string) {
 	for {
 		n := strings.Index(text[from:], closer)

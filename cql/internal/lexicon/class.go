@@ -21,7 +21,8 @@ const (
 	ideograph    // also a hiragana
 	unspaced     // of a script that puts no blanks between words
 	unspacedMark // both mark and unspaced
-	closed       // of no character: a Hebrew abbreviation has ended
+	// No character has the class closed. It is the state after a Hebrew abbreviation has ended.
+	closed
 	// The classes from here on are punctuation that may lie within a word.
 	midLetter
 	midDigit
@@ -30,7 +31,7 @@ const (
 	doubleQuote
 )
 
-// listed has the characters whose class in Unicode 6.3 does not follow from their category and script of today.
+// listed holds, by class, the characters whose class in Unicode 6.3 cannot be derived from their category and script in today's Unicode.
 var listed = [...]string{
 	other:        "\u200b\u3006",
 	letter:       "\u05f3\u1885\u1886\u3005\u303b",

@@ -48,7 +48,8 @@ func Stem(language, word string) string {
 	}
 	env := snowballstem.NewEnv(marked)
 	switch stemmed := stemmers[language](env); {
-	case !stemmed: // the Turkish rules say so of some words that they have shortened
+	// Keep the original word if the stemmer reports failure. The Turkish stemmer does so even for some words that it has shortened.
+	case !stemmed:
 		return word
 	case language == "fr" && marked != word:
 		return unmarkDiaeresis.Replace(env.Current())

@@ -21,7 +21,8 @@ const maxWord = 255
 // Unicode has added since 6.3. Here they make words.
 func Words(s string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		// No word begins with a connector before this offset. It keeps a long run of underscores from being read again and again.
+		// Before the offset bare, no word begins with a connector such as the underscore. Remembering that offset keeps a long run of
+		// underscores from being scanned again and again.
 		bare := 0
 		for at := 0; at < len(s); {
 			r, size := utf8.DecodeRuneInString(s[at:])
@@ -47,9 +48,10 @@ func Words(s string) iter.Seq[string] {
 	}
 }
 
-// wordEnd returns the end of the word that begins at start, and how far it has read. end is start if there are only connectors.
+// wordEnd returns the end of the word that begins at start, and the offset up to which it has scanned. If the text there has only
+// connectors such as underscores, end equals start.
 func wordEnd(s string, start int) (end, read int) {
-	// last is the class of the unit before. joined says that punctuation has tied that unit to the one before it.
+	// last is the class of the previous character. joined is true if punctuation ties that character to the one before it.
 	last, joined, begun := connector, false, false
 	for end, read = start, start; ; {
 		c, next := unit(s, read)

@@ -106,7 +106,8 @@ func (s *SSTable) fetch(ctx context.Context, from Store, component string, to io
 	return nil
 }
 
-// Remove removes a backup and all SSTables that no other backup needs, and returns their bytes. No backup into the store may begin meanwhile.
+// Remove deletes a backup and all SSTables that no other backup needs, and returns the number of bytes freed. No backup into the same
+// store may begin while it runs.
 func Remove(ctx context.Context, s Store, name string) (freed int64, err error) {
 	if _, err := load(ctx, s, name); err != nil && !errors.Is(err, errDamaged) {
 		return 0, err
@@ -116,7 +117,8 @@ func Remove(ctx context.Context, s Store, name string) (freed int64, err error) 
 			return 0, err
 		}
 	}
-	// The objects are listed first: a running backup has written its manifest before any of them.
+	// List the SSTable files before the manifests. A running backup writes its manifest before any of its files, so the manifest of every
+	// listed file is found below.
 	objects, err := s.List(ctx, sstablesFolder)
 	if err != nil {
 		return 0, err
@@ -143,7 +145,7 @@ func Remove(ctx context.Context, s Store, name string) (freed int64, err error) 
 	return freed, nil
 }
 
-// parallel calls f for 0 to n-1, with at most jobs calls at a time, up to the first error.
+// parallel calls f for each i from 0 to n-1, with at most jobs calls at a time. It starts no further calls after an error.
 func parallel(ctx context.Context, jobs, n int, f func(ctx context.Context, i int) error) error {
 	g, inner := errgroup.WithContext(ctx)
 	g.SetLimit(max(jobs, 1))

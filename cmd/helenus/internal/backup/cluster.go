@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Cluster is the admin endpoints of a cluster's nodes.
+// Cluster holds the clients for the admin endpoints of a cluster's nodes.
 type Cluster struct{ nodes []*node }
 
 type node struct {
@@ -35,8 +35,9 @@ const (
 	agreeTime = 15 * time.Second
 )
 
-// Connect finds all nodes of a cluster from at least one address, HOST or HOST:PORT. A node that is not named is expected at its internode
-// address, with the port of the first. skipDown leaves out the nodes that the first one sees as down.
+// Connect finds all nodes of a cluster, starting from at least one admin address of the form HOST or HOST:PORT. A node that is not in
+// addresses is expected at its internode address, on the same admin port as addresses[0]. skipDown leaves out the nodes that the node at
+// addresses[0] sees as down.
 func Connect(ctx context.Context, addresses []string, access nodetool.Access, skipDown bool) (*Cluster, error) {
 	c := &Cluster{}
 	for _, a := range addresses {
@@ -157,8 +158,8 @@ func (c *Cluster) shapeOn(n *node) (shape, error) {
 	return out, nil
 }
 
-// agree waits until no data move, and all nodes have the same schema for some keyspaces, or for all if none are named.
-// Other keyspaces may change all the time.
+// agree waits until no data are moving between nodes, and all nodes have the same schema for the given keyspaces. An empty list means all
+// keyspaces. The schema of other keyspaces may keep changing.
 func (c *Cluster) agree(ctx context.Context, keyspaces []string) (shape, error) {
 	members := c.layout().Nodes
 	sameMembers := func(n *node) bool {

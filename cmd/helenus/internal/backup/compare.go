@@ -79,8 +79,8 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 	return total, differences, nil
 }
 
-// tally merges the SSTables of a table and counts the rows. It adds each partition to total, and to of[i] if the token ranges shares[i]
-// contain the partition.
+// tally merges the SSTables of table t and counts the rows. Every partition is counted in total. It is also counted in of[i] if it lies in
+// the token ranges shares[i].
 func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
 	var sources []row.Source
 	for i := range r.manifest.SSTables {
@@ -123,7 +123,7 @@ func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64
 	return total, err
 }
 
-// within is the partitions of a source that lie in some spans.
+// within is a row.Source that returns only the partitions in the given token ranges.
 type within struct {
 	row.Source
 	spans spans

@@ -79,8 +79,8 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// begin takes a snapshot on all nodes with the same schema and ring, and notes its content in the store. The nodes hold the
-// snapshot until release is called.
+// begin takes a snapshot on all nodes while they agree on the schema and the ring, and writes the list of its SSTables to the store. The
+// nodes protect the snapshot from being cleared until release is called.
 func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, release func(), err error) {
 	for try := range snapshotTries {
 		before, err := c.agree(ctx, o.Keyspaces)
@@ -183,7 +183,7 @@ func (c *Cluster) clearSnapshot(ctx context.Context, m *Manifest) error {
 	})
 }
 
-// fill copies the SSTables that the store lacks, and completes the backup.
+// fill copies the SSTables that are not yet in the store, and then marks the backup as complete.
 func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) error {
 	objects, err := listSSTables(ctx, s)
 	if err != nil {
@@ -257,7 +257,7 @@ func (s *SSTable) listed(objects map[string]int64) bool {
 	return true
 }
 
-// find reads the checksums of an SSTable that the store has already.
+// find reads the checksums of s from the store. It returns fs.ErrNotExist if the store does not have this SSTable yet.
 func (s *SSTable) find(ctx context.Context, in Store, objects map[string]int64) error {
 	if !s.listed(objects) {
 		return fs.ErrNotExist

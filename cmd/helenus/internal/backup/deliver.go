@@ -29,9 +29,12 @@ type delivery struct {
 	number string
 	moved  transfer
 
-	dir    string // holds the parts, and the SSTable if it comes from a store
+	// dir is a temporary folder for the SSTables that are written for single receivers. It also holds the original SSTable if that was
+	// downloaded from a backup store.
+	dir    string
 	reader *sstable.Reader
-	owned  spans // of the node that wrote it
+	// owned holds the token ranges of the node that wrote the SSTable.
+	owned spans
 }
 
 type receiver struct {
@@ -46,7 +49,7 @@ type ledger struct {
 	names []string
 }
 
-// within reports whether a sorted list has all files.
+// within reports whether the sorted list staged contains every file name in the ledger.
 func (l *ledger) within(staged []string) bool {
 	return lists.All(l.names, func(name string) bool {
 		_, found := slices.BinarySearch(staged, name)
@@ -89,7 +92,8 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 		return err
 	}
 	defer d.reader.Close()
-	if d.store != nil && d.reader.ExpiresLate() && !d.cluster.keepsLateExpiry() { // Migrate has warned already
+	// Warn only for a restore from a backup store. Migrate, which has no store, has warned already.
+	if d.store != nil && d.reader.ExpiresLate() && !d.cluster.keepsLateExpiry() {
 		d.Report.warnOnce(fmt.Sprintf("some data of %s.%s %s", d.table.Keyspace, d.table.Name, sstable.LateExpiry))
 	}
 	for _, r := range to {
@@ -103,7 +107,7 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	return nil
 }
 
-// files returns the folder with the SSTable.
+// files returns the local folder that contains the SSTable's files.
 func (d *delivery) files() string { return cmp.Or(d.source.dir, d.dir) }
 
 // download fetches the SSTable from the store.
@@ -125,7 +129,7 @@ func (d *delivery) download(ctx context.Context) error {
 func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	first, _ := d.reader.First()
 	last, _ := d.reader.Last()
-	// The cluster's table may not know which columns were dropped.
+	// A table with dropped columns is always rewritten, because the table in the target cluster may not know which columns were dropped.
 	dropped := len(d.table.Dropped)+len(d.table.Readded) > 0
 	switch {
 	case !to.share.overlap(first, last):
@@ -154,7 +158,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	return d.send(ctx, to, dir, desc)
 }
 
-// cut writes the partitions of a share, with their tombstones and expiry times.
+// cut writes to w the partitions of the SSTable that lie in the token ranges share, including their tombstones and expiry times.
 func (d *delivery) cut(ctx context.Context, w *sstable.Writer, share spans) error {
 	projection, err := d.reader.Project(d.table)
 	for i := 0; i < len(share) && err == nil; i++ {

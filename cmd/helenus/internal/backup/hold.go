@@ -9,15 +9,16 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// holdTime is how long the nodes keep a snapshot from being cleared after they have last heard of its backup.
+// holdTime is how long a node protects a backup's snapshot from being cleared after the backup last asked it to.
 const holdTime = time.Minute
 
-// hold keeps the nodes from clearing the snapshot of a backup until release is called. It is safe to call release more than once. Errors
-// are ignored, because a node that runs an older version does not support holds. That is safe: if the snapshot is cleared, the backup
-// fails, and never completes with a file missing.
+// hold asks the nodes not to clear the snapshot of a backup, and keeps renewing that request until release is called. It is safe to call
+// release more than once. Errors are ignored, because a node that runs an older version does not know the request. That is safe: if the
+// snapshot is cleared, the backup fails, and never completes with a file missing.
 func (c *Cluster) hold(ctx context.Context, m *Manifest) (release func()) {
 	tell := func(n *node, d time.Duration) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime) // a renewal that is given up might follow the release
+		// The call is not cancelled with ctx, because an abandoned renewal could reach the node after the release.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), askTime)
 		defer cancel()
 		_ = n.Call(ctx, admin.HoldSnapshotVerb.Name, admin.SnapshotHold{Tag: m.tag(), Seconds: int(d.Seconds())}, nil)
 	}

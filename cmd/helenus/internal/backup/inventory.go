@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A table without files looks the same whether it is empty or its files are lost. So each node says what each table had
-// at the moment of the snapshot, and a backup, its verification and its restore are checked against that inventory.
+// A table without files looks the same whether it is empty or its files are lost. So each node reports which SSTables each table had at
+// the moment of the snapshot. A backup, its verification and its restore are all checked against that inventory.
 
 // errLacking is wrapped by the error for a snapshot or a backup that does not have all its tables or SSTables.
 var errLacking = errors.New("is incomplete")
@@ -33,7 +33,8 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	whole, names := map[[2]string]bool{}, map[schema.UUID][]string{}
 	for _, s := range all.Snapshots {
 		if s.Tag == m.tag() {
-			whole[[2]string{strings.ToLower(s.Keyspace), s.Table}] = true // it spells the keyspace as its folder does
+			// The node spells the keyspace like its folder, which may differ in case.
+			whole[[2]string{strings.ToLower(s.Keyspace), s.Table}] = true
 		}
 	}
 	for _, x := range list.SSTables {
@@ -47,8 +48,8 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	return list, nil
 }
 
-// add puts what a node has of some tables into the manifest. The names come from the schema, because on a disk that
-// ignores case, a folder may be spelt like a keyspace that was dropped.
+// add records in the manifest the SSTables that the node host has for the given tables. Keyspace and table names are taken from the schema
+// and not from the folders. On a disk that ignores case, a folder may still be spelt like a keyspace that was dropped.
 func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.Table) {
 	byID := map[schema.UUID]*schema.Table{}
 	for _, t := range tables {
@@ -58,7 +59,8 @@ func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.T
 	for _, x := range list.SSTables {
 		if t := byID[x.TableID]; t != nil {
 			x.Keyspace, x.Table = t.Keyspace, t.Name
-			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID) // without a fingerprint it is shared with no other backup
+			// An SSTable without a fingerprint gets the backup's id instead, so that no other backup shares it.
+			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID)
 			m.SSTables = append(m.SSTables, SSTable{SSTable: x, Host: host})
 		}
 	}
@@ -80,8 +82,8 @@ func (m *Manifest) tables() (all []*schema.Table, err error) {
 	return all, nil
 }
 
-// account returns an error unless each SSTable of the backup belongs to one of its tables, and each table has the SSTables
-// that the inventory of each node names. A backup of an earlier version has no inventory.
+// account checks the manifest for consistency. Each SSTable must belong to one of the backup's tables, and each table must have the
+// SSTables that the nodes reported in m.Inventory. Backups by older versions of Helenus have no inventory, and skip the second check.
 func (m *Manifest) account() error {
 	tables, err := m.tables()
 	if err != nil {

@@ -34,7 +34,8 @@ import (
 )
 
 const (
-	manifestVersion = 2       // the newest; only a manifest with LateExpiry needs it
+	// manifestVersion is the newest version of the manifest format. Only a manifest with LateExpiry needs this version.
+	manifestVersion = 2
 	maxManifest     = 1 << 30 // bytes
 
 	backupsFolder  = "backups"
@@ -61,15 +62,16 @@ type Manifest struct {
 	Epoch       uint64      `json:"epoch"`
 	Keyspaces   []string    `json:"keyspaces"`
 	Schema      [][]byte    `json:"schema"`
-	// Spans holds the ranges of each node, by keyspace. Rows outside of them are leftovers, which a restore leaves out.
+	// Spans holds the token ranges of each node, by keyspace. A restore skips the rows that a node had outside its ranges.
 	Spans    map[schema.UUID]map[string][]admin.Span `json:"spans"`
 	SSTables []SSTable                               `json:"sstables"`
-	// Inventory says what each table had on each node at the moment of the snapshot. Earlier versions have written none.
+	// Inventory lists the SSTables that each table had on each node at the moment of the snapshot. It is nil in backups by older versions
+	// of Helenus.
 	Inventory map[schema.UUID][]admin.TableContent `json:"inventory,omitempty"`
 	// LateExpiry says that data may expire after 2038. Older versions of Helenus would let such data expire too early, so they must refuse
 	// the backup.
 	LateExpiry bool `json:"late_expiry,omitempty"`
-	// Partial lists the keyspaces that were being migrated, and whose rows the origin still answered for.
+	// Partial lists the keyspaces that may lack rows, because a live migration was still serving them from the source cluster.
 	Partial []string `json:"partial,omitempty"`
 }
 
@@ -142,7 +144,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// envelope is a JSON file of the store, with the checksum of its content.
+// envelope wraps the content of a JSON file in the backup store, and adds a version and a checksum.
 type envelope struct {
 	Version int             `json:"version"`
 	Sum     string          `json:"sha256"`

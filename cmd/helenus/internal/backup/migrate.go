@@ -23,8 +23,8 @@ type MigrateOptions struct {
 	CompareOnly bool
 }
 
-// Migrate restores the folders of a Cassandra cluster, whose schema is s, as if they were a backup. Then it compares each
-// node's rows with them. After an error, the same call continues where this one ended.
+// Migrate restores the data folders of a Cassandra cluster, whose schema is s, as if they were a backup. Then it compares each node's rows
+// with the rows in those folders. After an error, calling Migrate again continues where it stopped.
 func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.Snapshot, o MigrateOptions) error {
 	r := &restorer{RestoreOptions: o.RestoreOptions, cluster: c, readOnly: o.CompareOnly}
 	r.Merge, r.occupied = o.CompareOnly, "truncate or drop it. If an earlier call has copied everything, give --compare-only"
@@ -49,11 +49,12 @@ func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.S
 		}
 		r.Report.printf("%v", r.Report)
 	}
-	defer warn() // again, because progress has pushed them out of sight
+	// Print the warnings again at the end, because the progress lines have scrolled them out of sight.
+	defer warn()
 	return r.compare(ctx, tables)
 }
 
-// describe makes the manifest, and returns what the operator must know about the folders.
+// describe builds a backup manifest for the Cassandra data folders, and returns warnings about them for the operator.
 func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings []string, err error) {
 	m := &Manifest{Partitioner: r.cluster.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{}}
 	r.manifest = m
@@ -65,7 +66,8 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 	}
 	id, late := sha256.New(), map[string]bool{}
 	for i, n := range from.Nodes {
-		host := schema.UUID{byte(i >> 8), byte(i)} // a folder may not have one
+		// Make up a host id, because a data folder may not contain one.
+		host := schema.UUID{byte(i >> 8), byte(i)}
 		m.Spans[host] = map[string][]admin.Span{}
 		for _, name := range keyspaces {
 			m.Spans[host][name] = ownedSpans(from, n, from.Replication[name])
@@ -96,7 +98,8 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 			}
 		}
 	}
-	m.ID = fmt.Sprintf("cassandra-%x", id.Sum(nil)[:12]) // the same folders continue the same job
+	// The id is derived from the folders' content, so a repeated run on the same folders continues the same restore.
+	m.ID = fmt.Sprintf("cassandra-%x", id.Sum(nil)[:12])
 	return append(coverage(from, keyspaces), warnings...), nil
 }
 

@@ -32,9 +32,9 @@ func recordOf(ctx context.Context, s Store, cluster schema.UUID) (r restoreRecor
 	return r, err
 }
 
-// RestoreOnce is Restore for a job that a platform repeats. It returns nil and changes nothing if the cluster was restored
-// from the store before, or has itself written backups there. The name "" means the newest backup; an interrupted
-// restore goes on with the backup that it began with.
+// RestoreOnce restores a backup as Restore does, but is safe in a job that a platform such as Kubernetes runs repeatedly. It returns nil
+// and changes nothing if the cluster was restored from this store before, or has itself written backups there. The name "" means the
+// newest backup. An interrupted restore continues with the backup that it began with.
 func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o RestoreOptions) (*Manifest, error) {
 	id := c.layout().ClusterID
 	record, err := recordOf(ctx, s, id)
@@ -42,7 +42,8 @@ func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o Restor
 		return nil, err
 	}
 	if record.Backup == "" {
-		all, _ := List(ctx, s) // Find reports a damaged backup if it matters
+		// The error is ignored, because Find reports a damaged backup below if it is the one to restore.
+		all, _ := List(ctx, s)
 		if slices.ContainsFunc(all, func(m *Manifest) bool { return m.ClusterID == id }) {
 			return nil, nil
 		}

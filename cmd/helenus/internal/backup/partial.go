@@ -8,8 +8,9 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Until the switch of a live migration, clients see the rows of the origin, and this cluster may have only a few of them. A backup keeps
-// those, since they may be all that outlives the origin. But it must not pass for the keyspace.
+// Until a live migration switches over, clients read from the source cluster, and this cluster may have only some of the rows. A backup
+// still copies those rows, because they may be all that is left if the source cluster is lost. But the backup is marked as partial, so
+// that nobody takes it for the complete keyspace.
 
 // notePartial adds to m.Partial the keyspaces of the backup that any node is migrating, unless that node has passed the switch of the live
 // migration.
@@ -40,7 +41,7 @@ func (m *Manifest) warnOfPartial(r *Report, keyspaces []string) {
 	}
 }
 
-// checkWhole returns an error if a restore would bring a partial keyspace that the operator has not named.
+// checkWhole returns an error if the backup may lack rows of a keyspace and the operator has not named the keyspaces to restore.
 func (m *Manifest) checkWhole(named []string) error {
 	if len(m.Partial) == 0 || len(named) > 0 {
 		return nil

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Prune keeps the newest complete backups of the cluster of last, which is complete and counts among
-// them. It removes the older ones, and the incomplete ones that began before last. Like Remove it must not run beside a backup.
+// Prune deletes old backups after a successful backup, whose manifest is the parameter last. It considers only earlier backups of the same
+// cluster. The parameter keep is the number of complete backups to retain, including the new one. The older complete backups and all
+// earlier incomplete backups are deleted. Like Remove, Prune must not run while a backup is running.
 func Prune(ctx context.Context, s Store, last *Manifest, keep int, report *Report) error {
 	all, err := List(ctx, s)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 )
 
-// reportEvery is the least time between two lines of progress where there is no terminal.
+// reportEvery is the minimum time between two progress lines if the output is not a terminal.
 const reportEvery = 5 * time.Second
 
 // Report prints the progress of a backup or restore to Out, and counts its SSTables.
@@ -54,10 +54,11 @@ func (r *Report) advance(bytes int64) {
 type transfer struct {
 	report     *Report
 	size, told int64
-	passes     int64 // how often its bytes are moved
+	// passes is how many times each byte of the SSTable is transferred.
+	passes int64
 }
 
-// Write counts bytes on their way.
+// Write adds the transferred bytes p to the progress. It does not store them.
 func (t *transfer) Write(p []byte) (int, error) {
 	n := min(int64(len(p))/t.passes, t.size-t.told)
 	t.told += n
@@ -65,7 +66,7 @@ func (t *transfer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// end notes that the SSTable was copied, or was there already.
+// end records that the SSTable is done. copied is false if the destination already had it.
 func (t *transfer) end(copied bool) {
 	r := t.report
 	r.advance(t.size - t.told)
@@ -78,7 +79,7 @@ func (t *transfer) end(copied bool) {
 	}
 }
 
-// String sums up the work after its end.
+// String returns the summary that is printed when the backup or restore has ended.
 func (r *Report) String() string {
 	return fmt.Sprintf("%d SSTables copied (%s), %d were there already", r.copied, progressbar.Bytes(r.copiedBytes), r.skipped)
 }

@@ -16,15 +16,16 @@ import (
 
 // RestoreOptions say what to restore.
 type RestoreOptions struct {
-	// Keyspaces are those to restore; none means all of the backup.
+	// Keyspaces lists the keyspaces to restore. If it is empty, all keyspaces of the backup are restored.
 	Keyspaces []string
 	// NoRoles leaves out roles and permissions.
 	NoRoles bool
 	// Replication, unless empty, is the number of replicas by data center for the keyspaces that are created.
 	Replication map[string]int
-	// Merge allows tables that have data. The newer timestamp wins.
+	// Merge allows restoring into tables that already have data. Where cells conflict, the newer timestamp wins.
 	Merge bool
-	// Jobs is the number of SSTables handled at a time. Each needs twice its size in TempDir; "" is the system's folder.
+	// Jobs is the number of SSTables that are restored at a time. Each needs twice its size in TempDir. An empty TempDir means the
+	// system's temporary folder.
 	Jobs    int
 	TempDir string
 	Report  *Report
@@ -34,14 +35,15 @@ type restorer struct {
 	RestoreOptions
 	cluster *Cluster
 	store   Store // nil if all SSTables are on this machine
-	// occupied is the advice for a table that has data.
+	// occupied is the advice in the error message for a target table that already has data.
 	occupied    string
 	readOnly    bool // nothing will be brought into the cluster
 	manifest    *Manifest
 	partitioner token.Partitioner
 	// saved is the schema of the backup, and current is the cluster's schema.
 	saved, current *schema.Snapshot
-	tables         []*schema.Table // of saved
+	// tables lists the tables to restore, as the backup's schema defines them.
+	tables []*schema.Table
 }
 
 // Restore brings a backup into a running cluster. After an error, the same call continues where this one ended.
@@ -155,13 +157,13 @@ func (r *restorer) run(ctx context.Context, changes []schema.Change) error {
 	return nil
 }
 
-// target names the restore of a saved table on a node.
+// target returns the identifier by which node n knows the restore of table t.
 func (r *restorer) target(t *schema.Table, n *node) admin.RestoreTarget {
 	id := cmp.Or(r.current.Table(t.Keyspace, t.Name), t).ID
 	return admin.RestoreTarget{Backup: r.manifest.ID, TableID: id, Spans: admin.HashSpans(n.Spans[t.Keyspace])}
 }
 
-// step takes a step on all nodes.
+// step runs the named step of the restore of table t on all nodes, and returns each node's state.
 func (r *restorer) step(ctx context.Context, t *schema.Table, step string) ([]admin.RestoreState, error) {
 	states := make([]admin.RestoreState, len(r.cluster.nodes))
 	return states, r.cluster.each(func(i int, n *node) error {
@@ -169,7 +171,7 @@ func (r *restorer) step(ctx context.Context, t *schema.Table, step string) ([]ad
 	})
 }
 
-// restoreTable sends each node its parts of the SSTables, and then has it import them.
+// restoreTable sends each node the rows of the SSTables that lie in the node's token ranges, and then makes the node import them.
 func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables []*SSTable) error {
 	shares, err := r.cluster.spansOf(t.Keyspace)
 	if err != nil || !coverRing(shares) {
@@ -182,7 +184,8 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 	ledgers := lists.Map(states, func(s admin.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
 	err = parallel(ctx, r.Jobs, len(sstables), func(ctx context.Context, i int) error {
 		d := delivery{restorer: r, table: t, source: sstables[i], number: strconv.Itoa(i + 1)}
-		d.moved = transfer{report: r.Report, size: d.source.size(), passes: 2} // from the store, and to the nodes
+		// Each byte is transferred twice: from the store, and then to the nodes.
+		d.moved = transfer{report: r.Report, size: d.source.size(), passes: 2}
 		var to []receiver
 		for j, n := range r.cluster.nodes {
 			if _, has := slices.BinarySearch(states[j].Staged, d.receipt()); !has && !states[j].Imported {
@@ -195,7 +198,8 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 		}
 		return err
 	})
-	if err == nil { // a TRUNCATE or another restore may have removed files that a node had taken
+	// Ask the nodes for their files again, because a TRUNCATE or another restore may have removed files that a node had received.
+	if err == nil {
 		states, err = r.step(ctx, t, admin.RestoreBegin)
 	}
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 
 const networkTopology = "org.apache.cassandra.locator.NetworkTopologyStrategy"
 
-// missingSchema returns the changes that create what the cluster lacks of a keyspace. have is nil if it lacks all of it. A table that exists
-// keeps its options, indexes and views, but must be able to take the rows.
+// missingSchema returns the schema changes that create the parts of the backup's keyspace k that the cluster lacks. The parameter have is
+// the cluster's keyspace of that name, or nil. An existing table keeps its options, indexes and views, but its columns must fit the
+// restored rows.
 func (r *restorer) missingSchema(k, have *schema.Keyspace) (changes []schema.Change, err error) {
 	if have == nil {
 		replication, err := r.replication(k)
@@ -81,7 +82,7 @@ func baseTables(k *schema.Keyspace) (out []*schema.Table) {
 	return out
 }
 
-// checkColumns returns why the rows of t do not fit into another table.
+// checkColumns returns an error if the rows of the backup's table t do not fit the columns of the existing table.
 func checkColumns(t, into *schema.Table) error {
 	if into.View != nil || len(t.PartitionKey) != len(into.PartitionKey) || len(t.Clustering) != len(into.Clustering) {
 		return errors.New("has another primary key")

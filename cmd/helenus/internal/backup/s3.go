@@ -22,7 +22,8 @@ import (
 // S3Options say how to reach an S3-compatible store. Nothing is looked up anywhere else.
 type S3Options struct {
 	Endpoint string // a URL
-	Region   string // "" asks the store
+	// Region may be "". The client then asks the store for it.
+	Region string
 	// SessionToken is only needed for temporary keys.
 	AccessKey, SecretKey, SessionToken string
 	// VirtualHost puts the bucket's name into the host name instead of the path. If it is false, that is done only for the stores that are
@@ -57,7 +58,8 @@ func openBucket(location string, o S3Options) (Store, error) {
 	}
 	lookup := minio.BucketLookupAuto
 	if o.VirtualHost {
-		lookup, o.Region = minio.BucketLookupDNS, cmp.Or(o.Region, "us-east-1") // the library would ask for it by a path
+		// Set a default region, because the library would otherwise ask for it with a path-style request.
+		lookup, o.Region = minio.BucketLookupDNS, cmp.Or(o.Region, "us-east-1")
 	}
 	client, err := minio.New(u.Host, &minio.Options{
 		BucketLookup: lookup, Transport: o.transport,
@@ -146,10 +148,10 @@ func (b *bucket) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	}}, nil
 }
 
-// maxStalls is how often in a row a download may break off without a byte.
+// maxStalls is how many times in a row a download may break off without having received a byte.
 const maxStalls = 5
 
-// download continues where its connection broke.
+// download reads an S3 object. If the connection breaks, it resumes at the same offset.
 type download struct {
 	io.ReadCloser
 	from   func(offset int64) (io.ReadCloser, error)
@@ -167,7 +169,8 @@ func (d *download) Read(p []byte) (int, error) {
 		if failed != nil {
 			return n, errors.Join(err, failed)
 		}
-		_ = d.Close() // it is broken
+		// The old connection is already broken, so its error does not matter.
+		_ = d.Close()
 		if d.ReadCloser = next; n > 0 {
 			return n, nil
 		}

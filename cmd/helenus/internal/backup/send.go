@@ -60,8 +60,8 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 	return err
 }
 
-// listSnapshot returns the SSTables of a table in a node's snapshot. They must be all that the snapshot's manifest lists: Cassandra writes
-// that file last, and it also has the SSTables in the node's other data directories.
+// listSnapshot returns the SSTables of table t in a Cassandra node's snapshot. It fails if an SSTable that the snapshot's manifest.json
+// lists is missing. Cassandra writes that file last, and lists in it the SSTables of all the node's data directories.
 func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema.Table) (out []*SSTable, err error) {
 	var listed []string
 	hasManifest := false
@@ -99,6 +99,7 @@ func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema
 			return nil, fmt.Errorf("its snapshot lacks %s: name all data directories of the node", name)
 		}
 	}
-	slices.SortFunc(out, func(a, b *SSTable) int { return strings.Compare(a.Name, b.Name) }) // their places are their numbers in each attempt
+	// An SSTable's position in this list becomes its number, which must be the same in every attempt.
+	slices.SortFunc(out, func(a, b *SSTable) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// span is a parsed admin.Span.
+// span is a token range, parsed from an admin.Span.
 type span struct{ start, end *token.Token }
 
-// spans are in token order and do not overlap.
+// spans is a list of token ranges that are in token order and do not overlap.
 type spans []span
 
 func parseSpans(p token.Partitioner, list []admin.Span) (out spans, err error) {
@@ -37,13 +37,13 @@ func (s spans) reaching(t token.Token) *span {
 	return nil
 }
 
-// contain reports whether one span has all tokens from first to last.
+// contain reports whether a single range of s covers all tokens in [first, last].
 func (s spans) contain(first, last token.Token) bool {
 	x := s.reaching(last)
 	return x != nil && (x.start == nil || x.start.Less(first))
 }
 
-// overlap reports whether a span has a token from first to last.
+// overlap reports whether any range of s covers a token in [first, last].
 func (s spans) overlap(first, last token.Token) bool {
 	x := s.reaching(first)
 	return x != nil && (x.start == nil || x.start.Less(last))

@@ -42,7 +42,8 @@ func OpenStore(location string, o S3Options) (Store, error) {
 // directory is a Store in a file system. Only its owner can read what it creates.
 type directory string
 
-// path returns the name of an object or a folder. A key has the name of a keyspace, which Windows may take for a device.
+// path returns the file name for the key of an object or folder. A key contains a keyspace name, which must be escaped if Windows would
+// take it for a device, such as "con".
 func (d directory) path(key string) string {
 	return vfs.Native(filepath.Join(string(d), filepath.FromSlash(key)))
 }
@@ -95,8 +96,8 @@ func (d directory) List(_ context.Context, folder string) (map[string]int64, err
 	return sizes, d.addSizes(sizes, folder)
 }
 
-// addSizes adds the objects below a folder. It passes over those that are deleted meanwhile. fs.WalkDir cannot serve,
-// because on Windows it refuses the names of devices.
+// addSizes adds the size of each file below folder to sizes. It skips files that are deleted meanwhile. It does not use fs.WalkDir, which
+// on Windows refuses names that look like devices.
 func (d directory) addSizes(sizes map[string]int64, folder string) error {
 	entries, err := os.ReadDir(d.path(folder))
 	if errors.Is(err, fs.ErrNotExist) {

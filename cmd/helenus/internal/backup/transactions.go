@@ -30,7 +30,8 @@ func (c *Cluster) betweenTransactions(ctx context.Context, m *Manifest, try int,
 	if !needed || !c.hasAll() {
 		return snapshot()
 	}
-	for _, name := range m.Keyspaces { // leaves little to flush during the hold
+	// Flush now, so that little is left to flush while transactions are paused for the snapshot.
+	for _, name := range m.Keyspaces {
 		if err := c.each(func(_ int, n *node) error { return n.Call(ctx, admin.FlushVerb.Name, admin.Names{Keyspace: name}, nil) }); err != nil {
 			return err
 		}

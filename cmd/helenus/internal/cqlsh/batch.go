@@ -21,8 +21,9 @@ import (
 	"github.com/helenusdb/helenus/cql/client/script"
 )
 
-// Batch runs files that must succeed, such as a node's init files. Unlike cqlsh -f it runs nothing of a file that is
-// cut off, stops at the first error, and can go on there later. A relative path in a file begins at the file's folder.
+// Batch runs CQL files that must succeed, such as a node's init files. Unlike cqlsh -f, it refuses a truncated file before running any of
+// it, stops at the first error, and can later resume at the failed statement. A relative path in a file is resolved against that file's
+// folder.
 type Batch struct {
 	session        *remote.Session
 	stdout, stderr io.Writer
@@ -40,7 +41,7 @@ func NewBatch(ctx context.Context, connect func(context.Context) (net.Conn, erro
 // Close closes the connection.
 func (b *Batch) Close() { b.session.Close() }
 
-// StatementError is a statement of a file that failed. Those before it have run.
+// StatementError reports the statement of a file that failed. The statements before it have run.
 type StatementError struct {
 	Path string
 	Line int
@@ -68,7 +69,8 @@ func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count i
 	sh := newShell(b.session, &s, scriptInput(path, f), b.stdout, b.stderr)
 	sh.around = func(sh *shell, ctx context.Context, st script.Statement) error {
 		first := strings.ToUpper(st.First)
-		if first != ";" && first != "SOURCE" { // the statements of a sourced file count in its place
+		// SOURCE is not counted itself, because the statements of the sourced file are counted instead.
+		if first != ";" && first != "SOURCE" {
 			count++
 		}
 		switch setsUp := slices.Contains([]string{"USE", "CONSISTENCY", "SERIAL", "SOURCE"}, first); {
@@ -114,7 +116,7 @@ func (sh *shell) executeStrictly(ctx context.Context, st script.Statement) error
 	return e
 }
 
-// checkScript reads a file to its end, and returns what keeps it from being cut into statements.
+// checkScript reads a whole file without running it, and returns an error if the file cannot be split into complete statements.
 func checkScript(ctx context.Context, path string) error {
 	f, err := openScript(path)
 	if err != nil {

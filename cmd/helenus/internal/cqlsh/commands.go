@@ -16,13 +16,13 @@ import (
 	"github.com/helenusdb/helenus/cql/client/script"
 )
 
-// maxSourceDepth ends files that source each other.
+// maxSourceDepth limits the nesting of SOURCE commands, so that files that source each other do not recurse forever.
 const maxSourceDepth = 32
 
 // errImproper is returned by a command whose arguments are wrong.
 var errImproper = errors.New("improper command")
 
-// call is a command with a cursor at its arguments.
+// call is one invocation of a shell command: the statement, and a cursor that points at its arguments.
 type call struct {
 	*script.Cursor
 	script.Statement
@@ -93,7 +93,7 @@ func (sh *shell) use(ctx context.Context, c call) error {
 	return nil
 }
 
-// toggle shows a switch, or sets it to ON or OFF.
+// toggle implements a command such as TRACING, which prints an option or sets it to ON or OFF.
 func (sh *shell) toggle(c call, name string, on *bool) error {
 	now := map[bool]string{true: "ON", false: "OFF"}[*on]
 	switch wanted := c.OneOf("ON", "OFF"); {
@@ -192,8 +192,8 @@ func (sh *shell) path(name string) string {
 	return name
 }
 
-// source runs a file. As in cqlsh, it begins with the default levels and switches, what it sets ends with it, and its
-// errors do not count for the exit code.
+// source implements the SOURCE command, which runs a file. As in cqlsh, the file starts with the default consistency levels and options,
+// and its changes to them end with the file. Its errors do not affect the exit code.
 func (sh *shell) source(ctx context.Context, c call) error {
 	path, ok := c.Take(script.String)
 	if !ok || !c.Done() {

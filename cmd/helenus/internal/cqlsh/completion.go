@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/parser/complete"
 )
 
-// newCompleter returns a completer that knows the shell's commands, and more first words.
+// newCompleter returns the tab completer for the shell's commands and for CQL. The parameter more lists additional words that can begin a
+// line.
 func (sh *shell) newCompleter(more []string) *complete.Completer {
 	commands, onOff := slices.Collect(maps.Keys(helpTopics(helpText))), []string{"ON", "OFF"}
 	described := strings.Fields("AGGREGATE AGGREGATES CLUSTER FULL FUNCTION FUNCTIONS INDEX KEYSPACE KEYSPACES MATERIALIZED ONLY SCHEMA TABLE TABLES TYPE TYPES")
@@ -32,7 +33,8 @@ func (sh *shell) newCompleter(more []string) *complete.Completer {
 	}
 }
 
-// complete answers Tab. The editor calls it while the dialog waits for a line; pos counts characters.
+// complete returns the completions when the user presses Tab. The line editor calls it while the shell waits for a line. pos is the
+// cursor's position in characters.
 func (d *dialog) complete(line string, pos int) (head string, choices []string, tail string) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()

@@ -22,7 +22,8 @@ type copyCall struct {
 	direction       string // "from" or "to"
 	file            string // "" for STDIN and STDOUT
 	options         map[string]string
-	names           []string // of the options, in their order
+	// names lists the names of the options in the order in which they were written.
+	names []string
 }
 
 func parseCopy(c *script.Cursor) (p copyCall, ok bool) {
@@ -70,7 +71,7 @@ func readsInput(st script.Statement) bool {
 	return ok && p.direction == "from" && p.file == ""
 }
 
-// inlineRows are the lines of an input up to one with a single point.
+// inlineRows reads the rows of COPY FROM STDIN from the shell's input. They end at a line that has only a point.
 type inlineRows struct {
 	in           *input
 	begun, ended bool
@@ -91,7 +92,8 @@ func (r *inlineRows) next(ctx context.Context) (string, error) {
 // skip drops the rows that are left, which must not be run as statements.
 func (r *inlineRows) skip(ctx context.Context) {
 	for !r.ended {
-		_, _ = r.next(ctx) // the shell meets an error again
+		// A read error is ignored here, because the shell's next read gets it again.
+		_, _ = r.next(ctx)
 	}
 }
 

@@ -22,7 +22,8 @@ func describedKind(c call) (kind string, ok bool) {
 	case kind != "", c.Accept("SCHEMA"), c.Accept("FULL", "SCHEMA"):
 	case c.Accept("KEYSPACE"), c.Accept("ONLY", "KEYSPACE"):
 		c.Name()
-	case c.OneOf("TYPE", "FUNCTION", "AGGREGATE") != "": // alone, these are names
+	// Without a following name, these words are themselves the name of the object to describe.
+	case c.OneOf("TYPE", "FUNCTION", "AGGREGATE") != "":
 		c.Qualified()
 	default:
 		if !c.Accept("MATERIALIZED", "VIEW") {
@@ -116,7 +117,8 @@ type ownedRange struct {
 
 func ownership(res client.Result) (ranges []ownedRange) {
 	for _, v := range column(res, "range_ownership") {
-		elems, _ := types.AllElements([]byte(v), 2) // as far as they are valid
+		// If the map is damaged, use the entries before the damage.
+		elems, _ := types.AllElements([]byte(v), 2)
 		for i := 0; i+1 < len(elems); i += 2 {
 			if replicas, err := types.Texts(elems[i+1]); err == nil {
 				ranges = append(ranges, ownedRange{string(elems[i]), replicas})

@@ -14,12 +14,13 @@ import (
 	"github.com/peterh/liner"
 )
 
-// dialog is a shell that a person types into.
+// dialog is an interactive shell, which a person types into.
 type dialog struct {
 	*shell
 	// prompt returns the prompt before a statement.
 	prompt func() string
-	// intercept, unless nil, sees each line that begins a statement. It reports whether it has dealt with it.
+	// intercept, if not nil, is called with each line that begins a statement. It returns true if it has handled the line, and the shell
+	// then ignores the line.
 	intercept func(ctx context.Context, line string) bool
 	// words are completed at the beginning of a line, besides the shell's own commands.
 	words []string
@@ -27,7 +28,7 @@ type dialog struct {
 	endsOnInterrupt bool
 }
 
-// converse is cqlsh with a prompt.
+// converse runs cqlsh interactively, with a prompt.
 func (sh *shell) converse(ctx context.Context, stdin io.Reader, stdout io.Writer, noHistory bool) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP) // so that the terminal's mode is restored
 	defer stop()
@@ -63,7 +64,7 @@ func (sh *shell) prompt() string {
 	return prompt + "> "
 }
 
-// attach makes the input prompt, with the line editor if the streams allow it.
+// attach makes the shell's input print a prompt before each line. It uses the line editor if stdin and stdout are the terminal.
 func (d *dialog) attach(stdin io.Reader, stdout io.Writer) (detach func()) {
 	d.prompts = true
 	plain := d.in.read
@@ -118,7 +119,7 @@ func (d *dialog) run(ctx context.Context) error {
 	return d.out.flush()
 }
 
-// turn reads one line and runs what it completes.
+// turn reads one line, and runs the statements that this line completes.
 func (d *dialog) turn(ctx context.Context) {
 	prompt, before := d.prompt(), d.pending.Pending()
 	if before != "" && prompt != "" {
@@ -139,7 +140,8 @@ func (d *dialog) turn(ctx context.Context) {
 	}
 	if before == "" && d.intercept != nil && d.intercept(ctx, line) {
 		d.remember(line)
-		d.session.Close() // the command may have ended the server
+		// The command may have stopped the server, so the next statement must reconnect.
+		d.session.Close()
 		return
 	}
 	added := d.add(line, d.in.line)

@@ -19,9 +19,9 @@ type Embedded struct {
 	Host, Port string
 	// Client has the login, if the server needs one.
 	Client client.Options
-	// Name begins the prompt, which only a terminal shows.
+	// Name is the first part of the prompt. The prompt is shown only on a terminal.
 	Name string
-	// Command sees each line that begins a statement, and reports whether it has dealt with it. Ctrl-C ends its ctx.
+	// Command is called with each line that begins a statement, and returns true if it has handled the line. Ctrl-C cancels ctx.
 	Command func(ctx context.Context, line string) bool
 	// Words are the program's commands in upper case, for completion.
 	Words []string
@@ -38,7 +38,8 @@ func (e *Embedded) Run(ctx context.Context, in io.Reader, out io.Writer) error {
 	sh := newShell(session, &s, scriptInput("<stdin>", in), out, out)
 	defer sh.close()
 	d := &dialog{shell: sh, intercept: e.Command, words: e.Words, endsOnInterrupt: true, prompt: func() string { return "" }}
-	if sh.paging = isTerminal(in); sh.paging { // a page that waits would take a line of a script
+	// Page the results only on a terminal. In a script, waiting for the next page would consume a line of the script.
+	if sh.paging = isTerminal(in); sh.paging {
 		d.prompt = func() string { return sh.place(e.Name) + "> " }
 	}
 	defer d.attach(in, out)()

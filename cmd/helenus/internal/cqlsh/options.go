@@ -25,7 +25,7 @@ const usage = "cqlsh [options] [host [port]]"
 // usageError is a command line that is not understood.
 type usageError struct{ error }
 
-// settings are what a shell needs of the command line and cqlshrc.
+// settings holds the values from the command line and from cqlshrc that a running shell needs.
 type settings struct {
 	format    display.Format
 	traceWait time.Duration
@@ -121,7 +121,8 @@ func (f flagValues) number(name string) int {
 	return n
 }
 
-// readOptions returns pflag.ErrHelp if it has printed all that was asked for.
+// readOptions combines the command line, the environment and cqlshrc. It returns pflag.ErrHelp after it has printed the help or the
+// version.
 func readOptions(args []string, stdin io.Reader, stdout, stderr io.Writer) (*options, error) {
 	fs, err := parseFlags(args)
 	if err != nil {

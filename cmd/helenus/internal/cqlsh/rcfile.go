@@ -93,7 +93,7 @@ func (rc *rcFile) invalid(section, key string) error {
 	return fmt.Errorf("%s: %s is not a valid value of %s in [%s]", rc.path, display.Quote(rc.get(section, key)), key, section)
 }
 
-// rcNumber sets n if the file has the key. Numbers above most count as most.
+// rcNumber stores the value of key in *n, if the cqlshrc file has that key. The value is capped at the parameter most.
 func rcNumber[N int | float64](rc *rcFile, section, key string, n *N, most float64) error {
 	if text := rc.get(section, key); text != "" {
 		x, err := strconv.ParseFloat(text, 64)

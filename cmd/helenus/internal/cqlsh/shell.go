@@ -23,9 +23,9 @@ type shell struct {
 	in      *input
 	out     *output
 	pending script.Splitter
-	// prompts says that a person reads the output: pages wait, and errors have no line numbers.
+	// prompts is true for an interactive shell. Results then pause after each page, and errors have no line numbers.
 	prompts bool
-	// depth counts the files that source each other.
+	// depth is the number of SOURCE commands that enclose this shell.
 	depth int
 	// around, unless nil, is called to run each statement instead of the shell's own code. The shell stops at the first error that around
 	// returns.
@@ -94,7 +94,8 @@ func (sh *shell) add(line string, number int) bool {
 		sh.report(errors.New("  " + e.Text))
 		sh.report(errors.New(strings.Repeat(" ", e.Char+1) + "^"))
 	} else if err != nil {
-		sh.ended = !sh.prompts // nothing that follows can be trusted
+		// A script ends here, because the rest of it cannot be split into statements reliably.
+		sh.ended = !sh.prompts
 		sh.report(err)
 	}
 	return err == nil
@@ -143,7 +144,7 @@ func (sh *shell) execute(ctx context.Context, st script.Statement) error {
 	return err
 }
 
-// report prints an error, unless it is nil. Like cqlsh, it names the line after the last one read.
+// report prints err, unless it is nil. Like cqlsh, it gives the number of the line that follows the last line read.
 func (sh *shell) report(err error) {
 	if err == nil {
 		return

@@ -31,7 +31,7 @@ func canEdit(stdin io.Reader, stdout io.Writer) bool {
 	return stdin == os.Stdin && stdout == os.Stdout && isTerminal(stdin) && isTerminal(stdout)
 }
 
-// newEditor changes the terminal's mode until Close.
+// newEditor returns a line editor. The terminal's mode stays changed until the editor is closed.
 func newEditor(complete liner.WordCompleter) *editor {
 	e := &editor{State: liner.NewLiner()}
 	e.SetCtrlCAborts(true)
@@ -41,12 +41,14 @@ func newEditor(complete liner.WordCompleter) *editor {
 	return e
 }
 
-// read prints all but the last line of a prompt itself, because the editor takes only one.
+// read shows prompt and reads a line. The line editor supports only prompts of one line, so read prints any earlier lines of the prompt
+// itself.
 func (e *editor) read(prompt string) (string, error) {
 	last := strings.LastIndexByte(prompt, '\n') + 1
 	fmt.Print(prompt[:last])
 	line, err := e.Prompt(prompt[last:])
-	if errors.Is(err, liner.ErrInvalidPrompt) { // it has control characters
+	// The editor refuses a prompt that contains control characters.
+	if errors.Is(err, liner.ErrInvalidPrompt) {
 		line, err = e.Prompt("cqlsh> ")
 	}
 	return line + "\n", err
@@ -88,7 +90,8 @@ func (e *editor) remember(typed string) error {
 	if !e.add(entry) || e.file == "" || secret || strings.Contains(entry, "\n") {
 		return nil
 	}
-	_ = os.MkdirAll(filepath.Dir(e.file), 0o700) // OpenFile tells what is wrong
+	// If MkdirAll fails, OpenFile reports the problem below.
+	_ = os.MkdirAll(filepath.Dir(e.file), 0o700)
 	f, err := os.OpenFile(e.file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err == nil {
 		_, err = fmt.Fprintln(f, entry)

@@ -114,7 +114,7 @@ func (c counted) Next() *row.Partition {
 	return p
 }
 
-// feeder turns rows into jobs. Their order does not matter, because timestamps decide.
+// feeder turns the rows of the SSTables into write jobs. The jobs may run in any order, because the timestamps decide which write wins.
 type feeder struct {
 	*target
 	Counts
@@ -168,7 +168,7 @@ func (f *feeder) partitions(ctx context.Context, source row.Source) error {
 	return source.Err()
 }
 
-// counters sends only live counters: the deletion of a counter cannot carry its timestamp.
+// counters loads the rows of a counter table. It sends only live counters, because CQL cannot delete a counter with a given timestamp.
 func (f *feeder) counters(ctx context.Context, it row.Iterator) error {
 	defer it.Close()
 	for ctx.Err() == nil && it.NextPartition() {

@@ -16,7 +16,7 @@ import (
 // maxTerms limits the assignments of one statement.
 const maxTerms = 100
 
-// stamp is the timestamp of a write and its remaining TTL, or 0.
+// stamp is the timestamp of a write and its remaining TTL. The TTL is 0 if the write does not expire.
 type stamp struct {
 	at  int64
 	ttl int32
@@ -79,7 +79,8 @@ func (t *target) row(key []byte, r *row.Row) []step {
 		name, typ, s := t.names[c.Column], t.table.ByID[c.Column].Type, cellStamp(c, now)
 		switch {
 		case name == "":
-		case typ.Kind == types.Empty: // the hidden column of a compact table stands for the marker
+		// In a compact table, the cell of the hidden column takes the place of the row marker.
+		case typ.Kind == types.Empty:
 			if marker, marked = s, c.IsLive(now); !marked && len(w.terms) == len(t.keys) {
 				steps = append(steps, t.deletion(w, "", row.Deletion{Timestamp: c.Timestamp, Local: now})...)
 			}
@@ -118,7 +119,8 @@ func assignment(name string, typ *types.Type, c *row.Cell, live bool) (term stri
 	case c.Path == nil:
 		return name + " = ?", value
 	case typ.Kind == types.UDT:
-		field := "unknown field" // the cluster refuses it
+		// If the field is not known, this placeholder makes the cluster refuse the statement.
+		field := "unknown field"
 		if len(c.Path) == 2 && int(binary.BigEndian.Uint16(c.Path)) < len(typ.Fields) {
 			field = typ.Fields[binary.BigEndian.Uint16(c.Path)]
 		}
@@ -140,7 +142,8 @@ func (t *target) current(s *session, w clause, name string) ([]byte, error) {
 	return res.Rows[0][0], nil
 }
 
-// list appends the elements that a list does not have yet. CQL cannot write an element under its own id.
+// list returns a step that appends those elements in cells that the cluster's list does not have yet. It must compare values, because CQL
+// cannot write a list element under its original cell path.
 func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 	cells = slices.DeleteFunc(slices.Clone(cells), func(c row.Cell) bool { return !c.IsLive(now) })
 	for i := range cells {

@@ -20,7 +20,7 @@ type session struct {
 	prepared map[string][]byte
 }
 
-// step is a part of a job. It owns its values.
+// step is one action of a write job, such as executing a statement. It holds its own copies of the values.
 type step func(*session) error
 
 const (

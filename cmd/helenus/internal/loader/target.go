@@ -14,7 +14,8 @@ import (
 
 // target maps the columns of the SSTables to the columns of the cluster's table. Names are quoted.
 type target struct {
-	table *schema.Table // of the SSTables
+	// table is the table as the SSTables define it.
+	table *schema.Table
 	name  string
 	keys  []string                   // the primary key
 	names map[schema.ColumnID]string // without the columns that are left out

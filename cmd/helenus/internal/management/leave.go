@@ -14,13 +14,15 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Once the call to decommission has succeeded, the operator deletes the volume as soon as it misses the node in a list
-// of endpoints. It takes a failed call for an empty list, and no node can promise that calls succeed. So:
+// After its decommission call has succeeded, cass-operator deletes the node's volume as soon as the node is missing from a list of
+// endpoints. The operator treats a failed request for that list as an empty list, and no node can guarantee that such requests succeed.
+// Two rules keep the data safe.
 //
-//   - The call to decommission succeeds only when the node has left. Until then it fails, and the operator repeats it.
-//   - The pod stays ready meanwhile and afterwards, because the operator does not make that call to other pods.
+// First, the decommission call succeeds only when the node has left the ring. Until then the call fails, and the operator repeats it.
+//
+// Second, the pod stays ready while the node leaves and afterwards, because the operator sends the decommission call only to ready pods.
 
-// leaveWait is shorter than the minute that the operator waits for an answer.
+// leaveWait is how long a decommission call waits for the node to leave. It is shorter than the operator's timeout of one minute.
 const leaveWait = 50 * time.Second
 
 // departure is how far the node has followed the operator's order to leave.

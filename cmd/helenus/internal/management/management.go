@@ -50,8 +50,8 @@ type Node interface {
 
 // Options configure a Server. All must be set.
 type Options struct {
-	// StartMark is a file that lasts as long as the pod. The operator orders one start for each pod, so a container that
-	// has crashed finds the order there.
+	// StartMark is the path of a file that records the operator's order to start the node. The file lasts as long as the pod. The operator
+	// gives that order only once for each pod, so a container that restarts after a crash reads it from this file.
 	StartMark string
 	// LeaveMark is a file on the node's volume. It says that the operator has asked the node to leave.
 	LeaveMark string
@@ -136,7 +136,7 @@ func (s *Server) Close() error { return s.http.Close() }
 // "".
 func (s *Server) Orders() <-chan string { return s.orders }
 
-// Order asks for the start, and reports whether it is the first such order.
+// Order requests that the node be started, and reports whether this is the first such request.
 func (s *Server) Order(replace string) (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,8 @@ func (s *Server) endpoints(w http.ResponseWriter, _ *http.Request) error {
 		return err
 	}
 	v := n.View()
-	// The operator takes the first entry with an address, and a dead node's old address may be a live one's by now.
+	// List the live nodes first. The operator takes the first entry that has a given address, and a dead node's old address may now belong
+	// to a live node.
 	for _, up := range []bool{true, false} {
 		for _, x := range v.Topology.Nodes() {
 			m := v.Members[x]
@@ -47,7 +48,8 @@ func gossipStatus(state string) string {
 	return state
 }
 
-// probeCluster fails unless each range of this data center would have a quorum, if it had rf_per_dc replicas.
+// probeCluster fails unless a quorum of replicas is up for every token range of this data center. The replication factor is taken from the
+// query parameter rf_per_dc.
 func (s *Server) probeCluster(_ http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	copies, err := strconv.Atoi(q.Get("rf_per_dc"))

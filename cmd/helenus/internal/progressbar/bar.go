@@ -19,8 +19,8 @@ const (
 	cells       = 20
 )
 
-// Bar is the last line of a terminal. What is written to it appears above that line. If its output is no terminal, it
-// only passes on what is written. It is safe for concurrent use.
+// Bar is a progress bar in the last line of a terminal. Text that is written to the Bar appears above that line. If the output is not a
+// terminal, the Bar only passes the text on. It is safe for concurrent use.
 type Bar struct {
 	out    io.Writer
 	amount func(int64) string
@@ -77,7 +77,7 @@ func isTerminal(out io.Writer) bool {
 // Shown reports whether the output is a terminal.
 func (b *Bar) Shown() bool { return b.stop != nil }
 
-// Set says how much of how much is done.
+// Set updates the amount of work that is done and the total amount.
 func (b *Bar) Set(done, total int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -95,11 +95,12 @@ func (b *Bar) Write(text []byte) (int, error) {
 	return b.out.Write(text)
 }
 
-// Close removes the bar. Writing goes on working.
+// Close removes the bar from the terminal. Write still passes text on afterwards.
 func (b *Bar) Close() {
 	if b.Shown() {
 		b.stop()
-		_, _ = b.Write(nil) // nothing is lost
+		// This call only erases the bar, so an error loses no output.
+		_, _ = b.Write(nil)
 	}
 }
 

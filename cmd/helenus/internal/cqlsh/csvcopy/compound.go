@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// compound reads a collection, vector, tuple or UDT. As in cqlsh, any brackets do, and texts need no quotes.
+// compound parses a collection, vector, tuple or UDT. As in cqlsh, any kind of brackets is accepted, and texts need no quotes.
 func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 	if len(s) < 2 || !slices.Contains([]string{"{}", "[]", "()"}, s[:1]+s[len(s)-1:]) {
 		return nil, errors.New("Invalid composite string, it should start and end with matching parentheses")
@@ -86,7 +86,8 @@ func (c converter) fields(t *types.Type, items []string) (v []byte, err error) {
 		return nil, fmt.Errorf("it has %d fields, and the type %d", len(items), len(t.Elems))
 	}
 	values := make([][]byte, len(t.Elems))
-	if t.Kind == types.Tuple { // nulls for the missing fields would give a partition key another token than cqlsh gives it
+	// Omit a tuple's missing fields. Filling them with nulls would give a partition key a different token than cqlsh does.
+	if t.Kind == types.Tuple {
 		values = values[:len(items)]
 	}
 	for i, text := range items {
@@ -143,7 +144,8 @@ func (c converter) split(s, separator string, inNumbers bool) (parts []string, e
 	}
 	betweenDigits := func(i int) bool { return i > 0 && i+1 < len(s) && isDigit(s[i-1]) && isDigit(s[i+1]) }
 	from, depth, inQuotes := 0, 0, false
-	inWord := false // the quote has opened within a word, as in it's, so it may be no quote
+	// inWord is true if the open quote began inside a word, as in it's, and so may be just an apostrophe.
+	inWord := false
 	for i := range len(s) {
 		switch {
 		case s[i] == '\'' && (inQuotes || c.ThousandsSep != "'" || !betweenDigits(i)):

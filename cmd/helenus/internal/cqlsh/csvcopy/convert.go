@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// converter reads values as its format prints them. What is ambiguous is an error.
+// converter parses the values that its display.Format prints. It returns an error for ambiguous text.
 type converter struct {
 	*display.Format
 	// inCompound says that the value is an element of a collection, vector, tuple or UDT. A point is then always accepted as the decimal
@@ -62,7 +62,8 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 			}
 		}
 	case types.Blob, types.Custom:
-		if len(s) < 2 || !strings.EqualFold(s[:2], "0x") && s[:2] != `\x` { // PostgreSQL's
+		// The prefix \x, which PostgreSQL writes, is accepted too.
+		if len(s) < 2 || !strings.EqualFold(s[:2], "0x") && s[:2] != `\x` {
 			return nil, errors.New("a blob begins with 0x")
 		}
 		for group := range strings.FieldsSeq(s[2:]) {

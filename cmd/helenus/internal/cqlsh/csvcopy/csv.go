@@ -65,7 +65,7 @@ type record struct {
 	line   int
 	raw    string // with its line end
 	fields []string
-	// swallowed counts the further lines that an open quote has taken along. Each may have been a row.
+	// swallowed is the number of following lines that an unclosed quote has made part of this record. Each of them may have been a row.
 	swallowed int
 	// problem says why the fields cannot be trusted, or is nil.
 	problem error
@@ -108,7 +108,7 @@ func (r *recordReader) read() (record, error) {
 	return record{line: r.line, raw: line, fields: fields}, nil
 }
 
-// maxFields is more than a statement can bind.
+// maxFields limits the fields of a record. No statement can bind that many values.
 const maxFields = 1 << 16
 
 func (r *recordReader) tooLarge(line int) error {
@@ -116,8 +116,8 @@ func (r *recordReader) tooLarge(line int) error {
 		"field_size_limit in [csv] of cqlshrc allows more bytes", line, r.limit, maxFields)
 }
 
-// readQuoted reads a record with quotes or escapes, which may span lines. Unlike Python's reader it keeps an escape
-// character that escapes nothing, and always reads a doubled quote as one. So what spreadsheets save is not misread.
+// readQuoted reads a record with quotes or escapes, which may span lines. Unlike Python's reader, it keeps an escape character that
+// escapes nothing, and always reads a doubled quote as one quote. This lets it read files that spreadsheets have saved.
 func (r *recordReader) readQuoted(rest string) (record, error) {
 	rec := record{line: r.line}
 	var raw, field strings.Builder

@@ -20,7 +20,7 @@ type destination struct {
 	rows  int // in the current file
 }
 
-// encode returns a writer in ENCODING. Closing it leaves w open.
+// encode returns a writer that converts text to the encoding of the option ENCODING and writes it to w. Closing that writer leaves w open.
 func (p *plan) encode(w io.Writer) io.WriteCloser {
 	if p.encoding == nil {
 		return unchanged{w}
@@ -32,7 +32,7 @@ type unchanged struct{ io.Writer }
 
 func (unchanged) Close() error { return nil }
 
-// open opens the first file, the only one that has the header.
+// open opens the first output file, or STDOUT, and writes the header if one is wanted. Later files get no header.
 func (d *destination) open() error {
 	if d.File != "" {
 		if err := d.nextFile(); err != nil {

@@ -22,7 +22,7 @@ type chunk struct {
 	records []record
 	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
 	timestamp int64
-	// The writer sets these.
+	// The writer goroutine sets written, the number of rows that it wrote, and bad, the rows that failed.
 	written int
 	bad     []badRow
 }
@@ -57,7 +57,8 @@ func (j *Job) From(ctx context.Context) error {
 		return err
 	}
 	var writers sync.WaitGroup
-	for range 2 * p.processes { // one converts while the other waits for the server
+	// Start two writers for each process, so that one can convert rows while the other waits for the server.
+	for range 2 * p.processes {
 		writers.Go(func() {
 			w := &writer{plan: p, statement: st}
 			defer w.close()
@@ -73,7 +74,9 @@ func (j *Job) From(ctx context.Context) error {
 		err = cmp.Or(err, l.account(<-l.done))
 	}
 	writers.Wait()
-	_ = backoff.Sleep(ctx, j.Session.Clock.Ahead()) // or another client's next write could lose
+	// Wait until the clock has passed the timestamps that were used. Otherwise another client's next write could lose against the imported
+	// rows.
+	_ = backoff.Sleep(ctx, j.Session.Clock.Ahead())
 	if ctx.Err() != nil {
 		j.Report(errors.New("The import is incomplete: it was interrupted"))
 	} else if err != nil && !errors.Is(err, errEnough) {
@@ -115,7 +118,7 @@ func (l *load) readSource(ctx context.Context, s *source) error {
 	}
 }
 
-// readChunk returns the rows that it has read, also with an error.
+// readChunk reads the next chunk of rows from s. If an error occurs, it still returns the rows that were read before.
 func (l *load) readChunk(s *source) (*chunk, error) {
 	most := l.chunkSize
 	if l.rate > 0 {

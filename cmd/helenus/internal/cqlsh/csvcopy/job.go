@@ -22,7 +22,7 @@ type Job struct {
 	Session         *remote.Session
 	Level           cql.Consistency
 	Keyspace, Table string
-	// Columns is nil for all.
+	// Columns lists the columns to copy. nil means all columns.
 	Columns []string
 	// File is "" for STDIN or STDOUT. Path turns a name into the path to open.
 	File string
@@ -46,7 +46,7 @@ type plan struct {
 	schema []remote.Column
 	// columns names the columns of the CSV file, in the file's order.
 	columns []string
-	// messages is Stdout, unless that takes the rows.
+	// messages receives the status messages. It is Stdout, unless the rows are written to Stdout.
 	messages io.Writer
 	began    time.Time
 }
@@ -104,7 +104,7 @@ func transient(err error) bool {
 	return !ok || notApplied(err) || e.Code == cql.CodeReadTimeout || e.Code == cql.CodeWriteTimeout
 }
 
-// notApplied reports whether a request was turned away for now, before it had any effect.
+// notApplied reports whether the server refused a request for a temporary reason, before the request had any effect.
 func notApplied(err error) bool {
 	return slices.ContainsFunc([]cql.ErrorCode{cql.CodeUnavailable, cql.CodeOverloaded, cql.CodeBootstrapping, cql.CodeUnprepared},
 		func(code cql.ErrorCode) bool { return remote.Refused(err, code) })

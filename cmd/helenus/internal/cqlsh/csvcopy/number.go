@@ -98,7 +98,7 @@ var pointedThousands = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[-+]?[1-9]\d{0,2}\.\d{3}$`)
 })
 
-// plainNumber removes the thousands separators, and makes the decimal one a point.
+// plainNumber removes the thousands separators from s, and replaces the decimal separator with a point.
 func (c converter) plainNumber(s string) (string, error) {
 	whole, fraction, found := strings.Cut(s, c.DecimalSep)
 	if c.ThousandsSep != "" {

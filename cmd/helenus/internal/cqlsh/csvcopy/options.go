@@ -55,7 +55,7 @@ type options struct {
 	parseErrors, sendErrors int
 }
 
-// given takes options out of a map, and keeps the first error.
+// given holds the COPY options that have not been parsed yet, and the first error in parsing one.
 type given struct {
 	values map[string]string
 	err    error
@@ -102,7 +102,7 @@ func (g *given) token(name string) *big.Int {
 	return n
 }
 
-// latinParts has the part of ISO 8859 for each number of a Latin alphabet.
+// latinParts maps the number in an encoding name such as latin9 to the number of the matching part of ISO 8859.
 var latinParts = map[string]string{"1": "1", "2": "2", "3": "3", "4": "4", "5": "9", "6": "10", "7": "13", "8": "14", "9": "15", "10": "16"}
 
 func (g *given) encoding() encoding.Encoding {

@@ -40,7 +40,7 @@ type source struct {
 	name    string
 	records recordReader
 	rows    int // read so far, without the empty ones
-	// order holds the column of each field. It does not change after the header. "" is a field that must be empty.
+	// order[i] is the column of field i, or "" if that field must be empty. It does not change after the header has been read.
 	order []string
 	// headerAdvice is added to the error for a row with the wrong number of fields. It is empty unless the header suggests the cause.
 	headerAdvice string
@@ -58,7 +58,7 @@ func (p *plan) fileSource(f *os.File) *source {
 	return p.newSource(f.Name(), script.NewLines(r).Next)
 }
 
-// topRows is how far below the top of a file its header is looked for.
+// topRows is the number of rows at the top of a file in which the header is searched.
 const topRows = 10
 
 // next returns the next row of data, or io.EOF.
@@ -88,7 +88,7 @@ func (s *source) next() (record, error) {
 	}
 }
 
-// isEmpty reports whether a row is one that spreadsheets leave between and below the data.
+// isEmpty reports whether a row is blank. Spreadsheets leave such rows between and below the data.
 func (s *source) isEmpty(rec record) bool {
 	if len(s.order) == 1 {
 		return strings.TrimRight(rec.raw, "\r\n") == ""

@@ -11,7 +11,8 @@ import (
 // statement writes one row.
 type statement struct {
 	text string
-	// listed has the columns in the job's order. markers has them in the order of the statement's bind markers, which end with the keys.
+	// listed has the columns in the order of the COPY job. markers has the same columns in the order of the statement's bind markers,
+	// where the key columns come last.
 	listed  []string
 	markers []remote.Column
 	// counts says that the statement adds to counters. appends says that it sets a list that is not frozen.

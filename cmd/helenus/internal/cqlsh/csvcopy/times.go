@@ -17,11 +17,12 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// timeFormat reads a DATETIMEFORMAT as strictly as Python's strptime. timefmt alone would take 21 for a year of %Y, any
-// name of a zone for UTC, and 30 February for a day in March. So a pattern cuts the text into its fields first.
+// timeFormat parses times in a DATETIMEFORMAT as strictly as Python's strptime does. The timefmt library alone would accept 21 as a year
+// for %Y, read any zone name as UTC, and turn 30 February into a day in March. So a regular expression first splits the text into its
+// fields.
 type timeFormat struct {
 	pattern *regexp.Regexp // nil if the format is malformed
-	// directives has the letter of each group of the pattern.
+	// directives holds the strptime directive letter for each capturing group of pattern.
 	directives []byte
 }
 
@@ -32,7 +33,7 @@ var (
 		'M': `[0-5]?\d`, 'S': `[0-5]?\d`, 'f': `\d{1,6}`, 'j': `\d{1,3}`, 's': `-?\d+`, 'z': `[+-]\d\d(?::?[0-5]\d(?::?[0-5]\d)?)?|Z`, 'p': `[ap]m`,
 		'a': `[a-z]{3}`, 'b': `[a-z]{3}`, 'A': `[a-z]+`, 'B': `[a-z]+`, 'Z': `[a-z]+`,
 	}
-	// synonyms stand for other directives.
+	// synonyms maps a directive to the other directives that it abbreviates.
 	synonyms = map[byte]string{
 		'F': "%Y-%m-%d", 'T': "%H:%M:%S", 'X': "%H:%M:%S", 'R': "%H:%M", 'D': "%m/%d/%y", 'x': "%m/%d/%y", 'r': "%I:%M:%S %p", 'v': "%d-%b-%Y",
 		'c': "%a %b %d %H:%M:%S %Y", '+': "%a %b %d %H:%M:%S %Z %Y", 'e': "%d", 'k': "%H", 'l': "%I", 'h': "%b", 'P': "%p", 'n': " ", 't': " ",
@@ -116,7 +117,8 @@ func (c converter) timestamp(s string) (int64, error) {
 	}
 	ms, err := types.ParseTimestamp(s)
 	if err != nil {
-		if ms, err := strconv.ParseInt(s, 10, 64); err == nil { // with a plus
+		// This accepts milliseconds with a leading plus.
+		if ms, err := strconv.ParseInt(s, 10, 64); err == nil {
 			return ms, nil
 		}
 		if t, matches, err := timeFormatOf(display.DefaultTimeFormat).parse(s); matches && c.TimeFormat == display.DefaultTimeFormat {
@@ -128,7 +130,8 @@ func (c converter) timestamp(s string) (int64, error) {
 	}
 	if day, ok := paddedDate(s); ok && day[8:] > "28" || ok && (day[5:7] > "12" || day[5:7] == "00" || day[8:] == "00") {
 		if _, err := time.Parse(time.DateOnly, day); err != nil {
-			return 0, errNoSuchDay // the parser of CQL has gone on into another month
+			// The CQL parser accepts a day that does not exist by moving to another day, so refuse it here.
+			return 0, errNoSuchDay
 		}
 	}
 	return ms, nil

@@ -72,7 +72,7 @@ func (j *Job) To(ctx context.Context) error {
 	return err
 }
 
-// readTable reads a large table in pieces of the ring, side by side.
+// readTable reads the table and sends its rows to pages. It splits a large table into token ranges, and reads them in parallel.
 func (p *plan) readTable(ctx context.Context, pages chan<- page) error {
 	whole := &reader{plan: p, text: p.selection(p.begin, p.end)}
 	defer whole.close()
@@ -99,7 +99,7 @@ func (p *plan) readTable(ctx context.Context, pages chan<- page) error {
 	return readers.Wait()
 }
 
-// pieces returns the bounds of n even pieces, or nil if the partitioner does not spread its tokens evenly.
+// pieces returns the bounds of n token ranges of equal size, or nil if the partitioner does not spread its tokens evenly.
 func (p *plan) pieces(n int) []*big.Int {
 	low, high := big.NewInt(-1<<63), big.NewInt(1<<63-1)
 	if partitioner := p.Session.Server.Partitioner; strings.HasSuffix(partitioner, ".RandomPartitioner") {
@@ -166,7 +166,7 @@ func (r *reader) readAll(ctx context.Context, pages chan<- page) error {
 	}
 }
 
-// read returns the next page. One that fails is asked for again, so no row is missed or doubled.
+// read returns the next page. A failed page is requested again with the same paging state, so no row is missed or duplicated.
 func (r *reader) read(ctx context.Context) (pg page, more bool, err error) {
 	res, err := r.fetch(ctx)
 	for attempt := 1; err != nil; attempt++ {

@@ -75,7 +75,7 @@ func (w *writer) close() {
 	}
 }
 
-// write sends the rows of a chunk, and notes in it what became of them.
+// write sends the rows of the chunk c, and records in c which rows were written and which were rejected.
 func (w *writer) write(ctx context.Context, c *chunk) {
 	var batches [][]row
 	converted := false
@@ -106,13 +106,14 @@ func (c *chunk) reject(rows []row, err error, attempts int) {
 	c.bad = lists.Append(c.bad, rows, func(r row) badRow { return badRow{&c.records[r.index], err, attempts} })
 }
 
-// send makes one attempt, and returns the batches that deserve another.
+// send makes one attempt to write the batches, and returns the batches that should be retried.
 func (w *writer) send(c *chunk, batches [][]row, attempt int, last bool) (again [][]row) {
 	requests := make([]client.Request, len(batches))
 	w.bodies = w.bodies[:0]
 	for i, rows := range batches {
 		timestamp := c.timestamp + int64(rows[0].index)
-		if w.appends { // or the elements of an earlier attempt would stay in the list
+		// Each retry gets a later timestamp. Otherwise the list elements that an earlier attempt wrote would stay in the list.
+		if w.appends {
 			timestamp += int64(attempt - 1)
 		}
 		requests[i] = w.request(rows, timestamp)
@@ -130,7 +131,8 @@ func (w *writer) send(c *chunk, batches [][]row, attempt int, last bool) (again 
 			c.written += len(rows)
 		case !last && (notApplied(err) || transient(err) && !w.counts):
 			again = append(again, rows)
-		case e != nil && e.Code == cql.CodeInvalid && len(rows) > 1 && lost == nil: // one row may be to blame
+		// A single row may have made the batch invalid, so the rows are sent again one by one.
+		case e != nil && e.Code == cql.CodeInvalid && len(rows) > 1 && lost == nil:
 			singles = slices.AppendSeq(singles, slices.Chunk(rows, 1))
 		default:
 			c.reject(rows, err, attempt)
@@ -162,8 +164,8 @@ func (w *writer) request(rows []row, timestamp int64) client.Request {
 	return client.Request{Op: wire.OpBatch, Body: w.bodies[from:]}
 }
 
-// group cuts rows into batches of one partition each; across partitions single writes cost a server less. A batch has
-// one timestamp, so it never has a key twice.
+// group splits rows into batches of one partition each, because for different partitions single writes are cheaper for the server than a
+// batch. All rows of a batch share one timestamp, so a batch never contains the same primary key twice.
 func (w *writer) group(rows []row) (batches [][]row) {
 	from, size := 0, 0
 	for i, r := range rows {
