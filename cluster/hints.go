@@ -39,7 +39,7 @@ type hintKeeper struct {
 	loop *loop.Loop
 }
 
-// keptHints adapts a hint.Keeper to coordinator.Hints. It stores no hints for the data centers that the field without lists.
+// keptHints adapts a hint.Keeper to coordinator.Hints. It stores no hints for the data centers for which hints are disabled.
 type keptHints struct {
 	*hint.Keeper
 	without *sync.Map

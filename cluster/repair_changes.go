@@ -64,7 +64,7 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 }
 
 // changedSince returns the lowest timestamp of the data in which the replicas of a table can differ, or 0 if all data must be compared.
-// The result is also 0 if a full comparison is needed again, that is, unless the last one began between the two given times.
+// The last comparison of all data must have begun between the two given times. Otherwise a new one is due, and the result is 0.
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {

@@ -32,8 +32,8 @@ const (
 	syncing   int32 = 3
 	finalized int32 = 4
 	abandoned int32 = 5
-	// beginning is the state that opens a scheduled repair. The replica answers it with the type baselines, which says what has changed
-	// since the previous repair. Cassandra has no such state.
+	// beginning is the state that opens a scheduled repair. The replica answers with the lowest timestamp that it has received since the
+	// previous repair (see the type baselines). Cassandra has no such state.
 	beginning int32 = 100
 )
 
@@ -105,8 +105,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			continue
 		}
 		done := autorepair.Repaired{Ranges: ranges, At: note.Begun}
-		// Write the repair to disk before adding it to the in-memory ledger of repairs. Once the repair is in the ledger, compactions may
-		// purge tombstones, so a restart must not forget the repair.
+		// Store the repair in system.local before adding it to the ledger, the in-memory record of repairs. Once the repair is in the
+		// ledger, compactions may purge tombstones, and that must not happen if storing has failed.
 		if err := rs.events.NoteRepairs(id, done); err != nil {
 			return err
 		}
@@ -190,7 +190,7 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 	return err
 }
 
-// loadRepaired fills the ledger from system.repairs.
+// loadRepaired reads system.repairs into the ledger, the in-memory record of when each range was last repaired.
 func (rs *repairService) loadRepaired() error {
 	return rs.eachRepaired(func(_ []byte, r autorepair.Repaired, tables []schema.UUID) error {
 		for _, id := range tables {
@@ -355,8 +355,8 @@ func (rs *repairService) decodeRange(b []byte) (r token.Range, ok bool) {
 	return r, len(b) == 0
 }
 
-// newLedger returns an empty ledger of repairs. Until repairs are recorded in it, it allows no purge of the tombstones that wait for a
-// repair.
+// newLedger returns an empty record of when each range was last repaired. Until repairs are added to it, it allows no purge of the
+// tombstones that wait for a repair.
 func (rs *repairService) newLedger() *autorepair.Ledger {
 	return &autorepair.Ledger{Self: rs.self.ID, Partitioner: rs.opts.Partitioner, ByTime: func(t *schema.Table) bool {
 		return rs.opts.PurgeByTime || t.Options.GCGraceSeconds == 0 || slices.Contains(unscheduled, t.Keyspace)

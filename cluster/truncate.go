@@ -146,9 +146,9 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	if err != nil {
 		return err
 	}
-	// The rows are already gone, so no error may fail the TRUNCATE now. That is safe, because the truncation was recorded durably before
-	// the rows were removed, and the engine retries a failed flush. The updated record is flushed to an SSTable, because it must survive a
-	// loss of the commit log, as the truncation itself does.
+	// The rows are already gone, so no error may fail the TRUNCATE now. That is safe, because engine.Truncate has already made a first
+	// record of the truncation durable, and the engine retries a failed flush. The second record is flushed to an SSTable, because it must
+	// survive a loss of the commit log, as the truncation itself does.
 	if err = note(); err == nil && tr.HasPeers() && tr.engine.HasFiles() {
 		err = tr.engine.Flush(tr.life, tr.events.Table.ID)
 	} else if err == nil {

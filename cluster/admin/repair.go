@@ -166,8 +166,8 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 type RepairSummary struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// Oldest and Newest compare the last repairs of the table's ranges: they are the times of the least and the most recent one, in Unix
-	// milliseconds. 0 means never.
+	// Oldest and Newest say when the table's ranges were last repaired, in Unix milliseconds. Oldest is for the range that has gone
+	// longest without a repair, and Newest is for the range that was repaired most recently. 0 means never.
 	Oldest int64 `json:"min_repaired"`
 	Newest int64 `json:"max_repaired"`
 	// Sessions counts the running incremental repairs. PendingSSTables and PendingBytes measure the SSTables that these repairs may mark

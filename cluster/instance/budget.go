@@ -23,8 +23,8 @@ type Budget struct {
 	memtables int64
 	// cache is for cached pages of SSTables.
 	cache int64
-	// sstables is the memory for Bloom filters, index summaries and everything else that open SSTables keep in memory. The page cache
-	// shrinks to make room for these data.
+	// sstables is the memory for Bloom filters, index summaries and everything else that open SSTables keep in memory. The cache of
+	// SSTable pages shrinks to make room for these data.
 	sstables int64
 	// requests is the memory for the messages of client requests in flight.
 	requests int64

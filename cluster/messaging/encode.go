@@ -14,7 +14,7 @@ const (
 	frameHeader  = 8
 	frameTrailer = 4
 	clockSize    = 4
-	// largeMessage is the size above which a body gets its own frames and uses the large lane.
+	// largeMessage is the size above which a body gets its own frames, and is sent on the connection for large messages.
 	largeMessage = 64 << 10
 	// smallestPacked is the size of the smallest payload that is compressed. Compressing a smaller payload costs more than it saves.
 	smallestPacked = 1 << 10

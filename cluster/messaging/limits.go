@@ -69,8 +69,8 @@ const (
 	stallTime = 30 * time.Second
 )
 
-// maxRetry is the longest delay between connection attempts. The urgent lane retries fastest and detects a peer's
-// return for all lanes.
+// maxRetry is the longest delay between two attempts to connect, for each of the three connections to a peer. The connection for urgent
+// messages retries fastest, and detects a peer's return for the other two.
 var maxRetry = [lanes]time.Duration{Urgent: minRetry, Small: 10 * time.Second, Large: 10 * time.Second}
 
 func (l Limits) withDefaults() Limits {

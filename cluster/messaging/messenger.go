@@ -64,7 +64,7 @@ type Messenger struct {
 	began time.Time
 	// ticked is the result of Messenger.clock when the periodic deadline check last ran.
 	ticked atomic.Int64
-	// send and receive are the reserves that all peers share.
+	// send and receive are the byte budgets for queued messages that all peers share.
 	send, receive reserve
 	turnstile     turnstile
 	stall         time.Duration // stallTime, except in tests

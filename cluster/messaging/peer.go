@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// peer holds the pending calls and the outbound lanes to another node.
+// peer holds the pending calls and the outbound connections to another node.
 type peer struct {
 	m    *Messenger
 	addr netip.AddrPort
@@ -37,8 +37,8 @@ type call struct {
 	begun int64
 }
 
-// outbound is the sending side of one lane to a peer. It has a goroutine that connects and writes, but only while there is something to
-// send.
+// outbound is the sending side of one of the three connections to a peer (see Lane). It has a goroutine that connects and writes, but only
+// while there is something to send.
 type outbound struct {
 	outbox
 	conn    *link         // nil while there is none
@@ -104,7 +104,7 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error
 	return nil
 }
 
-// drain sends what is queued for a lane until there is nothing more.
+// drain sends the messages that are queued for one connection, until there are no more.
 func (p *peer) drain(lane Lane) {
 	defer p.m.running.Done()
 	l := &p.lanes[lane]
@@ -149,7 +149,7 @@ func (p *peer) misdirected(batch []outgoing, c *link) {
 	}
 }
 
-// connect opens a lane's connection. If that fails, all queued messages fail.
+// connect opens one of the connections to the peer. If that fails, all messages that are queued for it fail.
 func (p *peer) connect(lane Lane) {
 	cluster := p.m.id.Load().cluster
 	c, err := p.m.dial(p.addr, lane)

@@ -50,7 +50,7 @@ type history struct {
 
 func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
-// lacks reports whether this history does not cover a time at which the node is known to have run. That means that the node was then
+// lacks reports whether the given time, at which the node is known to have run, is missing from this history. If so, the node was then
 // running from another copy of its folder.
 func (h *history) lacks(beat int64) bool {
 	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
@@ -59,7 +59,7 @@ func (h *history) lacks(beat int64) bool {
 	return beat > h.Beat || slices.ContainsFunc(h.Gaps, func(g span) bool { return g.has(beat) })
 }
 
-// gapBefore returns the last gap that ended at or before the given beat, or nil.
+// gapBefore returns the last period in which the node did not run that ended at or before the given time, or nil.
 func (h *history) gapBefore(beat int64) *span {
 	for i, g := range slices.Backward(h.Gaps) {
 		if g.To <= beat {
@@ -82,7 +82,7 @@ type lifeRecord struct {
 	// rows back. Relearn stays set until the node has copied the metadata log from its peers.
 	Lost    bool `json:"lost,omitempty"`
 	Relearn bool `json:"relearn,omitempty"`
-	// Silent is the time at which the node stopped taking part in Raft in order to relearn the log. It survives restarts.
+	// Silent is the time at which the node stopped taking part in Raft in order to copy the log from its peers. It survives restarts.
 	Silent int64 `json:"silent,omitempty"`
 	// Unwitnessed is set while this node is the only voter and no member has answered it since a start. The node commits entries
 	// meanwhile, so if its folder turns out to be an older copy, the log has forked.

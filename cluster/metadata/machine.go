@@ -138,8 +138,8 @@ type Machine struct {
 
 	life *life
 	roll *roll
-	// view caches the result of the method View, which is the metadata with the addresses at which the nodes were last found. viewed is
-	// the State from which that result was computed. The cache is valid while viewed is still the current State.
+	// view caches the result of the method View: the metadata, with each node at the address where it was last found. The field viewed is
+	// the State from which that result was computed. The cache is valid as long as that State is the current one.
 	view, viewed *State
 	searching    *search // nil unless the node was new at its start
 	// founded is set if this run of the node founded the cluster.

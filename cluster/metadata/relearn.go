@@ -32,7 +32,8 @@ type position struct {
 	Last       uint64 `json:"last"`
 	Applied    uint64 `json:"applied"`
 	Epoch      uint64 `json:"epoch"`
-	// Silent is the time at which the node began to relearn the log, or 0 if it is not relearning.
+	// Silent is the time at which the node stopped taking part in Raft in order to copy the log from its peers. It is 0 if the node is not
+	// doing that.
 	Silent  int64    `json:"silent,omitempty"`
 	Reunion *reunion `json:"reunion,omitempty"`
 	// Log is a raftpb.Message with the state and the entries after it. It is sent if the request has a body.
@@ -67,7 +68,7 @@ func (m *Machine) ownLog() (*raftpb.Message, error) {
 	return &raftpb.Message{Snapshot: snapshot, Entries: m.disk.entriesAfter(m.applied)}, err
 }
 
-// fetched handles a LogFetch request from a node that is relearning the log.
+// fetched handles a LogFetch request from a node that is copying the log from its peers.
 func (m *Machine) fetched(r *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -132,7 +133,8 @@ func (m *Machine) Recouped() error {
 	return m.life.save()
 }
 
-// resume makes this node take part in Raft again, or starts to relearn the log if the node's folder is an older copy.
+// resume makes this node take part in Raft again. If the node's folder is an older copy, resume starts to copy the log from the peers
+// instead.
 func (m *Machine) resume() {
 	switch {
 	case m.roll.opening() || m.relearning || m.broken != nil:
@@ -151,7 +153,8 @@ func (m *Machine) resume() {
 	}
 }
 
-// relearn runs one round of relearning the log: it asks all nodes how far their logs have advanced, and copies the most advanced log.
+// relearn makes one attempt to get the log from the peers: it asks all nodes how far their logs have advanced, and copies the most
+// advanced log.
 func (m *Machine) relearn(round int) {
 	at := m.roll.addresses()
 	var heard []*position
@@ -228,7 +231,7 @@ func (m *Machine) relearnLater(round int) {
 	}
 }
 
-// noteRelearned records on disk that the node has relearned the log. If the write fails, the node stays out of Raft.
+// noteRelearned records on disk that the node has finished copying the log from its peers. If the write fails, the node stays out of Raft.
 func (m *Machine) noteRelearned() error {
 	l, old := m.life, m.life.lifeRecord
 	l.Relearn, l.Silent, l.Unwitnessed = false, 0, false

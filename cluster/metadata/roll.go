@@ -56,8 +56,8 @@ type roll struct {
 	calls   int
 	ticking bool
 	ticks   int
-	// nextMissing and nextWitness are round-robin counters that choose the next missing member to call, and the next member to report a
-	// beat to.
+	// nextMissing and nextWitness are round-robin counters. The first chooses the next missing member to call. The second chooses the next
+	// member to which this node reports that it is running.
 	nextMissing, nextWitness int
 	beatFailed, vouching     bool
 }
@@ -346,8 +346,8 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	})
 }
 
-// follow forgets the address at which a node was found, if a change in the log gives that node a different address. The log's address may
-// be the newer one, and if it is not, the next Discover request finds the node again. Log entries about this node or about its address are
+// follow forgets the address at which a node was found, if a change in the log contradicts that address. The log's address may be the
+// newer one, and if it is not, the next Discover request finds the node again. Log entries about this node or about its address are
 // ignored, because this node knows its own address best.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {

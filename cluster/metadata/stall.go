@@ -71,7 +71,8 @@ func (m *Machine) persistAgain() {
 	m.ready()
 }
 
-// cannotRelearn logs that a node which is relearning the log could not write it to disk. The next round of relearning tries again.
+// cannotRelearn logs that this node could not write to disk the log that it is copying from its peers. The next attempt to copy the log
+// tries again.
 func (m *Machine) cannotRelearn(round int, err error) {
 	if round%complainEvery == 1 {
 		m.opts.Log.Warn("Cannot write the metadata log that this node has relearned", slog.Any("reason", err))

@@ -17,7 +17,7 @@ import (
 // row is called disputed: it stays unchanged in both clusters until the operator chooses which cluster's version to keep.
 
 // disputedAfter is how often the same difference in a list or a counter must be found again before the operator is asked to choose a
-// version. Until then, a slow write may explain the difference. Comparisons that are made while clients' writes are paused do not count.
+// version. Until then, a slow write may explain the difference. While clients' writes are paused, finding the difference once is enough.
 const disputedAfter = 2
 
 var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +
@@ -65,7 +65,8 @@ func forgetChoice(m *metadata.Migration) {
 	m.Keep = ""
 }
 
-// isChosen reports whether the operator has chosen, with --keep, which cluster's version of the disputed rows to keep.
+// isChosen reports whether the operator has chosen, with --keep, which cluster's version to keep of the rows whose lists or counters
+// differ.
 func (s *Service) isChosen() bool { return s.record().Keep != "" }
 
 // stopOverwriting clears the choice --keep helenus, which allows overwriting the origin's lists and counters. It is called when the origin

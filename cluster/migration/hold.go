@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// holdTime is how long one attempt to change the phase may pause the clients' writes. After longestHold, any node resumes the writes,
-	// in case the node that paused them has died.
+	// holdTime is how long the migration may pause the clients' writes at a time. After longestHold, any node resumes the writes, in case
+	// the node that paused them has died.
 	holdTime    = 1500 * time.Millisecond
 	longestHold = 1800 * time.Millisecond
 	// tryTime is how long a step of the operator keeps retrying a change of phase.

@@ -70,8 +70,8 @@ type openKeys struct {
 	limit  int64
 	random func() uint64
 	wake   chan struct{}
-	// draining counts the requests from other nodes that are waiting, while clients' writes are paused, for this node to reconcile all
-	// rows that may differ.
+	// draining counts the running askDrain requests. Each waits, while clients' writes are paused, for this node to reconcile all rows
+	// that may differ.
 	draining atomic.Int32
 
 	// mu guards the fields below, and all fields of each openKey except its scope.

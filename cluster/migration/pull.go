@@ -111,8 +111,8 @@ func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	return row.NoLiveness
 }
 
-// successor returns the origin's cell c, with a timestamp high enough to replace this cluster's existing cell. The existing cell may be
-// nil.
+// successor returns the origin's cell c, ready to replace this cluster's existing cell, which may be nil. If the origin reports no
+// timestamps for the column, successor chooses a timestamp that beats the existing cell.
 func (m *reconciler) successor(col *schema.Column, old *row.Cell, c row.Cell) row.Cell {
 	if m.unstamped[c.Column] && m.originDecides {
 		c.Timestamp = max(c.Timestamp, m.newest(col, &c)+1)

@@ -143,8 +143,8 @@ func (c *Conn) takeSlot() error {
 	select {
 	case c.service.slots <- struct{}{}:
 		return nil
-	// A free slot is tried first on its own. The simulator's links have a period of 0, so the select below could choose the timeout at
-	// random.
+	// First try to take a free place without waiting. The simulator's links have a keep-alive period of 0, so the select below could
+	// choose the timeout at random.
 	default:
 	}
 	select {
@@ -223,7 +223,7 @@ func (c *Conn) file(table, file int, indexes bool) error {
 	})
 }
 
-// end ends a session and releases its files and its slot. Only the first call counts.
+// end ends a session, releases its files, and lets a waiting session send. Only the first call counts.
 func (s *Service) end(x *sending, err error) {
 	s.mu.Lock()
 	first := s.sending[x.id] == x

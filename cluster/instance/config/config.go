@@ -44,8 +44,8 @@ type Config struct {
 	ReplaceAddress          string // address of a dead node to replace
 	StableName              string
 	StayInDefaultRack       bool
-	// AuthReplicas makes the replication factor of system_auth equal to the number of nodes, but at most AuthReplicas. With 0 the
-	// replication factor is left alone.
+	// AuthReplicas is an upper limit for the replication factor of system_auth. Up to this limit, the node keeps that factor equal to the
+	// number of nodes. With 0 the factor is left alone.
 	AuthReplicas             int
 	PhiConvictThreshold      float64
 	Internode                Internode

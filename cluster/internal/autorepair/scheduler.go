@@ -91,9 +91,9 @@ const (
 	handoverTime = 5 * time.Minute
 	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
 	lookEvery, leastLook = time.Minute, time.Second
-	// Repairs with an interval below shortInterval may never keep up with their schedule. So after each such repair, the scheduler starts
-	// no other such repair for shortRest times the time that it took. These repairs then cannot use up the node's time, or delay the
-	// repairs with longer intervals.
+	// Repairs with an interval below shortInterval may never keep up with their schedule. So after each such repair, the scheduler waits
+	// before it starts another one. The wait is the duration of the last repair multiplied by shortRest. These repairs then cannot use up
+	// the node's time, or delay the repairs with longer intervals.
 	shortInterval, shortRest = time.Hour, 4
 )
 

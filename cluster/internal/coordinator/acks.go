@@ -43,7 +43,7 @@ type quota struct {
 	need int
 	// open counts the contacted replicas that have neither answered nor failed.
 	open int
-	// If limited is set, only answers from the nodes that the field among lists are counted.
+	// If limited is set, only the answers of certain nodes count. Those nodes are listed in quota.among.
 	limited bool
 	among   []*ring.Node
 }

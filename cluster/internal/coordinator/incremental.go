@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// fewGroups decides how an incremental repair checks a difference. If at most this many groups of rows differ, it compares only the
-// affected partitions in full. Otherwise it compares all data of the current part of the range.
+// fewGroups decides how an incremental repair checks a difference. If only a few groups of rows differ, up to about this many, the repair
+// compares just the affected partitions in full. Otherwise it compares all data of the current part of the range.
 const fewGroups = 32
 
 // recheck handles a part of a range in which the replicas' repaired or unrepaired data differ. That alone proves nothing: one replica can

@@ -104,9 +104,9 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	}
 }
 
-// joinPartition merges one partition from several replies into p. The partition is the next one in the reply that the parameter first
-// points to. If the replies have different versions of it, joinPartition records a read repair for each stale replica. In a search by
-// filters or an index, it sets p.Doubted instead, so that the partition is read again.
+// joinPartition merges one partition from several replies into p. It takes the next partition of one reply, and looks for the same
+// partition in the other replies. If the replies have different versions of it, joinPartition records a read repair for each stale
+// replica. In a search by filters or an index, it sets p.Doubted instead, so that the partition is read again.
 func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
 	encoded := first.cursor.Take(p)
 	if err := first.cursor.Err(); err != nil {

@@ -190,7 +190,7 @@ type repair struct {
 	sums []uint64
 }
 
-// next repairs as many rows at the start of the remaining range as are compared at a time. It returns true if more of the range may be
+// next repairs the first rows of the remaining range, as many as fit into one comparison. It returns true if more of the range may be
 // left.
 func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
@@ -203,7 +203,8 @@ func (r *repair) next() (more bool, err error) {
 		}
 	}
 	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
-	last := false // the piece's range is the last one
+	// last is set if the range being compared reaches the end of the repair's range.
+	last := false
 	if r.within != nil {
 		rd.Keys = [][]byte{r.within.Key}
 		if r.within.Clustering != nil {
@@ -304,9 +305,9 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns a copy of rd that stops where the given outline ends. If that position lies inside a partition, the copy stops before the
-// partition, and the outline is changed accordingly. The exception is an rd that begins with this partition: the copy then reads the
-// partition's rows up to the position.
+// until returns a copy of rd that stops where a replica's answer has ended, as the outline of that answer says. If the answer ends inside
+// a partition, the copy stops before the partition, and the outline is changed accordingly. But if rd begins with that partition, the copy
+// reads the partition's rows up to the end of the answer.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -465,7 +466,8 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 	if lane == nil {
 		lane = func(n *ring.Node) string { return string(n.ID[:]) }
 	}
-	waiting := map[string][]int{} // the nodes queued in each lane
+	// waiting holds the nodes that have not been asked yet, by the name that Repair.Lane gives them.
+	waiting := map[string][]int{}
 	self := -1
 	enter := func(i int) {
 		l := lane(nodes[i])

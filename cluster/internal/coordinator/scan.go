@@ -324,7 +324,7 @@ type scanRows struct {
 	last    [][]byte // the clustering of the last row
 	// end is a copy of answer.Partition.End, from the block of rows that is being read.
 	end [][]byte
-	// paid is the memory that is charged for the latest further block of this partition's rows.
+	// paid is the memory that is charged for the last block of this partition's rows that scanRows.more has fetched.
 	paid ram.Tab
 	err  error
 }

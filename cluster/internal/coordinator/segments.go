@@ -21,7 +21,7 @@ type segment struct {
 	sources []*ring.Node
 }
 
-// witness is a replica together with the checksums that it has sent for one range of a survey.
+// witness is a replica, together with the checksums that it has sent for one range in its answer to a Survey request.
 type witness struct {
 	node *ring.Node
 	profile

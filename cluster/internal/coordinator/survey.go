@@ -32,19 +32,19 @@ type survey struct {
 	// replica stops at the next partition boundary for which it reports a checksum.
 	weight int64
 	time   time.Duration
-	// reads are the ranges to survey. Only the fields Table, Range, Now and Since of each read are used.
+	// reads are the ranges whose checksums are requested. Only the fields Table, Range, Now and Since of each read are used.
 	reads []*request.Read
 }
 
 // profile is a replica's answer for one range of a Survey request: the checksums of the range up to several partition boundaries.
 type profile struct {
-	// marks are in token order. If the replica has reached the end of the range, the last mark has no key. marks is empty if the replica
-	// could not read the range.
+	// marks are the checksums up to each of several partition boundaries, in token order. If the replica has reached the end of the range,
+	// the last entry has no key. The list is empty if the replica could not read the range.
 	marks []mark
 }
 
-// mark is a point at which a survey cuts a range. It lies at the end of the partition with the given key. Its numbers are totals from the
-// start of the range.
+// mark is a partition boundary for which a replica reports a checksum. It lies at the end of the partition with the given key. Its numbers
+// are totals from the start of the range.
 type mark struct {
 	key []byte
 	// sum is the checksum of the data, which is the sum of their answer.Element hashes.
@@ -64,7 +64,8 @@ const (
 	// Each checksum comes with a partition key. Each byte of such a key counts as keyCost bytes of data, so that long keys cannot make the
 	// reply too large.
 	maxSurveyWeight, keyCost = 256 << 20, 64
-	// leastRest is the shortest pause that a survey takes. Shorter pauses are added up until they reach it.
+	// leastRest is the shortest pause that a replica takes while it computes checksums. Shorter pauses are added up until they reach this
+	// length.
 	leastRest = 2 * time.Millisecond
 )
 
@@ -90,7 +91,7 @@ func (s *survey) append(dst []byte) []byte {
 	return dst
 }
 
-// Survey answers a Survey request. now is a monotonic clock.
+// Survey answers a Survey request, which asks for the checksums of many ranges. The last parameter reads a monotonic clock.
 func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table, now func() time.Time) ([]byte, error) {
 	in := row.Reader{B: body}
 	only := in.Byte()
@@ -168,7 +169,7 @@ func decodeProfiles(b []byte, reads int) (out []profile, took time.Duration, err
 	return out, took, nil
 }
 
-// surveyor is the progress of a survey on a replica.
+// surveyor holds a replica's progress while it computes the checksums for one Survey request.
 type surveyor struct {
 	*survey
 	replica Replica

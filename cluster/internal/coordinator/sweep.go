@@ -54,10 +54,10 @@ type Part struct {
 const (
 	// The number of ranges in one Survey request has a limit that adapts. That limit stays between leastStretches and maxStretches.
 	maxStretches, leastStretches = 4096, 64
-	// surveyRows is how many live rows a survey reads at a time. gentleRows replaces it in a sweep with Rest, to keep the latency of
-	// clients low.
+	// surveyRows is how many live rows a replica reads at a time while it computes checksums. If Sweep.Rest is set, gentleRows is used
+	// instead, to keep the latency of clients low.
 	surveyRows, gentleRows = 1000, 200
-	// surveyTries is how often a survey is sent to replicas that are silent.
+	// surveyTries is how many times a request for checksums is sent to replicas that do not answer.
 	surveyTries = 2
 )
 
@@ -120,7 +120,7 @@ type surveyGroup struct {
 	// of ranges.
 	weight    int64
 	stretches int
-	// noSurveys is set if one of the nodes runs an older version that does not know surveys.
+	// noSurveys is set if one of the nodes runs an older version that does not know the Survey request.
 	noSurveys bool
 }
 
@@ -312,7 +312,7 @@ func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	return true
 }
 
-// ask sends a survey to the nodes.
+// ask sends a request for checksums to the group's nodes.
 func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]profile, error) {
 	c, nodes, profiles := g.c, g.nodes, make([][]profile, len(g.nodes))
 	m := messaging.Message{Verb: messaging.Survey, Body: q.append(nil), Timeout: c.timeouts.Load().Range, Epoch: epoch}

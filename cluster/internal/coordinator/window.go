@@ -17,7 +17,7 @@ type window struct {
 	threads int
 	// most is the upper bound of size, in bytes. If it is 0, all nodes count as near.
 	most int64
-	// own is a semaphore that limits how many of the sweep's surveys the local replica works on at once.
+	// own is a semaphore that limits how many requests for checksums the local replica works on at once.
 	own chan struct{}
 
 	mu      sync.Mutex    // guards the rest
@@ -26,7 +26,7 @@ type window struct {
 	size, used int64
 	// jobs counts the running jobs, and groups counts the groups of replicas that are being surveyed.
 	jobs, groups int
-	// surveyed counts, for each other node, how many of the groups of replicas whose checksums are being compared include that node.
+	// surveyed counts, for each other node, the groups of replicas that include the node and are comparing their checksums now.
 	surveyed map[schema.UUID]int
 	trips    map[schema.UUID]time.Duration // the shortest round trip to each node
 	// longest is the largest value in trips.

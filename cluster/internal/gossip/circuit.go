@@ -17,8 +17,8 @@ const (
 	// this node.
 	minRetry = 500 * time.Millisecond
 	maxRetry = 5 * time.Second
-	// stall is the delay of a periodic check from which this node assumes that its own process was paused. That time does not count as
-	// silence of the peers.
+	// If a periodic check of the peers is late by more than the constant stall, this node's own process was paused. That time does not
+	// count as silence of the peers.
 	stall = time.Second
 	// maxEchoes bounds concurrent echoes, so that they do not swamp a node in a large cluster.
 	maxEchoes = 32

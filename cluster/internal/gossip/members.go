@@ -109,7 +109,7 @@ func (m *members) found(peer netip.AddrPort) {
 	}
 }
 
-// run makes memberlist join each peer that the method found has queued.
+// run takes the reachable peers from the queue, and adds each one to the memberlist unless it is already listed.
 func (m *members) run() {
 	defer close(m.over)
 	for {

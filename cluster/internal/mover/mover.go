@@ -254,8 +254,8 @@ func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	return m.drained(s, x.Epoch)
 }
 
-// fenced reports whether so many old replicas refuse reads with an outdated epoch that such a read cannot reach its consistency level with
-// the remaining old replicas. Only then may writes stop going to the old replicas.
+// fenced reports whether enough old replicas refuse reads with an outdated epoch. The remaining old replicas must be too few to form a
+// quorum for such a read. Only then may writes stop going to the old replicas.
 func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	quorum := func(nodes []*ring.Node) bool {
 		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2

@@ -67,7 +67,7 @@ type Filler struct {
 // NewFiller returns a Filler. Call Run.
 func NewFiller(o Options) *Filler { return &Filler{opts: o, idle: make(chan struct{})} }
 
-// Run fetches the lost rows of each gap that appears, until ctx ends.
+// Run fetches rows from other replicas whenever this node is found to have lost some, until ctx ends.
 func (f *Filler) Run(ctx context.Context) {
 	g := f.opts.Gaps
 	pause := backoff.Pause{First: 50 * time.Millisecond, Most: time.Second}
@@ -196,7 +196,7 @@ func (f *Filler) spell(ctx context.Context) error {
 	})
 }
 
-// filling holds the state of one attempt to fetch the lost rows of one gap.
+// filling holds the state of one attempt to fetch the rows that one table has lost.
 type filling struct {
 	*Options
 	others Others

@@ -82,7 +82,7 @@ type Gaps struct {
 	ids int
 }
 
-// Open loads the list of gaps from a node's folder. If dir is "", the list is kept only in memory.
+// Open loads the list of ranges with lost rows from a node's folder. If dir is "", the list is kept only in memory.
 func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	g := &Gaps{fs: fsys, dir: dir, by: by, news: make(chan struct{}, 1)}
 	if dir == "" {
@@ -107,7 +107,7 @@ func Open(fsys vfs.FS, dir string, by token.Partitioner) (*Gaps, error) {
 	return g, nil
 }
 
-// Lose records gaps. Call it before the rows are removed, or before the node serves requests without them.
+// Lose records that rows are missing in some ranges. Call it before the rows are removed, or before the node serves requests without them.
 func (g *Gaps) Lose(gaps ...Gap) error {
 	return g.change(func(r *record) { r.Gaps = append(r.Gaps, gaps...) })
 }
@@ -271,7 +271,8 @@ func (g *Gaps) store(r *record) error {
 	if err := vfs.ReplaceFile(g.fs, name, vfs.Seal(b)); err != nil {
 		return err
 	}
-	// An error is ignored, because the gaps are already saved. A full disk must not block the change just for the marker file.
+	// An error is ignored, because the list of ranges with lost rows is already saved. A full disk must not block the change just because
+	// the marker file cannot be created.
 	if f, err := g.fs.Create(mark); err == nil {
 		_ = f.Close()
 	}

@@ -135,7 +135,7 @@ func (l *List) findLocked(kind Kind, table schema.UUID, key []byte) int {
 	return slices.IndexFunc(l.entries, func(e entry) bool { return e.Kind == kind && e.table == table && e.key == string(key) })
 }
 
-// expireLocked drops the writes whose last failure is longer ago than the constant kept, and returns the current time.
+// expireLocked drops the writes that have not failed again for a while (see the constant kept), and returns the current time.
 func (l *List) expireLocked() time.Time {
 	now := l.now()
 	l.entries = slices.DeleteFunc(l.entries, func(e entry) bool { return now.Sub(e.failed).Abs() > kept })

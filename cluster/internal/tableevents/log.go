@@ -49,8 +49,8 @@ type Log struct {
 	elsewhere sync.Map
 }
 
-// A table drop is remembered for dropKept, which is the default of gc_grace_seconds. A wrong clock may jump further than that, so the
-// newest drops, dropsKept of them, are remembered at any age.
+// A table drop is remembered for dropKept, which is the default of gc_grace_seconds. A wrong clock may jump that far, so a number of the
+// newest drops (dropsKept) is remembered at any age.
 const (
 	dropKept  = 10 * 24 * time.Hour
 	dropsKept = 1000

@@ -84,7 +84,8 @@ func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 }
 
 // NoteCaughtUp records that a table and its views were emptied to make up for a missed truncation or drop, as returned by MissedTruncation
-// and MissedDrop. Hints and batches that earlier runs have stored for these tables become void, and those from this run stay valid.
+// and MissedDrop. Writes that earlier runs have stored for these tables, such as hints and batches, become void. Writes that this run has
+// stored stay valid.
 func (g *Log) NoteCaughtUp(tables []schema.UUID, truncated *Moment, dropped *Drop) (err error) {
 	if truncated != nil {
 		err = errors.Join(g.Note(Truncated, g.started, tables...), g.NoteMoment(TruncationBegun, *truncated, tables[0]))

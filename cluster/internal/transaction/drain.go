@@ -104,7 +104,7 @@ func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) 
 	}
 }
 
-// ErrLapsed is returned by Release if some node has resumed the writes that Voter.Hold had paused before Release was called.
+// ErrLapsed is returned by Release if the pause of writes that Voter.Hold began has ended too early on some node.
 var ErrLapsed = errors.New("transactions went on too early, because the time was over or a node has restarted")
 
 // Release resumes the writes that Hold has paused under the given id.

@@ -27,9 +27,9 @@ type intents struct {
 // transaction.
 type withIntent struct {
 	partition
-	// ballot is the time of the ballot under which the intent was accepted.
+	// ballot is the time of the ballot under which the voter has accepted the transaction.
 	ballot int64
-	// partitions lists all partitions of the intent's transaction, and since is when this voter first listed the intent.
+	// partitions lists all partitions of the transaction. The field since is when this voter first listed the transaction as unfinished.
 	partitions []partition
 	since      time.Time
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// proposal is the transaction that a run has proposed for its own request.
+// proposal is the transaction that a coordinator has proposed for its own client's request.
 type proposal struct {
 	intent *intent
 	// replicaSets hold the writes for each partition.
@@ -71,7 +71,7 @@ func (x *run) finish(m *intent, replicaSets []replicaSet) {
 	x.succeed()
 }
 
-// succeed ends a run whose transaction is committed.
+// succeed ends a request whose transaction is committed.
 func (x *run) succeed() {
 	if !x.applied && exceedsMajority(x.level, x.proposed.replicaSets) {
 		x.end(notApplied(x.level))

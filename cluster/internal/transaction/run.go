@@ -31,7 +31,7 @@ type run struct {
 	wanted     []*request.Read
 	partitions []partition
 	level      cql.Consistency
-	// done gets the result of the run. It is nil once the run has ended.
+	// done gets the result of the request. It is nil once the request has ended.
 	done func(error)
 
 	progress
@@ -43,13 +43,13 @@ type progress struct {
 	// owner identifies the request when it waits for its turn at the voters. ballot is the request's current ballot, and is zero before
 	// the first prepare.
 	owner, ballot paxos.Ballot
-	// seen is the highest ballot time that the run knows of. Its next ballot must be above that.
+	// seen is the highest ballot time that the request knows of. Its next ballot must be above that time.
 	seen int64
 	// now is the time, in Unix seconds, by which the request asks the voters to judge TTLs in its partitions. It never goes back.
 	now int64
 	// reads are the request's reads as the voters get them: without filters, and with TTLs judged by the time in the field now.
 	reads []*request.Read
-	// epoch is the epoch of the metadata from which the run took the replica sets of its current ballot.
+	// epoch is the epoch of the metadata from which the replicas for the current ballot were taken.
 	epoch uint64
 	// proposed is the run's own transaction, for as long as some voter may have accepted it. While it is set, the run must learn the fate
 	// of that transaction before it decides again. committed says that a majority in each partition has accepted it.
@@ -57,16 +57,16 @@ type progress struct {
 	committed bool
 	// applied says that enough replicas have applied the writes to meet the request's consistency level.
 	applied bool
-	// overdue says that the request's time-out has passed, so the run begins no new attempt.
+	// overdue says that the request's timeout has passed, so no new attempt may begin.
 	overdue bool
-	// reason says why the run has last waited.
+	// reason says why the request last had to wait.
 	reason error
 	pauses backoff.Pause
 	// seat is the request's place in this node's queues for busy partitions, or nil. A request that had to wait in those queues does not
 	// time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
-	// queued lists the voters at which the run may hold a turn, or wait for one.
+	// queued lists the voters at which the request may have its turn in a partition, or may be waiting for it.
 	queued []*ring.Node
 	// flying is the count of running writes that a TRUNCATE waits for. The request is included in that count during a ballot. The field is
 	// nil between ballots.
@@ -96,7 +96,7 @@ func (x *run) drawTicket() {
 	x.seen = max(x.voter.timestamp()-1, x.voter.horizon.Load().Bar)
 }
 
-// post runs f after the run's earlier events, unless the run has ended by then.
+// post runs f after all functions that were posted earlier for this request, unless the request has ended by then.
 func (x *run) post(f func()) {
 	e := &x.events
 	e.mu.Lock()
@@ -141,7 +141,8 @@ func (x *run) start() {
 	})
 }
 
-// timeOut is called when the request's time is over. A run that has proposed its transaction gets more time, to learn the result.
+// timeOut is called when the request's time is over. If its transaction has already been proposed, the request gets more time, to learn
+// the result.
 func (x *run) timeOut() {
 	if x.overdue = true; x.proposed == nil {
 		x.giveUp()
@@ -150,7 +151,8 @@ func (x *run) timeOut() {
 	x.stop = x.after(x.c.Timeouts().Write, x.giveUp)
 }
 
-// resume goes on under a new ballot. If the run has proposed its transaction, it must recover that one first.
+// resume continues the request under a new ballot. If the request has already proposed its transaction, it first finds out whether that
+// transaction was committed.
 func (x *run) resume() {
 	switch {
 	case x.proposed != nil:
@@ -203,14 +205,14 @@ func (x *run) land() {
 	}
 }
 
-// pause resumes the run after a short wait, because the reason needs time to go away.
+// pause resumes the request after a short wait, because the cause of the failure needs time to go away.
 func (x *run) pause(reason error) {
 	x.reason = reason
 	x.leave()
 	x.after(x.pauses.Next(), x.resume)
 }
 
-// locate begins a ballot, and returns the replica sets of some partitions. While one of their tables is being truncated, it pauses the run
+// locate begins a ballot, and returns the replicas of some partitions. While one of their tables is being truncated, it pauses the request
 // and returns false.
 func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 	x.land()

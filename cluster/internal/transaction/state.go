@@ -50,15 +50,16 @@ type state struct {
 	intentSince, checkedAt int64
 }
 
-// maxRescued bounds state.rescued.
+// maxRescued limits the length of state.rescued, the list of transactions that were committed by a recovery.
 const maxRescued = 32
 
 // allows reports whether no promise rules out a ballot.
 func (s *state) allows(b paxos.Ballot) bool { return b == s.promised || b.Time > s.promised.Time }
 
-// accept stores an intent, or nil, under a ballot that the state allows. It reports whether the state has changed.
+// accept stores a proposed transaction, or nil for an empty proposal, under a ballot that no promise rules out. It reports whether the
+// state has changed.
 func (s *state) accept(b paxos.Ballot, m *intent) bool {
-	// This is a repeated message. The transaction may be over by now, so its intent must not be stored again.
+	// This is a repeated message. The transaction may be over by now, so it must not be stored again.
 	if s.accepted == b {
 		return false
 	}

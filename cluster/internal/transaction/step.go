@@ -10,7 +10,7 @@ type step struct {
 	// owner identifies the request through all its ballots. Its time says how old the request is (see the type tickets), and voters serve
 	// the older request first.
 	owner paxos.Ballot
-	// ballot is zero in a read without a ballot, and in a finish step that only gives up the request's turns at the voter.
+	// ballot is zero in a read that needs no promise, and in a finish step that only gives up the request's turns at the voter.
 	ballot paxos.Ballot
 	// intent is the transaction that an accept or a commit is about. Its writes are carried separately, in the field parts. An accept with
 	// a nil intent is an empty proposal.

@@ -54,7 +54,7 @@ func newStore(o *Options) *store {
 	s.timeCell = s.table.ByName["most_recent_commit"].ID // earlier versions ignore it in these rows
 	s.horizon.Store(&horizon{})
 	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
-		// An error means that the row is damaged. The node then fetches the Paxos state of the other nodes, and takes over their horizon
+		// If the row that stores the horizon is damaged, the node fetches the Paxos state of the other nodes, and takes over their horizon
 		// with it (see Meet).
 		if h, err := s.read(horizonPartition); err == nil {
 			s.horizon.Store(&horizon{Bar: h.promised.Time, Over: h.accepted.Time})
@@ -208,7 +208,8 @@ func (s *store) saveSynced(entries []entry, ms []request.Mutation) error {
 	return s.Engine.Sync()
 }
 
-// raise raises the horizon. The new horizon takes effect only after it is synced.
+// raise advances the times up to which the voter refuses ballots and may forget Paxos state (its horizon). The new times take effect only
+// after they are synced to disk.
 func (s *store) raise(to horizon) error {
 	s.raising.Lock()
 	defer s.raising.Unlock()
@@ -229,7 +230,7 @@ func (s *store) raise(to horizon) error {
 }
 
 // Obsolete reports to a compaction whether a row of system.paxos holds the Paxos state of transactions, and whether the row may be
-// dropped. It may be dropped if the state that a voter assumes for a missing row, from its horizon, implies everything in the row.
+// dropped. The row may be dropped if everything in it is older than the horizon, the time up to which all transactions are over.
 func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	c := s.cellOf(x)
 	if c == nil {

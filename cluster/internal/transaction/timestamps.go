@@ -122,8 +122,9 @@ var errFarFuture = cql.Invalidf("A partition has data with a timestamp after the
 // of each partition again.
 func (v *Voter) Distrust() { v.distrusted.Store(v.Count()) }
 
-// check returns the greatest timestamp in a partition, which the next ballot must exceed, because rows that were not written by
-// transactions may have any timestamp. It returns 0 if the partition was already checked since such rows last arrived.
+// check returns a timestamp that the next ballot in a partition must exceed, because rows that were not written by transactions may have
+// any timestamp. It returns 0 if the partition was already checked since such rows last arrived, or if the promised ballot is above all
+// timestamps of the table.
 func (v *Voter) check(e *entry) (newest int64, err error) {
 	t := v.Table(e.table)
 	if t == nil || e.checkedAt > v.distrusted.Load() && e.checkedAt/1000 > v.TruncatedAt(e.table) && t.TakesTransactions() {

@@ -37,7 +37,8 @@ type turns struct {
 	ticking     bool      // a timer will call grant
 }
 
-// holder is a request that has the turn in some partitions, so that other prepares wait there until its lease ends.
+// holder is a request whose turn it is in some partitions. The prepares of other requests wait in those partitions, at most until the
+// holder's lease ends.
 type holder struct {
 	owner      paxos.Ballot
 	partitions []partition

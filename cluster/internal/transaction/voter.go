@@ -277,7 +277,7 @@ func (v *Voter) accept(s *step, partitions []partition) (*reply, error) {
 		if e := &entries[i]; e.accept(s.ballot, m) {
 			e.intentSince, changed = v.Count(), true
 		}
-		// Only the reply to a prepare needs to carry the intent.
+		// Only the reply to a prepare needs to carry the accepted transaction.
 		r.votes[i].intent = nil
 	}
 	if changed && s.intent != nil {
