@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// prepareAbsent plans statements about triggers. A node has none, so they get Cassandra's error for a missing object.
+// prepareAbsent plans statements about triggers. Helenus has no triggers, so these statements get Cassandra's error for a missing object.
 func (s *scope) prepareAbsent(st *ast.Other) (*Plan, error) {
 	w := &wordReader{text: st.Text}
 	if w.skip("create", "trigger") {

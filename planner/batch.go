@@ -11,8 +11,9 @@ import (
 
 // BatchPlan is the body of a BATCH statement.
 type BatchPlan struct {
-	Kind       cql.BatchKind
-	Timestamp  Term // of the whole batch, microseconds, else nil
+	Kind cql.BatchKind
+	// Timestamp is the USING TIMESTAMP of the whole batch, in microseconds, or nil.
+	Timestamp  Term
 	Statements []*ModificationPlan
 	// Slots is set if the statements were planned separately, so that each numbers its literals from 0. Slots[i] is then the position of
 	// the first literal of statement i among the literals of the whole batch. Otherwise Slots is nil.

@@ -19,7 +19,7 @@ type valueTest func(v []byte, env *Env) error
 
 const violated = "Column value does not satisfy value constraint for column '%s'"
 
-// Test returns an error if c may not get the value v, which is nil for null.
+// Test returns an error if the value v violates a constraint of column c. A nil v means null.
 func (all Constraints) Test(c *schema.Column, v []byte, env *Env) error {
 	tests := all[c.ID]
 	switch {
@@ -92,7 +92,8 @@ func testOf(c *schema.Column, x schema.Check) valueTest {
 			}
 			return nil
 		}
-		n, should := len(v), "should be should be" // as Cassandra says it
+		// The doubled words are in Cassandra's message too.
+		n, should := len(v), "should be should be"
 		if x.Rule == schema.RuleLength {
 			if should = "should be"; c.Type.IsString() {
 				n = function.Length(v)

@@ -60,7 +60,8 @@ func (c *schemaGuard) use(r guardrail.Rule, used bool) {
 	}
 }
 
-// before makes the checks that need only the statement. It returns the statement without ignored properties.
+// before checks the guardrails that can be checked before the schema change is computed. It returns the statement without the properties
+// that the guardrails ignore.
 func (c *schemaGuard) before(st ast.Statement) ast.Statement {
 	switch st := st.(type) {
 	case *ast.CreateKeyspace:
@@ -114,7 +115,7 @@ func (c *schemaGuard) before(st ast.Statement) ast.Statement {
 	return st
 }
 
-// after checks the change that a statement would make.
+// after checks the guardrails that depend on the computed schema change.
 func (c *schemaGuard) after(st ast.Statement, change schema.Change) {
 	switch change := change.(type) {
 	case *schema.PutKeyspace:

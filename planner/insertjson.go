@@ -49,7 +49,8 @@ func (s *scope) insertJSON(m *ModificationPlan, st *ast.Insert) error {
 		clustering: make([]*restriction, len(m.Table.Clustering)),
 	}
 	for i, c := range m.JSON.Columns {
-		if m.Table.Compact == schema.StaticCompact && c.Kind == schema.Clustering { // as in Cassandra, which cannot do it either
+		// Like Cassandra, refuse INSERT JSON on a static compact table, whose clustering column is hidden.
+		if m.Table.Compact == schema.StaticCompact && c.Kind == schema.Clustering {
 			_, err := s.column(c.Name)
 			return err
 		}

@@ -113,7 +113,7 @@ func (m *Masks) Apply(c *schema.Column, v []byte, env *Env) ([]byte, error) {
 	return env.call(x.fn, append([][]byte{v}, x.args...))
 }
 
-// maskSelector returns a value that was read, as the client may see it.
+// maskSelector returns the value of a masked column as the client may see it: masked, unless the client has UNMASK.
 type maskSelector struct {
 	index  int
 	column *schema.Column

@@ -217,7 +217,8 @@ func (s *scope) subtraction(a *ast.Assignment, c *schema.Column, conditional boo
 	recv := specOf(c)
 	recv.Type = types.SetOf(c.Type.Elems[0], false)
 	v, err := s.term(a.Value, recv)
-	if _, hint := a.Value.(*ast.TypeHint); hint || err != nil { // Cassandra never considers the type of a hint as equal to its own
+	// A value with a type hint is refused, because Cassandra never finds the hinted type equal to the expected one.
+	if _, hint := a.Value.(*ast.TypeHint); hint || err != nil {
 		err = cql.Invalidf("Value for a map substraction has to be a set, but was: '%s'", termText(a.Value))
 	}
 	return Operation{Kind: OpDiscard, Column: c, Value: v}, err

@@ -114,7 +114,7 @@ func (n *Nearest) Query(env *Env) ([]byte, error) {
 // errNoDirection is the error for vectors without a direction, when writing or querying with cosine similarity.
 var errNoDirection = cql.Invalidf("Zero and near-zero vectors cannot be indexed or queried with cosine similarity")
 
-// directed is a vector being written to a column whose index uses cosine similarity.
+// directed wraps a vector that is written to a column whose index uses cosine similarity. It rejects a vector without a direction.
 type directed struct{ Term }
 
 // Eval implements Term.
@@ -126,7 +126,7 @@ func (d directed) Eval(env *Env) (v []byte, unset bool, err error) {
 	return v, unset, err
 }
 
-// direct makes m validate the vectors that it writes, as the table's indexes require.
+// direct makes m reject vectors without a direction in the columns whose index uses cosine similarity.
 func (m *ModificationPlan) direct() {
 	for _, list := range [][]Operation{m.Static, m.Regular} {
 		for i := range list {

@@ -146,13 +146,13 @@ type scope struct {
 	names    []string      // names of the markers as written
 	markers  []Spec        // set by bind
 	targets  []string      // names of the columns that markers belong to, even if a marker has its own name
-	// resolved caches the functions of calls.
+	// resolved caches which function each call refers to.
 	resolved map[resolutionKey]resolution
 	// called lists the user functions that the statement calls.
 	called  []*schema.Function
 	masks   *Masks
 	timeout Term
-	// transaction is nil unless the statement is one.
+	// transaction is nil unless the statement is BEGIN TRANSACTION.
 	transaction *transactionScope
 	// shapeSafe becomes false if the plan depends on the text of a literal.
 	shapeSafe bool

@@ -22,8 +22,9 @@ type Source struct {
 type Reference struct {
 	Source
 	// Masks holds the column masks of the table that the LET reads. It may be nil.
-	Masks  *Masks
-	index  int // in Env.Referenced
+	Masks *Masks
+	// index is the position of the value in Env.Referenced.
+	index  int
 	access Access
 	key    Term
 	field  int

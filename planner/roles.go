@@ -95,7 +95,8 @@ func (s *scope) functionResource(r *ast.Resource) (auth.Resource, error) {
 	}
 	args, err := schema.ResolveTypes(s.snap, ks, typeRefs(r.Args))
 	if f := s.existing(ks, r.Name.Name, r.Args...); f != nil {
-		args = f.Args // the statement may have frozen them
+		// Use the function's own argument types, because the statement may spell them as frozen.
+		args = f.Args
 	}
 	return auth.Function(ks, r.Name.Name, args), err
 }

@@ -109,7 +109,8 @@ func literalMatch(e *ast.Literal, t *types.Type) types.Assignability {
 	switch {
 	case !literalFits(e, t):
 		return types.NotAssignable
-	case e.Kind != ast.NullLiteral && t.Kind != types.Float && t.Kind == preferredType(e).Kind: // no constant is a float on its own
+	// A float is never an exact match, because no constant has the type float by itself.
+	case e.Kind != ast.NullLiteral && t.Kind != types.Float && t.Kind == preferredType(e).Kind:
 		return types.ExactMatch
 	}
 	return types.WeaklyAssignable

@@ -40,7 +40,7 @@ func (t *collectionTerm) Eval(env *Env) ([]byte, bool, error) {
 	return v, false, err
 }
 
-// join returns the collection with its elements in the order of the text.
+// join evaluates the elements and encodes them as a collection, in the order in which the statement has them.
 func (t *collectionTerm) join(env *Env) ([]byte, error) {
 	elems := make([][]byte, len(t.items))
 	for i, item := range t.items {

@@ -31,7 +31,7 @@ func (p *Plan) CheckInBatch() error {
 	return nil
 }
 
-// TimeoutOf evaluates USING TIMEOUT. It returns 0 without one, and for an unset marker.
+// TimeoutOf evaluates USING TIMEOUT. It returns 0 if the statement has no such clause, or if its bind marker is unset.
 func (p *Plan) TimeoutOf(env *Env) (time.Duration, error) {
 	if p.Timeout == nil {
 		return 0, nil

@@ -152,7 +152,7 @@ func (s *scope) lets(st *ast.Transaction) error {
 	return nil
 }
 
-// returned plans the SELECT that makes the result.
+// returned plans the SELECT that produces the transaction's result.
 func (s *scope) returned(st *ast.Transaction) error {
 	t := s.transaction
 	for _, e := range st.Returns {

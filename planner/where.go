@@ -325,7 +325,7 @@ type filterTerm struct {
 	component  int    // component of a tuple given as a single value; -1 for none
 	strict     bool   // a null in a list is an error
 	refusal    string // error if a filter is not possible
-	// analyzed is set if texts are compared by the terms of an index.
+	// analyzed is the index whose analyzer turns texts into terms before they are compared, or nil.
 	analyzed *schema.Index
 	// like lists the indexes that may serve a LIKE restriction. The pattern decides which of them is used.
 	like []*schema.Index

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// opposites maps each negation to what it negates.
+// opposites maps each negated operator, such as NOT IN, to its positive form.
 var opposites = map[ast.Operator]ast.Operator{ast.NEQ: ast.EQ, ast.NotIN: ast.IN, ast.NotContains: ast.Contains, ast.NotContainsKey: ast.ContainsKey}
 
 var negations = map[request.Op]request.Op{

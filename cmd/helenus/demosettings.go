@@ -22,8 +22,7 @@ var chosenByDemo = strings.Fields(`rpc_address rpc_interface broadcast_rpc_addre
 // demoSettings holds the values of the HELENUS_ environment variables that apply to a demo. The keys are the names of the settings.
 type demoSettings map[string]string
 
-// readDemoSettings reads the HELENUS_ environment variables. It prints which of them apply to the demo, and warns about each one that has
-// no effect.
+// readDemoSettings returns the HELENUS_ environment variables that apply to a demo, and prints a warning for each one that has no effect.
 func readDemoSettings(out io.Writer) (demoSettings, error) {
 	all, err := environment(new(pflag.FlagSet))
 	if err != nil {

@@ -33,7 +33,8 @@ type initFiles struct {
 type initFile struct{ name, path string }
 
 // findInitFiles returns the init files to run, and creates the marker file if the node is new. An existing node runs the files only if it
-// still has the marker. The paths in the parameter first run in the given order, before the files of the init folder.
+// still has the marker. The paths in the parameter first run before the files of the init folder. Their names must also sort before the
+// names of those files, because progress is recorded by name.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ...string) (*initFiles, error) {
 	i := &initFiles{log: log}
 	for _, path := range first {

@@ -30,7 +30,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// toolRun is a run of a tool on a table of a stopped node.
+// toolRun is the state of one run of an offline tool, which works on a table of a stopped node.
 type toolRun struct {
 	*offline.Folder
 	disks  *disks.Set

@@ -52,10 +52,10 @@ func extraProperties() []string {
 	return slices.Concat(optionProperties("JVM_OPTS"), optionProperties("JVM_EXTRA_OPTS"))
 }
 
-// jvmFiles are the files of Cassandra 5.0 with options for the JVM. A later one overrides an earlier one.
+// jvmFiles lists the files in which Cassandra 5.0 keeps options for the JVM. A later file overrides an earlier one.
 var jvmFiles = []string{"jvm-server.options", "jvm11-server.options", "jvm17-server.options", "cassandra-env.sh"}
 
-// shellSyntax matches a comment, and the left side of an assignment.
+// shellSyntax matches a shell comment, or the left side of a shell assignment.
 var shellSyntax = regexp.MustCompile(`(^|\s)(#.*|\w+\+?=)`)
 
 // propertiesOfFile returns the system properties in a file of options or in a shell script, which it does not run.

@@ -148,7 +148,8 @@ func openLog(dir string) (log *slog.Logger, end func(error)) {
 		if err != nil {
 			slog.New(instance.NewLogHandler(file)).Error(err.Error())
 		}
-		_ = file.Close() // there is nowhere left to report it
+		// The error is ignored, because there is no log left to report it in.
+		_ = file.Close()
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// becomeUser does nothing: containers of Cassandra's image run on Linux.
+// becomeUser does nothing on this platform. It is needed only in the container image, which runs on Linux.
 func becomeUser(string, []string, *slog.Logger) error { return nil }
 
 // ownersFS returns the plain file system, because on this platform there is no file owner to set.

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// version is the release; the commit is read from the build.
+// version is the release number. The commit is read from the build information instead.
 const version = "0.1.0"
 
 func versionCommand() *cobra.Command {

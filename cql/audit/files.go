@@ -26,7 +26,7 @@ type Env struct {
 	Archive func(ctx context.Context, command, path string) error
 }
 
-// A file is named by the kind of its log and the time of its creation.
+// The name of a log file consists of a prefix for the kind of log, and the time at which the file was created.
 const (
 	auditPrefix = "audit-"
 	queryPrefix = "queries-"

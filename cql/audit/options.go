@@ -94,6 +94,7 @@ func split(list string) (items []string) {
 }
 
 func (o Options) number(name string) int64 {
-	n, _ := strconv.ParseInt(o[name], 10, 64) // With has checked it
+	// The method With has already validated the value.
+	n, _ := strconv.ParseInt(o[name], 10, 64)
 	return n
 }

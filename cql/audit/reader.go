@@ -38,7 +38,8 @@ var ErrPartial = errors.New("the file ends within a record")
 
 // Reader reads a full query log.
 type Reader struct {
-	paths []string // of the unread files
+	// paths lists the files that have not been read yet.
+	paths []string
 	file  *os.File
 	in    *bufio.Reader
 }
@@ -58,7 +59,8 @@ func NewReader(path string) (*Reader, error) {
 // Close closes the current file.
 func (r *Reader) Close() {
 	if r.file != nil {
-		_ = r.file.Close() // it was only read
+		// The file was only read, so an error in closing it loses nothing.
+		_ = r.file.Close()
 		r.file = nil
 	}
 }

@@ -95,7 +95,7 @@ func Burst(ctx context.Context, o Options) (*BurstReport, error) {
 	return r, nil
 }
 
-// flood is one connection of a burst.
+// flood is one of the connections on which Burst sends its requests.
 type flood struct {
 	net    net.Conn
 	in     *bufio.Reader
@@ -227,7 +227,8 @@ func (f *flood) record(batch []arrival) (last bool) {
 		if a.outcome == answered && took > inTime {
 			a.outcome = failed
 		}
-		_ = f.took[a.outcome].RecordValue(min(max(took.Microseconds(), lowestUs), highestUs)) // it is in range
+		// RecordValue cannot fail, because the value is clamped to the histogram's range.
+		_ = f.took[a.outcome].RecordValue(min(max(took.Microseconds(), lowestUs), highestUs))
 		f.free = append(f.free, a.stream)
 	}
 	return f.over && len(f.free) == streamIDs

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// ServeFloor answers the load of this package with the least any server could do: it stores nothing, answers every
-// EXECUTE with the same bytes (VOID for a write, one row for a read) and batches its replies. Its speed is the limit
-// that client, loopback and Go's network stack set. It returns when the listener is closed.
+// ServeFloor serves this package's workloads with the least work that any server could do. It stores nothing, answers every EXECUTE with
+// fixed bytes (VOID for a write, one row for a read), and batches its replies. So it measures the limit that the client, the loopback
+// interface and Go's network stack set. It returns when the listener is closed.
 func ServeFloor(l net.Listener, valueBytes int) error {
 	row := floorRow(valueBytes)
 	for {
@@ -100,7 +100,7 @@ func floorPrepared(body []byte) []byte {
 	return wire.AppendPrepared(nil, cql.V4, &p)
 }
 
-// floorSystem answers what a driver asks when it connects: one row of system.local, and none of other tables.
+// floorSystem answers the queries that a driver sends when it connects. It returns one row for system.local, and no rows for other tables.
 func floorSystem(body []byte, at net.Addr) []byte {
 	columns := []wire.ColumnSpec{{Name: "rpc_address", Type: types.TInet}, {Name: "host_id", Type: types.TUUID},
 		{Name: "release_version", Type: types.TText}, {Name: "rack", Type: types.TText}}

@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// Options say what load to make. The zero value of a field means the default beside it.
+// Options describe a benchmark run. A field that is zero takes the default that its comment gives.
 type Options struct {
 	Addr        string        // 127.0.0.1:9042
 	Workload    string        // write, read, mixed, fill or query
@@ -30,14 +30,16 @@ type Options struct {
 	ValueBytes  int           // 100
 	Rate        float64       // 0: closed loop; else operations per second, open loop
 	Consistency cql.Consistency
-	Keyspace    string    // bench
-	Fill        bool      // write all rows before a read or mixed load
-	From        int       // the first row that a fill writes
-	Width       int       // 1: rows per partition
-	Unprepared  bool      // send each statement as text with literals
-	Statement   string    // of the workload query
-	Seed        uint64    // of the keys
-	Progress    io.Writer // nil: no progress lines
+	Keyspace    string // bench
+	Fill        bool   // write all rows before a read or mixed load
+	From        int    // the first row that a fill writes
+	Width       int    // 1: rows per partition
+	Unprepared  bool   // send each statement as text with literals
+	// Statement is the statement that the workload "query" runs.
+	Statement string
+	// Seed seeds the random choice of keys.
+	Seed     uint64
+	Progress io.Writer // nil: no progress lines
 }
 
 func (o Options) withDefaults() Options {
@@ -63,8 +65,8 @@ func (o Options) check() error {
 	return nil
 }
 
-// Report is what a run measured. Latencies are microseconds; in a closed loop they are corrected for coordinated omission: a
-// stall also counts for the requests that it kept from being sent.
+// Report holds the measurements of a run. Latencies are in microseconds. In a closed loop they are corrected for coordinated omission, so
+// a stall also counts for the requests that it kept from being sent.
 type Report struct {
 	Workload    string  `json:"workload"`
 	Workers     int     `json:"workers"`
@@ -93,7 +95,7 @@ func (r *Report) WriteJSON(path string) error {
 	return os.WriteFile(path, append(b, '\n'), 0o644)
 }
 
-// histogram bounds: 1 µs to 60 s at three digits.
+// The latency histograms cover 1 µs to 60 s with three significant digits.
 const (
 	lowestUs, highestUs = 1, 60_000_000
 	digits              = 3
@@ -114,7 +116,7 @@ type load struct {
 	firstErr     atomic.Pointer[string]
 }
 
-// Run makes the load and reports. It ends early when ctx does.
+// Run runs the benchmark and returns its measurements. It ends early if ctx ends.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	o = o.withDefaults()
 	if err := o.check(); err != nil {
@@ -243,7 +245,7 @@ func (l *load) each(f func(*stream, *worker) error) error {
 	}
 }
 
-// run makes the load for d and returns the latencies of all workers.
+// run runs the workload for the duration d, and returns the latencies of all workers.
 func (l *load) run(ctx context.Context, d time.Duration, progress io.Writer) (*hdrhistogram.Histogram, time.Duration, error) {
 	start := time.Now()
 	ctx, cancel := context.WithDeadline(ctx, start.Add(d))

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// worker makes the requests of one stream. Each body is valid until the next one is made.
+// worker builds and sends the requests of one stream. The body of a request is valid only until the next one is built.
 type worker struct {
 	l                 *load
 	rand              *rand.Rand

@@ -34,7 +34,7 @@ func (p *prefixed) Read(b []byte) (int, error) {
 	return p.Conn.Read(b)
 }
 
-// NetConn returns the connection below.
+// NetConn returns the underlying connection.
 func (p *prefixed) NetConn() net.Conn { return p.Conn }
 
 // Either returns a connection that is encrypted if the client starts with TLS. Nothing can be written before the first
@@ -68,7 +68,7 @@ func (e *either) Read(b []byte) (int, error) {
 	return c.Read(b)
 }
 
-// NetConn returns the connection below.
+// NetConn returns the underlying connection.
 func (e *either) NetConn() net.Conn { return e.Conn }
 
 // current returns the connection in use.

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// level says what happens to a statement that a setting applies to.
+// level says what happens when a statement violates a setting: a warning, a failure, or that the offending property is ignored.
 type level uint8
 
 const (
@@ -99,7 +99,7 @@ func (s Setting) LogsOnly() bool { return s.Rule == PartitionSize || s.Rule == P
 // first.
 func (s Setting) IsThreshold() bool { return s.Category() == "thresholds" }
 
-// Help describes the setting in a sentence. For a threshold it only names what is limited.
+// Help returns a description of the setting. For a threshold, the description only names the quantity that is limited.
 func (s Setting) Help() string {
 	help := rules[s.Rule].help
 	switch {

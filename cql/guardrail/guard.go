@@ -124,7 +124,7 @@ func (g *Guard) limit(r Rule, n int64, what string) error {
 	return nil
 }
 
-// Use checks that the feature of a flag is enabled.
+// Use checks that the feature which the guardrail r can disable is enabled.
 func (g *Guard) Use(r Rule) error { return g.UseAs(r, rules[r].text) }
 
 // UseAs checks that the feature of the flag r is enabled, and calls it feature in the warning or error.

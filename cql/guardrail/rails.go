@@ -20,7 +20,7 @@ type Rails struct {
 	diskTold [2]window
 }
 
-// window limits how often something is reported.
+// window counts the reports in a period of time, to limit their rate.
 type window struct {
 	began time.Time
 	used  int

@@ -72,7 +72,7 @@ type rule struct {
 	kind kind
 	// stem is the common prefix of the names of the rule's settings. name is the rule's name in messages, if that differs from stem.
 	stem, name string
-	// help says for the manual what the rule applies to.
+	// help describes what the rule applies to. The text is printed in the manual.
 	help string
 	// text is the message. For a threshold, $what, $value, $limit and $level are replaced, and failText, if set, is the
 	// message of a failure.

@@ -129,7 +129,7 @@ func (n *node[K, V]) with(e entry[K, V], shift int) *node[K, V] {
 	return &node[K, V]{children: &children}
 }
 
-// without removes an entry that n has.
+// without returns a copy of n without the entry e, which n must contain.
 func (n *node[K, V]) without(e *entry[K, V], shift int) *node[K, V] {
 	if !n.isBranch() {
 		if len(n.entries) == 1 {
@@ -144,7 +144,7 @@ func (n *node[K, V]) without(e *entry[K, V], shift int) *node[K, V] {
 	return &node[K, V]{children: &children}
 }
 
-// except returns a copy of a leaf's entries without a key, with room for more.
+// except returns a copy of a leaf's entries without the given key. The copy has spare capacity for the given number of further entries.
 func (n *node[K, V]) except(key K, more int) []entry[K, V] {
 	if n == nil {
 		return nil

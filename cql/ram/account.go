@@ -43,9 +43,10 @@ type Ledger struct {
 	// used is the number of bytes that are charged. held is the number of bytes taken from the pool. wanted is the highest total that was
 	// refused because the pool was busy.
 	used, held, wanted int64
-	peak               int64 // the most that used has been
-	refusal            error
-	beside             Account
+	// peak is the highest value that the field used has had.
+	peak    int64
+	refusal error
+	beside  Account
 }
 
 // Account tracks the memory of one request. It is safe for concurrent use. Work that outlives the request may still use the account, but
@@ -225,7 +226,7 @@ func (a Account) hold(n int64) {
 }
 
 // Tab tracks the memory of one part of a request, and charges the account only for the most that this part has needed at a time. So a
-// buffer that is reused for each row is charged once. A Tab is for one goroutine. The zero value and nil have no limit.
+// buffer that is reused for each row is charged once. A Tab is not safe for concurrent use. The zero value and nil have no limit.
 type Tab struct {
 	account    Account
 	used, paid int
@@ -242,7 +243,7 @@ func (t *Tab) Account() Account {
 	return t.account
 }
 
-// Take adds n bytes to what is in use.
+// Take adds n bytes to the memory in use, and charges the account if the tab has not paid for that much yet.
 func (t *Tab) Take(n int) error {
 	if t == nil {
 		return nil

@@ -137,7 +137,8 @@ func (a *alteration) addColumn(d ColumnDef, typ *types.Type) error {
 		c.Kind = Static
 	}
 	err := setChecks(c, d.Checks)
-	if err == nil && d.Mask != nil { // as in Cassandra, also while masking is off
+	// As in Cassandra, the mask is added even while masking is disabled.
+	if err == nil && d.Mask != nil {
 		c.Mask, err = d.Mask(a.s, c)
 	}
 	if err != nil {

@@ -19,9 +19,10 @@ type Analysis struct {
 	words     bool
 	delimiter string
 
-	lower, upper     bool
-	stop             *lexicon.StopWords // the words that are no terms, or nil
-	stemmer          string             // a language
+	lower, upper bool
+	// stop holds the stop words, which are not indexed. It may be nil.
+	stop             *lexicon.StopWords
+	stemmer          string // a language
 	normalize, ascii bool
 }
 

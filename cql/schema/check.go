@@ -86,7 +86,7 @@ func (x Check) Holds(order int) bool {
 	return x.Op != "!=" && strings.HasSuffix(x.Op, "=")
 }
 
-// name returns the constraint without its constant.
+// name returns the text of the constraint without its constant, such as "c >".
 func (x Check) name(column string) string {
 	if x.Rule == RuleValue {
 		return column + " " + x.Op
@@ -179,7 +179,7 @@ func (x Check) validate(c *Column) error {
 	return err
 }
 
-// maxChecks bounds the work of each write.
+// maxChecks limits the number of constraints, because every write has to evaluate them.
 const maxChecks = 256
 
 // setChecks gives constraints to a column that is not shared yet.
@@ -190,7 +190,7 @@ func setChecks(c *Column, checks []Check) error {
 	return validateChecks(c)
 }
 
-// checks executes ALTER c CHECK and DROP CHECK. Stored values are not looked at.
+// checks executes ALTER c CHECK and DROP CHECK. It does not validate the values that are already stored.
 func (a *alteration) checks() error {
 	c := a.old.Visible(a.d.Column)
 	if c == nil {

@@ -60,7 +60,8 @@ const (
 	opRemoveFunction
 	opPutExtended // see codecextras.go
 	opPutNote
-	opPutTransactional // the fields of Transactions, a byte each, and then the table as it would be without them
+	// opPutTransactional is followed by the fields of Transactions, one byte each, and then by the table encoded without them.
+	opPutTransactional
 )
 
 // maxTypeDepth is how deep the types of a change may be nested. All versions must agree on it, or they would differ in

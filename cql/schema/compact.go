@@ -79,7 +79,7 @@ func (t *Table) fitsCompact() bool {
 	return t.Compact == NotCompact || t.Compact <= DenseCompound && len(t.Clustering) > 0 && len(t.Regular) == 1
 }
 
-// checkCompact refuses what a compact table cannot have outside of its primary key.
+// checkCompact returns an error if the columns outside the primary key are not allowed in a COMPACT STORAGE table.
 func (b *tableBuilder) checkCompact() error {
 	names, dense := sortedKeys(b.columns), len(b.t.Clustering) > 0
 	switch {

@@ -107,7 +107,7 @@ func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 	return t, err
 }
 
-// movedType returns t with its user types in another keyspace.
+// movedType returns a copy of t in which all user types belong to the given keyspace.
 func movedType(t *types.Type, keyspace string) *types.Type {
 	if len(t.Elems) == 0 {
 		return t

@@ -137,7 +137,7 @@ func writtenTypes(keyspace string, refs ...*TypeRef) []string {
 	return printEach(refs, func(r *TypeRef) string { return r.written(keyspace) })
 }
 
-// put returns the result of creating f, or of replacing old by it.
+// put returns the result of creating the function f. If the parameter old is not nil, f replaces that function.
 func (d *RoutineDef) put(old, f *Function) (Result, error) {
 	e := f.Event("CREATED")
 	if old != nil {
@@ -233,7 +233,7 @@ func CreateAggregate(s *Snapshot, d AggregateDef) (Result, error) {
 	return d.put(old, f)
 }
 
-// link checks the functions of an aggregate, and sets its return type and first state.
+// link validates the state function and the final function of an aggregate, and sets the aggregate's return type and initial state.
 func (d *AggregateDef) link(k *Keyspace, f *Function) (err error) {
 	a := f.Aggregate
 	state, final := k.Parts(f)

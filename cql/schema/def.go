@@ -20,9 +20,8 @@ type Env struct {
 	Now int64
 }
 
-// TypeRef is a type as written in a statement. Name is a native type in lower case ("int", "varchar"), "list", "set",
-// "map", "tuple" or "vector", or the name of a user type (IsUser). Class is the text of a quoted Java class; then Name
-// is empty.
+// TypeRef is a type as written in a statement. Name is a native type in lower case ("int", "varchar"), or "list", "set", "map", "tuple" or
+// "vector". If IsUser is set, Name is the name of a user type. For a quoted Java class, Class holds the text and Name is empty.
 type TypeRef struct {
 	Keyspace string // keyspace of a user type, "" if not given
 	Name     string
@@ -33,7 +32,7 @@ type TypeRef struct {
 	Class    string
 }
 
-// Property is an entry of WITH: a word or constant in Value, without quotes, or a map.
+// Property is an entry of a WITH clause. A word or constant is in Value, without quotes. A map is in Keys and Values.
 type Property struct {
 	Name         string
 	Value        string

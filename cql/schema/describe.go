@@ -55,7 +55,7 @@ func Describe(s *Snapshot, d DescribeDef) ([]Description, error) {
 	return rows, err
 }
 
-// longDescription is the number of rows from which a result is worth keeping.
+// longDescription is the number of rows from which the result of a DESCRIBE is cached for its further pages.
 const longDescription = 32
 
 func describe(s *Snapshot, d DescribeDef) ([]Description, error) {

@@ -124,8 +124,9 @@ func (r Record) mapped(name string) (map[string]string, error) {
 
 // fromRecords holds the state of FromRecords.
 type fromRecords struct {
-	r       Records
-	names   []string // of the keyspaces
+	r Records
+	// names lists the keyspaces to convert.
+	names   []string
 	udts    map[[2]string]*UserType
 	changes []Change
 	left    []string

@@ -169,7 +169,7 @@ func (k *Keyspace) functionsOf(kind string) []*Function {
 	return slices.DeleteFunc(slices.Clone(k.Functions), func(f *Function) bool { return f.kind() != kind })
 }
 
-// allTypes returns the types that f names.
+// allTypes returns the argument types and the return type of f, and the state type if f is an aggregate.
 func (f *Function) allTypes() []*types.Type {
 	all := append(slices.Clone(f.Args), f.Returns)
 	if f.Aggregate != nil {

@@ -129,7 +129,7 @@ func (c *PutNote) Event() Event {
 	return event("UPDATED", "TYPE", c.Keyspace, c.Of.Type)
 }
 
-// withNote returns a copy of notes with one of them replaced. An empty note is removed.
+// withNote returns a copy of notes in which the given key has the note n. If n is empty, the key is removed.
 func withNote[K comparable](notes map[K]Note, of K, n Note) map[K]Note {
 	notes = copyOf(notes)
 	if notes[of] = n; n == (Note{}) {
@@ -138,7 +138,7 @@ func withNote[K comparable](notes map[K]Note, of K, n Note) map[K]Note {
 	return notes
 }
 
-// has reports whether k has the subject of a note.
+// has reports whether the keyspace, user type or field that a Subject names exists in k.
 func (k *Keyspace) has(of Subject) bool {
 	u := k.Types[of.Type]
 	return of == Subject{} || u != nil && int(of.Field) <= len(u.Fields)
@@ -161,7 +161,7 @@ func (k *Keyspace) dropNotes(typ string) {
 	maps.DeleteFunc(k.Notes, func(of Subject, _ Note) bool { return of.Type == typ })
 }
 
-// statement returns the line of DESCRIBE that sets one text of n, or "".
+// statement returns the COMMENT ON or SECURITY LABEL ON statement that DESCRIBE prints for n. It returns "" if n has no text of that kind.
 func (n Note) statement(kind NoteKind, on, name string) string {
 	if n[kind] == "" {
 		return ""

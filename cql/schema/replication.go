@@ -175,7 +175,8 @@ func checkReplication(env *Env, keyspace string, m map[string]string) (warnings 
 		}
 		f := int(factors[i].all)
 		switch {
-		case IsSystem(keyspace): // a new cluster always has too few nodes for these
+		// System keyspaces get no warning, because a new cluster always has fewer nodes than they have replicas.
+		case IsSystem(keyspace):
 		case network && f > n:
 			warnings = append(warnings, "Your replication factor "+strconv.Itoa(f)+" for keyspace "+keyspace+
 				" is higher than the number of nodes "+strconv.Itoa(n)+" for datacenter "+k)

@@ -27,7 +27,8 @@ func tableRows(_ *Keyspace, t *Table) [][][]byte {
 // viewRows returns the rows of system_schema.views. They are like a table's rows, without flags and with the columns that describe
 // the view.
 func viewRows(k *Keyspace, t *Table) (rows [][][]byte) {
-	const base, flags, all = 4, 14, 17 // positions of columns that only one of the two tables has
+	// These are the positions of the columns that exist in only one of system_schema.tables and system_schema.views.
+	const base, flags, all = 4, 14, 17
 	if t.View == nil {
 		return nil
 	}
@@ -127,7 +128,7 @@ func intValue(v int32) []byte      { return types.AppendInt32(nil, v) }
 func doubleValue(v float64) []byte { return types.AppendFloat64(nil, v) }
 func (u UUID) bytes() []byte       { return u[:] }
 
-// falseOrNull returns the value of a flag that is true by default.
+// falseOrNull encodes a table option that is true by default. The result is false if the option was set to false, and otherwise null.
 func falseOrNull(v *bool) []byte {
 	if isFalse(v) {
 		return boolValue(false)

@@ -23,7 +23,8 @@ const (
 	isViewOf
 	hasMasks // some column is masked
 	hasIndex // the table has an index with the trait's name
-	usesType // a column or a mask contains the user type of that keyspace and name
+	// usesType means that a column or a mask contains the user type with the trait's keyspace and name.
+	usesType
 )
 
 // tableSet holds tables by id.

@@ -84,7 +84,8 @@ func FinishModeChange(s *Snapshot, id UUID, mode TransactionalMode) (Result, err
 	return withTransactions(old, Transactions{Mode: mode})
 }
 
-// BeginModeChange is an ALTER TABLE of the mode alone. It does nothing if the table is gone or has that mode.
+// BeginModeChange changes only the transactional mode of a table, as ALTER TABLE would. It does nothing if the table is gone or already
+// has that mode.
 func BeginModeChange(s *Snapshot, id UUID, mode TransactionalMode) (Result, error) {
 	old := s.ByID.At(id)
 	if old == nil || old.Options.Transactions.Mode == mode {

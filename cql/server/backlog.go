@@ -32,7 +32,7 @@ var ErrBacklog = &cql.Error{Code: cql.CodeOverloaded, Message: "Server is overlo
 
 var backlogAnswer = wire.AppendError(nil, cql.V4, ErrBacklog) // the same in all versions
 
-// backlog is the state of the requests that were read at once.
+// backlog tracks a burst of requests that were read from the socket at once. The requests that wait too long in it are refused.
 type backlog struct {
 	patience time.Duration // 0 if there is no backlog
 	served   int

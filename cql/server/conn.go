@@ -39,8 +39,9 @@ type Conn struct {
 	remote netip.AddrPort
 	ctx    context.Context
 	cancel context.CancelFunc
-	born   int64 // in the server's coarse time
-	group  *address
+	// born is when the connection was accepted, in the server's coarse time.
+	born  int64
+	group *address
 
 	// Other goroutines also read the following fields.
 	stage    atomic.Uint32
@@ -79,8 +80,9 @@ type Conn struct {
 	seated  bool // holds a handshake slot
 	dec     wire.Decoder
 	in      *chunk
-	r, w    int       // in.b[r:w] was read but not processed yet
-	arrived time.Time // time of that read
+	r, w    int // in.b[r:w] was read but not processed yet
+	// arrived is the time of the latest read from the socket.
+	arrived time.Time
 	// previous is the number of bytes that the previous message took up in the input buffer.
 	previous  int
 	backlog   backlog
@@ -98,10 +100,11 @@ type Conn struct {
 	// last is true during a shutdown once all connections that are not registered for events have been closed.
 	last bool
 
-	wmu     sync.Mutex // held while writing to the socket; taken before mu
-	iov     net.Buffers
-	spare   []*wire.Output // guarded by wmu
-	writing int64          // what the write under way counts against Limits.Memory; guarded by wmu
+	wmu   sync.Mutex // held while writing to the socket; taken before mu
+	iov   net.Buffers
+	spare []*wire.Output // guarded by wmu
+	// writing is the number of bytes of the current write that count against Limits.Memory. It is guarded by wmu.
+	writing int64
 
 	mu          sync.Mutex // guards the fields below
 	framed      bool
@@ -109,12 +112,13 @@ type Conn struct {
 	queue       []*wire.Output // data to be written
 	open        bool           // the last element of queue accepts more data
 	queueBytes  int            // size of queue
-	unread      int64          // what queue counts against Limits.Memory
-	eventBytes  int            // size of the events in queue
-	flushing    bool           // a goroutine is writing the queue
-	closed      bool           // no more data is accepted
-	gate        chan struct{}  // closed when the client has read enough of its answers
-	flushers    sync.WaitGroup
+	// unread is the number of bytes in queue that count against Limits.Memory.
+	unread     int64
+	eventBytes int           // size of the events in queue
+	flushing   bool          // a goroutine is writing the queue
+	closed     bool          // no more data is accepted
+	gate       chan struct{} // closed when the client has read enough of its answers
+	flushers   sync.WaitGroup
 }
 
 // identity is what a connection knows about its client after STARTUP and login.

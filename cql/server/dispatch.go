@@ -170,7 +170,7 @@ func (c *Conn) poke() {
 	}
 }
 
-// register adds events that the client wants to receive.
+// register handles REGISTER, which subscribes the client to kinds of events.
 func (c *Conn) register(e *wire.Envelope) {
 	set, err := wire.DecodeRegister(e.Body)
 	if err != nil {

@@ -25,7 +25,7 @@ func (c *Conn) holdChunk(n int) bool {
 // calls it as its Reserve function.
 func (c *Conn) reserve(n int) bool { return c.hold(c.held.chunk, int64(n)) }
 
-// trim updates the memory that the decoder holds after a message was handled.
+// trim releases the decoder's large buffers after a message was handled, and returns their memory to the budget.
 func (c *Conn) trim() {
 	if c.held.decoder == 0 || c.dec.InFrame() {
 		return
@@ -38,7 +38,8 @@ func (c *Conn) trim() {
 	c.hold(c.held.chunk, int64(n))
 }
 
-// hold counts memory for a message that is being received. The socket is not read while it waits.
+// hold sets how many bytes the connection's read buffer and decoder count against the budget for large messages. If the budget is
+// exhausted, hold waits, and the socket is not read meanwhile.
 func (c *Conn) hold(chunk, decoder int64) bool {
 	h, b := &c.held, &c.srv.large
 	more := chunk + decoder - h.charged

@@ -12,8 +12,8 @@ var (
 	errOver     = errors.New("the connection was closed")
 )
 
-// mostRead is the maximum number of bytes per read. While they are copied, other connections served by the same thread
-// have to wait.
+// mostRead is the maximum number of bytes per read from a socket. It is limited because other connections on the same thread have to wait
+// while the bytes are copied.
 const mostRead = 256 << 10
 
 // fill writes the buffered answers and then reads at least one byte. Of the data read before, only in.b[r:w] is

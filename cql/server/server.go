@@ -298,7 +298,8 @@ func (s *Server) wait() {
 	}
 	s.mu.Unlock()
 	s.janitors.Wait()
-	if s.lost.Load() > 0 { // they may never finish
+	// Do not wait for the goroutines of timed-out requests, because they may never finish.
+	if s.lost.Load() > 0 {
 		go s.workers.Close()
 		return
 	}

@@ -34,7 +34,8 @@ type watched struct {
 	watch           Watch
 	seen            atomic.Int64 // last sign of progress, in the server's coarse time
 	end             atomic.Int32 // unanswered, answered or late
-	next, prev      *watched     // list of the connection's requests; guarded by its watches
+	// next and prev link the watched requests of a connection. The mutex of the connection's watches guards them.
+	next, prev *watched
 }
 
 // The states of a watched request. Whoever changes it from unanswered sends the answer.

@@ -88,7 +88,8 @@ func (r *reader) detect() {
 func (r *reader) next() (rune, error) {
 	c, err := r.codeUnit()
 	if err == nil && r.unit == 2 && utf16.IsSurrogate(c) {
-		low, _ := r.codeUnit() // without one the pair is invalid
+		// If no second code unit follows, the surrogate pair is invalid.
+		low, _ := r.codeUnit()
 		if c = utf16.DecodeRune(c, low); c == utf8.RuneError {
 			return 0, r.damaged()
 		}

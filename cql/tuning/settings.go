@@ -20,11 +20,11 @@ var (
 	ColumnIndexSize    = declare(Setting{Name: "column_index_size", Default: -1, Least: 1, Most: math.MaxInt32 >> 10, Unit: "KiB"})
 )
 
-// Setting is a whole number, or a switch if Most is 1.
+// Setting describes a setting that can be changed at run time. Its value is an integer, or a boolean if Most is 1.
 type Setting struct {
 	Name                 string
 	Default, Least, Most int
-	// Unit follows the number where it is shown. The configuration parses a setting with a unit by a rule of its own.
+	// Unit is printed after the number. A setting with a unit has its own parsing rule in the configuration code.
 	Unit string
 }
 

@@ -37,7 +37,7 @@ func (s *Store) Set(of *Setting, value int) {
 	}
 }
 
-// Watch has f called with each new value of a setting. f must not use the store.
+// Watch registers f to be called with each new value of a setting. f must not use the store.
 func (s *Store) Watch(of *Setting, f func(int)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -57,7 +57,7 @@ func (t *Type) Compare(a, b []byte) int {
 	return bytes.Compare(a, b)
 }
 
-// emptyRank orders null before empty, and that before anything else.
+// emptyRank returns 0 for null, 1 for an empty value and 2 for any other value, which is the order in which they sort.
 func emptyRank(v []byte) int {
 	switch {
 	case v == nil:

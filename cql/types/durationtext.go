@@ -162,7 +162,7 @@ func (b *durationBuilder) iso(s, letters string, units []int) (ok bool, err erro
 	return true, err
 }
 
-// alternative parses yyyy-mm-ddThh:mm:ss with any digits.
+// alternative parses the alternative ISO 8601 format of a duration, yyyy-mm-ddThh:mm:ss. The numbers need not form a valid date.
 func (b *durationBuilder) alternative(s string) (ok bool, err error) {
 	const shape = "dddd-dd-ddTdd:dd:dd"
 	if len(s) != len(shape) {

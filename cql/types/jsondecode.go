@@ -80,7 +80,7 @@ func DecodeJSON(s string) (any, error) {
 	return v, nil
 }
 
-// place is the start of the position in an error.
+// place is the text that precedes the line and column in an error message of Cassandra's JSON decoder.
 const place = "\n at [Source: REDACTED (`StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION` disabled)"
 
 // jsonDecoder decodes JSON text and keeps the first error.

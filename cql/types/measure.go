@@ -7,7 +7,7 @@ import "github.com/helenusdb/helenus/cql/ram"
 type Measure struct {
 	// Parts counts the elements and fields at all depths.
 	Parts int
-	// JSON is at least the length of AppendJSON's text.
+	// JSON is an upper bound on the length of the text that AppendJSON produces.
 	JSON int
 }
 
@@ -79,7 +79,8 @@ func (t *Type) measureParts(v []byte) Measure {
 // Size is about the length of the type's description in a message, with all user types spelled out.
 func (t *Type) Size() int {
 	n := 8 + len(t.Keyspace) + len(t.Name) + len(t.Class)
-	if t.Kind == Vector { // it is sent by its Java name
+	// A vector type is sent as its Java class name, which is long.
+	if t.Kind == Vector {
 		return n + 64 + 16*t.Elems[0].Size()
 	}
 	for i, e := range t.Elems {

@@ -9,7 +9,8 @@ func parseShortFloat(s string) (f float32, ok bool) {
 	if negative {
 		s = s[1:]
 	}
-	const exactPowers = 22 // of ten, in a double
+	// exactPowers is the exponent of the largest power of ten that a double holds exactly.
+	const exactPowers = 22
 	if s == "" || len(s) > exactPowers+2 || s[0] == '.' {
 		return 0, false
 	}

@@ -175,7 +175,8 @@ func inLocation(local time.Time, loc *time.Location) time.Time {
 	if loc == time.UTC {
 		return local
 	}
-	at := func(near time.Time) time.Time { // uses the offset that is valid at the time near
+	// at converts the local time with the offset that is valid at the time given as its argument.
+	at := func(near time.Time) time.Time {
 		_, offset := near.In(loc).Zone()
 		return local.Add(time.Duration(-offset) * time.Second)
 	}

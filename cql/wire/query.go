@@ -82,7 +82,7 @@ func (p *QueryParams) readFlags(r *Reader, v cql.Version) {
 	}
 }
 
-// readTail decodes the parameters that BATCH has too.
+// readTail decodes the trailing parameters, which QUERY and EXECUTE have in common with BATCH.
 func (p *QueryParams) readTail(r *Reader) {
 	if p.Has(FlagSerial) {
 		p.SerialConsistency = r.Consistency()

@@ -190,8 +190,8 @@ func (r *Reader) Value(version cql.Version) Value {
 	return Value{}
 }
 
-// count reads a [short] count of elements with at least size bytes each, and checks that so many can follow. what names
-// the first part of an element, for the error.
+// count reads a [short] number of elements. It checks that the rest of the body can hold that many elements of at least size bytes each.
+// The parameter what names the first field of an element in the error message.
 func (r *Reader) count(size int, what string) int {
 	n := int(r.Short())
 	if n*size > r.Len() {

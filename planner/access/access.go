@@ -46,9 +46,11 @@ type Manager struct {
 	credentials *cache[auth.Role]
 	// identities maps the identity in a certificate to its role.
 	identities *cache[string]
-	networks   *cache[networks] // one entry
-	wake       chan struct{}    // for Refresh
-	cidr       cidrStats
+	// networks caches all CIDR groups in a single entry.
+	networks *cache[networks]
+	// wake wakes the goroutine that runs Refresh.
+	wake chan struct{}
+	cidr cidrStats
 }
 
 // New returns a Manager.

@@ -34,9 +34,10 @@ type cache[V any] struct {
 }
 
 type entry[V any] struct {
-	value  *V
-	read   time.Time
-	wanted atomic.Bool // it was used after the update interval
+	value *V
+	read  time.Time
+	// wanted is true if the entry was used after the update interval had passed, and so should be reloaded.
+	wanted atomic.Bool
 }
 
 func newCache[V any](p auth.CachePolicy, wake chan<- struct{}, load func(context.Context, string) (*V, error)) *cache[V] {

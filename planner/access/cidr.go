@@ -15,8 +15,9 @@ import (
 
 // networks finds the CIDR groups of an address. It is immutable.
 type networks struct {
-	groups  map[netip.Prefix][]string
-	lengths []int // of the prefixes, ascending
+	groups map[netip.Prefix][]string
+	// lengths lists the lengths of the prefixes in groups, in ascending order.
+	lengths []int
 }
 
 func (m *Manager) readNetworks(ctx context.Context, _ string) (*networks, error) {

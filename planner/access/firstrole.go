@@ -37,7 +37,7 @@ func (m *Manager) ensureFirstRole(ctx context.Context, first FirstRole) error {
 	return err
 }
 
-// logCreated writes the line for which scripts wait before they log in.
+// logCreated logs that the superuser role was created. Scripts wait for this line before they log in.
 func (m *Manager) logCreated(name string, failed error) {
 	if failed == nil && m.o.Log != nil {
 		m.o.Log.Info("Created default superuser role '" + name + "'")

@@ -60,7 +60,8 @@ func (m *Manager) admitAddress(ctx context.Context, p *profile, from netip.Addr)
 	return nil
 }
 
-// readPlaces reads the restrictions of a role. They are not inherited.
+// readPlaces reads the data centers and CIDR groups to which a role is restricted. A role does not inherit these restrictions from other
+// roles.
 func (m *Manager) readPlaces(ctx context.Context, p *profile) (err error) {
 	read := func(text, key string) ([]string, error) {
 		rows, err := m.own.ask(ctx, text, []byte(key))

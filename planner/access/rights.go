@@ -82,7 +82,7 @@ func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error)
 	return slices.ContainsFunc(list, func(r role) bool { return r.name == of }), err
 }
 
-// fewMembers is how many direct and indirect members mayHaveMember looks at.
+// fewMembers is the maximum number of a role's direct and indirect members that mayHaveMember reads.
 const fewMembers = 32
 
 // mayHaveMember returns false if role has only a few direct and indirect members, and member is not among them. The caller then need not

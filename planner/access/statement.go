@@ -97,7 +97,8 @@ func (c *call) createRole(st *ast.Role) error {
 		return err
 	}
 	defer c.Forget()
-	if err := c.storePlaces(st); err != nil { // first, so that the role never exists without them
+	// Store the allowed data centers and CIDR groups first, so that the role never exists without these restrictions.
+	if err := c.storePlaces(st); err != nil {
 		return err
 	}
 	_, err = c.own.ask(c.ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, ?, ?, ?)", []byte(st.Name),

@@ -63,7 +63,7 @@ func Length(text []byte) int {
 	return n
 }
 
-// quantity is what format_bytes or format_time prints.
+// quantity describes the units of the values that format_bytes or format_time prints.
 type quantity struct {
 	// units are sorted from the largest to the smallest. base is the unit of a value that names none.
 	units []unit

@@ -74,7 +74,7 @@ func (e *extreme) Add(args [][]byte) error {
 	return nil
 }
 
-// Result returns that value, or null if there was none.
+// Result returns the lowest or greatest value, or null if there was no value.
 func (e *extreme) Result() ([]byte, error) {
 	if !e.any {
 		return nil, nil

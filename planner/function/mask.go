@@ -141,7 +141,8 @@ func partialMask(inner bool) *factory {
 			}
 			return appendUTF16([]byte{}, units), nil
 		}
-		cost := func(values [][]byte) int { return 10 * len(values[0]) } // as a string, as runes, in UTF-16, and padded
+		// The cost covers four copies of the text: as a string, as runes, in UTF-16, and padded.
+		cost := func(values [][]byte) int { return 10 * len(values[0]) }
 		return &Function{Name: name, Args: args, Return: args[0], Call: call, cost: cost, Pure: true, Check: check}, nil
 	}}
 }

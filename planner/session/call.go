@@ -43,9 +43,11 @@ type call struct {
 	trace    Trace
 	guard    guardrail.Guard
 	traced   bool
-	discreet bool          // the trace must not show values
-	deadline time.Time     // of USING TIMEOUT, else zero
-	running  *planner.Plan // of the statement or batch that is executed
+	discreet bool // the trace must not show values
+	// deadline is the end of the statement's USING TIMEOUT, or zero.
+	deadline time.Time
+	// running is the plan of the statement or batch that is being executed.
+	running *planner.Plan
 	// tab is charged for the request's body, its plan and its computed values.
 	tab ram.Tab
 	// moved is true once the request runs outside the connection's goroutine; see the method move.

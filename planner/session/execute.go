@@ -150,7 +150,7 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	return cql.Serverf("cannot execute a plan of type %T", st.plan.Body)
 }
 
-// result completes a result with or without rows.
+// result sends the answer of an executed statement, with its warnings and any rows.
 func (k *call) result(res exec.Result, err error) error {
 	k.sendViolations()
 	for _, w := range res.Warnings {

@@ -88,7 +88,7 @@ func (k *call) awaitHere(least int) error {
 	return k.r.Account().Await(k.r.Context(), least, usual, k.r.Arrived.Add(k.patience()))
 }
 
-// patience is how long a request may wait for memory. The rest of its timeout is for its work.
+// patience returns how long the request may wait for memory. That is half of its timeout, which leaves the other half for its work.
 func (k *call) patience() time.Duration {
 	t := k.h.timeouts()
 	if !k.deadline.IsZero() {

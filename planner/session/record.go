@@ -40,7 +40,7 @@ func (h *Handler) AuditLogin(c *server.Conn, user string, err error) {
 	l.Add(l.Client(user, c.RemoteAddr()), time.Now(), l.Event(e))
 }
 
-// sampled decides whether to trace a request.
+// sampled decides at random, with the configured TraceProbability, whether to trace a request.
 func (h *Handler) sampled() bool {
 	p := h.recording.Load().TraceProbability
 	return p > 0 && rand.Float64() < p

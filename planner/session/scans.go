@@ -75,7 +75,7 @@ func (s *scans) enter(ctx context.Context, patience time.Duration, cold func() b
 }
 
 // turn is the context of a long read that takes turns with other long reads. Long loops call Err regularly, and each such call may pause
-// the read to let others run. A turn is for one goroutine.
+// the read to let others run. A turn is not safe for concurrent use.
 type turn struct {
 	context.Context
 	s     *scans

@@ -200,7 +200,8 @@ type conn struct {
 
 	mu       sync.Mutex // guards the rest
 	keyspace string
-	warned   bool // about an unqualified prepared statement
+	// warned is true once the client has been warned about a prepared statement without a keyspace.
+	warned bool
 }
 
 // Closed implements server.ConnHandler.

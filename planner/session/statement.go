@@ -28,7 +28,7 @@ type statement struct {
 	literals []string
 	// qualified says that the statement names its keyspace.
 	qualified bool
-	// shared says that the plan holds for all statements with the same shape.
+	// shared is true if the plan is valid for all statements that differ from this one only in their literals.
 	shared bool
 	// heavy is set after an execution returned many rows.
 	heavy atomic.Bool
@@ -51,9 +51,11 @@ func newStatement(p *planner.Plan) *statement {
 
 // The memory used by the parts of a plan, in bytes, in addition to entryBytes. The values were measured, see TestWeigh.
 const (
-	columnBytes    = 320 // a result column or bind marker, with its description and the encoding of that
-	literalBytes   = 192
-	statementBytes = 1024 // in a batch
+	// columnBytes is the memory for a result column or bind marker, including its description in decoded and encoded form.
+	columnBytes  = 320
+	literalBytes = 192
+	// statementBytes is the memory for one statement of a batch.
+	statementBytes = 1024
 )
 
 // ambiguous reports whether Cassandra considers a prepared statement to depend on USE. That includes statements about

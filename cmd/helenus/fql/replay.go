@@ -98,7 +98,8 @@ func Replay(ctx context.Context, paths []string, o Options, out io.Writer) (err 
 type target struct {
 	conn              *client.Conn
 	address, keyspace string
-	results           *os.File // or nil
+	// results is the file that receives this server's results, or nil.
+	results *os.File
 }
 
 func connect(ctx context.Context, text string, o *Options) (t *target, err error) {

@@ -45,7 +45,8 @@ func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 // tlsConfig returns a configuration that verifies the node's certificate. On loopback it skips the verification unless a.TLS is set:
 // certificates seldom name a loopback address, and a plain connection would be accepted there too.
 func (a *Access) tlsConfig(address string) *tls.Config {
-	host, _, _ := net.SplitHostPort(address) // the call fails if it is wrong
+	// An error is ignored here, because the call to a malformed address fails later.
+	host, _, _ := net.SplitHostPort(address)
 	local := host == "localhost" || net.ParseIP(host).IsLoopback()
 	return &tls.Config{RootCAs: a.roots, InsecureSkipVerify: local && !a.TLS, MinVersion: tls.VersionTLS12}
 }

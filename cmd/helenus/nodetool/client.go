@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// maxAnswer bounds what is read of an answer, in bytes.
+// maxAnswer is the maximum number of bytes that are read from a node's answer.
 const maxAnswer = 256 << 20
 
 // Client calls one admin endpoint.
@@ -170,7 +170,8 @@ func (c *Client) do(req *http.Request) (io.ReadCloser, error) {
 	}
 	resp, err := c.http.Do(req)
 	if err != nil || resp.StatusCode == http.StatusUnauthorized {
-		c.greeting.Store(nil) // a node that has started again has another pass
+		// Forget the secret that identifies a local caller, because a restarted node issues a new one.
+		c.greeting.Store(nil)
 	}
 	if err != nil {
 		return nil, c.unreachable(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// stoppable are the names of Cassandra's OperationType.
+// stoppable lists the kinds of operations that nodetool stop accepts. They are the names of Cassandra's OperationType.
 var stoppable = []string{"P0", "CLEANUP", "SCRUB", "UPGRADE_SSTABLES", "VERIFY", "MAJOR_COMPACTION", "RELOCATE", "GARBAGE_COLLECT", "FLUSH", "WRITE",
 	"ANTICOMPACTION", "VALIDATION", "INDEX_BUILD", "VIEW_BUILD", "COMPACTION", "TOMBSTONE_COMPACTION", "UNKNOWN", "STREAM", "KEY_CACHE_SAVE",
 	"ROW_CACHE_SAVE", "COUNTER_CACHE_SAVE", "INDEX_SUMMARY"}

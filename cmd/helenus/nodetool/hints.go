@@ -19,7 +19,7 @@ func throttleHints(ctx context.Context, c *call) error {
 	return act(ctx, c, admin.SetHintedHandoffThrottleKBVerb, admin.HintThrottle{KiB: kib})
 }
 
-// keepHintsFor runs enablehintsfordc or disablehintsfordc.
+// keepHintsFor returns the implementation of enablehintsfordc or disablehintsfordc.
 func keepHintsFor(verb admin.Verb[admin.DataCenter, admin.Nothing]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		if len(c.params) != 1 {

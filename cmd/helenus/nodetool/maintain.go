@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// maintenanceVerbs look into a node or tidy it up.
+// maintenanceVerbs are the nodetool commands that inspect a node or maintain its data.
 var maintenanceVerbs = map[string]verb{
 	admin.ClientStatsVerb.Name:     clientStatsVerb,
 	admin.ProfileLoadVerb.Name:     profileLoadVerb,
@@ -38,7 +38,7 @@ var maintenanceVerbs = map[string]verb{
 	"reloadlocalschema":      {summary: "Nothing to do: system_schema is computed from the schema in use", run: onTables(admin.CheckTablesVerb)},
 }
 
-// gcStats prints bytes under "MB", and -1 for direct memory, as Cassandra does.
+// gcStats implements gcstats. Like Cassandra, it prints a number of bytes in the column that is labelled MB, and -1 for direct memory.
 func gcStats(ctx context.Context, c *call) error {
 	return show(ctx, c, admin.GCStatsVerb, admin.Nothing{}, func(s admin.GCStats) {
 		c.printf("%20s%20s%20s%20s%20s%20s%25s\n", "Interval (ms)", "Max GC Elapsed (ms)", "Total GC Elapsed (ms)", "Stdev GC Elapsed (ms)",
@@ -120,7 +120,7 @@ func recompress(ctx context.Context, c *call) error {
 	return act(ctx, c, admin.RecompressSSTablesVerb, admin.RewriteArguments{Names: c.names(), Rewrite: admin.Rewrite{Jobs: int(n)}})
 }
 
-// stopTime is longer than a node takes to answer its clients and flush.
+// stopTime is how long stopdaemon waits. It is longer than a node needs to answer its clients and flush.
 const stopTime = time.Minute
 
 // stopDaemon returns when the admin endpoint has closed, which is after the flush.

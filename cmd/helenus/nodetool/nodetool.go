@@ -39,7 +39,7 @@ type verb struct {
 	run     func(ctx context.Context, c *call) error
 }
 
-// call is one call of a verb: what was given, where to ask, and where to print.
+// call is one invocation of a nodetool command: its parsed arguments, the client for the node, and the output.
 type call struct {
 	*parsed
 	client *Client
@@ -53,7 +53,7 @@ type call struct {
 // printf writes to the output. Write errors are not reported here.
 func (c *call) printf(format string, args ...any) { fmt.Fprintf(c.out, format, args...) }
 
-// usageError is a call that makes no sense: it is printed with the advice how to get help.
+// usageError is the error for an invalid command line. It is printed with advice on how to get help.
 type usageError struct{ text string }
 
 func (e *usageError) Error() string { return e.text }
@@ -77,7 +77,7 @@ var globals = []option{
 	{names: []string{"--tls-ca"}, value: "file", help: "Use TLS, and trust the certificates in this PEM file"},
 }
 
-// format is an option of every verb too.
+// format is the option -F, which every verb accepts.
 var format = option{names: []string{"-F", "--format"}, value: "format", help: "Output format (json, yaml)"}
 
 // Run carries out a command line without the name of the program and returns the exit code.

@@ -74,7 +74,7 @@ func (c *call) runOffered(ctx context.Context, s *admin.Spec) error {
 	return c.print(json.RawMessage(b))
 }
 
-// assign sets a switch, a text or a whole number.
+// assign stores the value of a command-line option in a bool, string or integer field.
 func assign(to reflect.Value, name, text string) error {
 	switch to.Kind() {
 	case reflect.Bool:

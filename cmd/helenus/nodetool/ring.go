@@ -120,7 +120,7 @@ func wide(c *call, rows [][]string) {
 	}
 }
 
-// tokens prints who has which token. Source: org.apache.cassandra.tools.nodetool.Ring.
+// tokens implements nodetool ring, which prints the owner of each token. Source: org.apache.cassandra.tools.nodetool.Ring.
 func tokens(ctx context.Context, c *call) error {
 	r, done, err := onKeyspace(ctx, c, admin.RingVerb)
 	if err != nil || done {
@@ -266,7 +266,7 @@ func failureDetector(ctx context.Context, c *call) error {
 	return nil
 }
 
-// key returns the parameters as a partition of a table.
+// key reads the command's three parameters as a keyspace, a table and a partition key.
 func (c *call) key() admin.KeyArguments {
 	return admin.KeyArguments{TableArguments: admin.TableArguments{Keyspace: c.params[0], Table: c.params[1]}, Key: c.params[2]}
 }

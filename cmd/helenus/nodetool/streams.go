@@ -99,7 +99,8 @@ func pace(s *admin.Stream) string {
 	return fmt.Sprintf("%s/s, %v left", size(s.BytesPerSecond), time.Duration(s.SecondsLeft)*time.Second)
 }
 
-// withBar shows the node's streams as a bar while a verb waits, if the output is a terminal.
+// withBar wraps a long-running verb, and shows the progress of the node's streaming as a bar while the verb runs. It does so only if the
+// output is a terminal.
 func withBar(run func(context.Context, *call) error) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		f, _ := c.out.(*os.File)

@@ -26,7 +26,8 @@ const (
 func tellWaits(ctx context.Context, client *Client, to io.Writer) (stop func()) {
 	var told []string
 	return poll(ctx, client, waitsEvery, func(ctx context.Context, c *call) {
-		s, _, _ := onKeyspace(ctx, c, admin.StatusVerb) // the verb itself reports a node that does not answer
+		// An error is ignored, because the command that is being watched reports an unreachable node itself.
+		s, _, _ := onKeyspace(ctx, c, admin.StatusVerb)
 		for _, w := range s.Waits {
 			if !slices.Contains(told, w) {
 				told = append(told, w)
@@ -43,7 +44,8 @@ func showCompactions(ctx context.Context, c *call, keyspace string) (stop func()
 		return bar.Close
 	}
 	end := poll(ctx, c.client, compactionsEvery, func(ctx context.Context, c *call) {
-		s, _, _ := ask(ctx, c, admin.CompactionStatsVerb, admin.Nothing{}) // the verb itself reports a node that does not answer
+		// An error is ignored, because the command that is being watched reports an unreachable node itself.
+		s, _, _ := ask(ctx, c, admin.CompactionStatsVerb, admin.Nothing{})
 		var done, total int64
 		for _, x := range s.Active {
 			if x.Unit == "bytes" && (keyspace == "" || x.Keyspace == keyspace) {

@@ -98,7 +98,7 @@ func rule(widths ...int) string {
 	return strings.Join(lists.Map(widths, func(n int) string { return strings.Repeat("-", n+2) }), "+")
 }
 
-// Columns prints names from top to bottom, in the fewest lines of 80 characters.
+// Columns prints names in columns, from top to bottom. It uses as few lines as fit into a width of 80 characters.
 func Columns(w io.Writer, names []string) {
 	if len(names) == 0 {
 		fmt.Fprintln(w, "<empty>")

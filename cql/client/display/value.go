@@ -17,7 +17,7 @@ import (
 // DefaultTimeFormat is cqlsh's format of timestamps.
 const DefaultTimeFormat = "%Y-%m-%d %H:%M:%S.%f%z"
 
-// Format says how values are printed. All texts but ThousandsSep and Null must be set.
+// Format says how values are printed. All string fields except ThousandsSep and Null must be set.
 type Format struct {
 	Color bool
 	// Data is for files that are read again: text is not escaped, and timestamps have milliseconds.
@@ -49,7 +49,7 @@ func (f *Format) Append(dst []byte, t *types.Type, v []byte) []byte {
 	return f.value(dst, t, v, precision, false)
 }
 
-// isEmpty reports whether v is Cassandra's "empty", which is not null and has no meaning.
+// isEmpty reports whether v is Cassandra's special "empty" value: zero bytes, which are not null, in a type where they have no meaning.
 func isEmpty(t *types.Type, v []byte) bool {
 	return len(v) == 0 && !t.IsString() && t.Kind != types.Blob
 }
@@ -164,7 +164,7 @@ type part struct {
 	value, mapped []byte
 }
 
-// parts takes a valid value apart.
+// parts splits a valid collection, vector, tuple or UDT into its elements.
 func parts(t *types.Type, v []byte) (list []part) {
 	switch t.Kind {
 	case types.Tuple, types.UDT:
@@ -190,7 +190,7 @@ func parts(t *types.Type, v []byte) (list []part) {
 		}
 		list = append(list, p)
 	}
-	// cqlsh sorts sets and maps again. Python orders UUIDs and addresses by their text.
+	// cqlsh sorts sets and maps again on the client, and Python orders UUIDs and addresses by their text.
 	if k := t.Elems[0].Kind; t.Kind != types.List && (k == types.UUID || k == types.Timeuuid || k == types.Inet) {
 		plain := Default()
 		slices.SortFunc(list, func(a, b part) int {

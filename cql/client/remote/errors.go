@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/display"
 )
 
-// Refused reports whether err is the server's answer, with a code.
+// Refused reports whether err is an error from the server with the given code.
 func Refused(err error, code cql.ErrorCode) bool {
 	e, ok := errors.AsType[*cql.Error](err)
 	return ok && e.Code == code
@@ -96,7 +96,7 @@ func failures(list []cql.Failure) string {
 	return fmt.Sprintf(", 'failures': %d, 'error_code_map': {%s}", len(list), strings.Join(codes, ", "))
 }
 
-// Error is a failed request in cqlsh's words.
+// Error is the error of a failed request, worded as cqlsh words it.
 type Error struct {
 	text  string
 	cause error

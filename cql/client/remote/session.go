@@ -105,7 +105,7 @@ func (s *Session) Close() {
 // Keyspace returns the keyspace in use, or "".
 func (s *Session) Keyspace() string { return s.keyspace }
 
-// Restore goes back to a keyspace that was in use, or to none.
+// Restore makes the session use the given keyspace again, or no keyspace for "". If that changes the keyspace, it closes the connection.
 func (s *Session) Restore(keyspace string) {
 	if keyspace != s.keyspace {
 		s.keyspace = keyspace

@@ -20,7 +20,7 @@ type Statement struct {
 	Text string
 	// First is the first token, as it was written.
 	First string
-	// Line is where it begins, from 1.
+	// Line is the line in which the statement begins, counted from 1.
 	Line int
 }
 
@@ -139,7 +139,7 @@ func (s *Splitter) Terminate() {
 // Complete reports whether the pending lines end between statements.
 func (s *Splitter) Complete() bool { return s.current.First == "" && s.closer == "" }
 
-// Take returns the statements and resets s, if it is Complete.
+// Take returns the collected statements and resets s. It returns nil if the last statement is not complete yet.
 func (s *Splitter) Take() (statements []Statement) {
 	if s.Complete() {
 		statements = s.complete

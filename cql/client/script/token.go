@@ -12,7 +12,8 @@ type Kind uint8
 
 // The kinds. A Word is a keyword, a name without quotes or a number.
 const (
-	Blank Kind = iota // or a comment
+	// Blank is white space or a comment.
+	Blank Kind = iota
 	Word
 	String
 	QuotedName

@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// class is the part that a character has in a word: its Word_Break property, with some more distinctions.
+// class is the role that a character can have in a word. It is the character's Word_Break property, with some more distinctions.
 type class uint8
 
 const (
@@ -16,10 +16,12 @@ const (
 	hebrew
 	digit
 	katakana
-	connector    // such as the underscore
-	mark         // belongs to the character before it
-	ideograph    // also a hiragana
-	unspaced     // of a script that puts no blanks between words
+	connector // such as the underscore
+	mark      // belongs to the character before it
+	// ideograph is the class of ideographs and of hiragana.
+	ideograph
+	// unspaced is the class of the letters of scripts that put no blanks between words.
+	unspaced
 	unspacedMark // both mark and unspaced
 	// No character has the class closed. It is the state after a Hebrew abbreviation has ended.
 	closed
@@ -72,7 +74,7 @@ func classOf(r rune) class {
 	return pages[r>>8]()[r&0xff]
 }
 
-// derive follows the definitions of UAX #29, table 3.
+// derive computes the class of r by the definitions of UAX #29, table 3.
 func derive(r rune) class {
 	if c := slices.IndexFunc(listed[:], func(list string) bool { return strings.ContainsRune(list, r) }); c >= 0 {
 		return class(c)

@@ -23,7 +23,8 @@ import (
 	"github.com/blevesearch/snowballstem/turkish"
 )
 
-// stemmers has Cassandra's languages, by its keys. Other languages are not stemmed.
+// stemmers holds the stemmer for each language that Cassandra can stem, under Cassandra's code for that language. Other languages are not
+// stemmed.
 var stemmers = map[string]func(*snowballstem.Env) bool{
 	"da": danish.Stem, "de": german.Stem, "en": english.Stem, "es": spanish.Stem, "fl": finnish.Stem,
 	"fr": french.Stem, "hu": hungarian.Stem, "it": italian.Stem, "nl": dutch.Stem, "no": norwegian.Stem,
@@ -57,7 +58,7 @@ func Stem(language, word string) string {
 	return env.Current()
 }
 
-// Snowball 2.0 writes a French diaeresis as an H before the vowel, and removes no ending of a verb in -ir after that H.
+// Snowball 2.0 marks a French diaeresis with an H before the vowel. After that H, it does not remove the ending of a verb in -ir.
 var (
 	markDiaeresis    = strings.NewReplacer("ë", "He", "ï", "Hi")
 	unmarkDiaeresis  = strings.NewReplacer("He", "ë", "Hi", "ï", "H", "")

@@ -41,7 +41,7 @@ func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]s
 	return cluster.SpansOf(ring.NewPlacement(ring.New(nodes), strategy, n.Self), n.Self.ID, n.Partitioner)
 }
 
-// coverage returns warnings if the folders may lack writes that Cassandra has acknowledged.
+// coverage returns warnings if the given Cassandra data folders may lack writes that Cassandra has acknowledged.
 func coverage(from *foreign.Cluster, keyspaces []string) (warnings []string) {
 	missing := from.Missing()
 	nodes := slices.Clone(missing)

@@ -110,7 +110,7 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 	return nil, nil, fmt.Errorf("the schema or the ring changed during each of %d snapshots", snapshotTries)
 }
 
-// plan returns the manifest of a backup at the cluster's epoch, without SSTables.
+// plan returns the manifest of a new backup with the cluster's current schema and ring. It does not list any SSTables yet.
 func plan(c *Cluster, o *Options) (*Manifest, error) {
 	l := c.layout()
 	m := &Manifest{
@@ -234,7 +234,7 @@ func listSSTables(ctx context.Context, s Store) (map[string]int64, error) {
 	return folded, err
 }
 
-// checkListed returns an error if a file of some SSTables is missing from the store's listing or has a wrong size.
+// checkListed returns an error if a file of one of the given SSTables is missing from the store or has the wrong size there.
 func checkListed(ctx context.Context, s Store, sstables []SSTable) error {
 	objects, err := listSSTables(ctx, s)
 	if err != nil {

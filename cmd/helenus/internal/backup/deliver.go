@@ -57,7 +57,7 @@ func (l *ledger) within(staged []string) bool {
 	})
 }
 
-// put sends a file.
+// put uploads one file to the receiving node, and adds its name to the files that this node must have.
 func (d *delivery) put(ctx context.Context, to receiver, name string, size int64, r io.Reader) error {
 	to.has.mu.Lock()
 	to.has.names = append(to.has.names, name)
@@ -65,8 +65,8 @@ func (d *delivery) put(ctx context.Context, to receiver, name string, size int64
 	return to.node.Put(ctx, "/files/staged", admin.StagedFile{RestoreTarget: d.target(d.table, to.node), Name: name}, size, r)
 }
 
-// receipt returns the name of an empty file that is sent last. If a node has this file, it has received its part of the SSTable, or needs
-// no part of it.
+// receipt returns the name of an empty marker file that is sent after the SSTable's data. If a node has this file, it has received its
+// rows of the SSTable, or needs none of them.
 func (d *delivery) receipt() string { return "received." + d.number }
 
 func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {

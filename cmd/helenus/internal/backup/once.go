@@ -13,7 +13,7 @@ import (
 // restoresFolder has a record for each cluster that RestoreOnce has filled, under the id of that cluster.
 const restoresFolder = "restores"
 
-// restoreRecord says where the data of a cluster came from.
+// restoreRecord records from which backup a cluster was restored.
 type restoreRecord struct {
 	Backup string      `json:"backup"`
 	From   schema.UUID `json:"from_cluster_id"`
@@ -24,7 +24,7 @@ func restoreKey(cluster schema.UUID) string {
 	return path.Join(restoresFolder, cluster.String()+".json")
 }
 
-// recordOf returns the record of a cluster, which is empty if the store has none.
+// recordOf reads the record of how a cluster was restored. It returns the zero value if the store has no such record.
 func recordOf(ctx context.Context, s Store, cluster schema.UUID) (r restoreRecord, err error) {
 	if err = getJSON(ctx, s, restoreKey(cluster), &r); errors.Is(err, fs.ErrNotExist) {
 		err = nil

@@ -19,7 +19,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// S3Options say how to reach an S3-compatible store. Nothing is looked up anywhere else.
+// S3Options say how to reach an S3-compatible store. No setting or credential is taken from any other source.
 type S3Options struct {
 	Endpoint string // a URL
 	// Region may be "". The client then asks the store for it.
@@ -68,7 +68,7 @@ func openBucket(location string, o S3Options) (Store, error) {
 	return &bucket{client, name, prefix}, err
 }
 
-// explain adds the key to an error of the store.
+// explain adds the URL of the object to an error from S3.
 func (b *bucket) explain(key string, err error) error {
 	if err == nil {
 		return nil
@@ -79,7 +79,7 @@ func (b *bucket) explain(key string, err error) error {
 	return fmt.Errorf("s3://%s/%s%s: %w", b.name, b.prefix, key, err)
 }
 
-// Put implements Store. The store checks each part against its MD5 sum, which is signed.
+// Put implements Store. Each uploaded piece carries its MD5 sum in a signed header, and S3 checks the data against that sum.
 func (b *bucket) Put(ctx context.Context, key string, size int64, r io.Reader) error {
 	if size > minPart {
 		return b.explain(key, b.putParts(ctx, b.prefix+key, size, r))
@@ -92,7 +92,8 @@ func (b *bucket) Put(ctx context.Context, key string, size int64, r io.Reader) e
 // when the store is Google's.
 func (b *bucket) putParts(ctx context.Context, object string, size int64, r io.Reader) (err error) {
 	core := minio.Core{Client: b.client}
-	// A cancelled backup must still learn the id of its upload, and abort it.
+	// Keep this context alive for a while after a cancellation, so that a cancelled backup still learns the id of its upload and can abort
+	// it.
 	tidying, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(abortTime, cancel) })()

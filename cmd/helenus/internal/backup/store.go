@@ -17,7 +17,7 @@ import (
 
 // Store holds objects under slash-separated keys. It is safe for concurrent use.
 type Store interface {
-	// Put stores size bytes durably. An object is there completely or not at all.
+	// Put durably stores size bytes from r under key. The object is stored either completely or not at all.
 	Put(ctx context.Context, key string, size int64, r io.Reader) error
 	// Get opens an object. The error for a missing one wraps fs.ErrNotExist.
 	Get(ctx context.Context, key string) (io.ReadCloser, error)

@@ -28,7 +28,7 @@ type call struct {
 	script.Statement
 }
 
-// command returns the shell's own command with a name, or nil.
+// command returns the function that implements the named shell command, such as COPY, or nil if there is no such command.
 func command(name string) func(*shell, context.Context, call) error {
 	switch strings.ToUpper(name) {
 	case "CAPTURE":
@@ -110,7 +110,7 @@ func (sh *shell) toggle(c call, name string, on *bool) error {
 	return nil
 }
 
-// wholeNumber reads the only argument of a command.
+// wholeNumber parses a command's only argument as a non-negative integer.
 func wholeNumber(c call) (n int, ok bool) {
 	ahead := *c.Cursor
 	word, _ := ahead.Take(script.Word)
@@ -184,7 +184,7 @@ func (sh *shell) capture(_ context.Context, c call) error {
 	return nil
 }
 
-// path returns the file that a command names.
+// path resolves a file name that a command gives. It expands a leading ~, and resolves a relative name against sh.folder.
 func (sh *shell) path(name string) string {
 	if name = expandHome(name); sh.folder != "" && !filepath.IsAbs(name) {
 		return filepath.Join(sh.folder, name)

@@ -109,7 +109,7 @@ func (sh *shell) describeCluster(res client.Result) {
 	}
 }
 
-// ownedRange is a token range and its replicas, as DESCRIBE CLUSTER tells them for the keyspace in use.
+// ownedRange is a token range with its replicas, as DESCRIBE CLUSTER reports it for the keyspace in use.
 type ownedRange struct {
 	end      string
 	replicas []string

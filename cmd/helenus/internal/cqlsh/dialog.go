@@ -30,7 +30,8 @@ type dialog struct {
 
 // converse runs cqlsh interactively, with a prompt.
 func (sh *shell) converse(ctx context.Context, stdin io.Reader, stdout io.Writer, noHistory bool) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP) // so that the terminal's mode is restored
+	// Catch these signals, so that the terminal's mode is restored before the process exits.
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	d := &dialog{shell: sh, prompt: sh.prompt}
 	defer d.attach(stdin, stdout)()

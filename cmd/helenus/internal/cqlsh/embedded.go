@@ -14,7 +14,8 @@ import (
 
 // Embedded is a shell inside a program that has commands of its own.
 type Embedded struct {
-	// Connect opens a connection, also after one was lost. Host and Port are what messages call the server.
+	// Connect opens a connection to the server. It is called again after a connection was lost. Host and Port only name the server in
+	// messages.
 	Connect    func(context.Context) (net.Conn, error)
 	Host, Port string
 	// Client has the login, if the server needs one.

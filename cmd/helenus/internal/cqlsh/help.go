@@ -18,7 +18,7 @@ import (
 //go:embed help.txt
 var helpText string
 
-// cqlHelpText has the same format. Its topics are the statements that the manual of Cassandra 5.0 lacks.
+// cqlHelpText has the format of helpText. Its topics are the statements that the manual of Cassandra 5.0 lacks.
 //
 //go:embed helpcql.txt
 var cqlHelpText string
@@ -51,7 +51,8 @@ func (sh *shell) help(_ context.Context, c call) error {
 		if !ok {
 			return errImproper
 		}
-		verb, _, _ := strings.Cut(name, "_") // as in CREATE_TABLE
+		// The verb is the first word of a topic such as CREATE_TABLE.
+		verb, _, _ := strings.Cut(name, "_")
 		if text := cmp.Or(commands[strings.ToUpper(name)], statements[strings.ToUpper(name)]); text != "" {
 			fmt.Fprintf(sh.out, "\n%s\n\n", text)
 		} else if slices.Contains(cqlVerbs, strings.ToUpper(verb)) {

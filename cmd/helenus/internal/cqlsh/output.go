@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// output is where a shell prints. Write errors are kept until flush.
+// output is where a shell prints. A write error is not reported until the next call of flush.
 type output struct {
 	*bufio.Writer // standard output
 	stderr        io.Writer
@@ -32,7 +32,7 @@ func (o *output) stopCapture() error {
 	return err
 }
 
-// flushing passes each write on at once, for lines of progress.
+// flushing is a writer that flushes after every write, so that progress lines appear at once.
 type flushing struct{ w *bufio.Writer }
 
 // Write implements io.Writer.

@@ -25,7 +25,7 @@ func (sh *shell) query(ctx context.Context, st script.Statement) error {
 	if sh.tracing {
 		flags = wire.FlagTracing
 	}
-	// The result of a conditional write has no count of rows.
+	// Only SELECT and LIST print the number of rows. The result of a conditional write does not.
 	p := pages{shell: sh, counted: strings.EqualFold(st.First, "SELECT") || strings.EqualFold(st.First, "LIST")}
 	var traces [][]byte
 	for {
@@ -57,7 +57,7 @@ func (sh *shell) query(ctx context.Context, st script.Statement) error {
 	}
 }
 
-// pages prints the pages of one result. Each has its own column widths.
+// pages prints the pages of one result. The column widths are computed separately for each page.
 type pages struct {
 	*shell
 	counted bool
@@ -105,7 +105,7 @@ func (p *pages) finish() {
 	fmt.Fprintf(p.out.results(), "(%d rows)\n", p.rows)
 }
 
-// columnNames returns the header of a result. Its colours tell the kinds of columns.
+// columnNames returns the header cells of a result. Partition key, clustering and static columns each get their own colour.
 func (sh *shell) columnNames(ctx context.Context, res client.Result) []display.Cell {
 	format, names := sh.resultFormat(), res.Columns
 	if res.Metadata == nil { // LIST PERMISSIONS has found none

@@ -154,11 +154,12 @@ func (sh *shell) report(err error) {
 	if !sh.prompts {
 		text = fmt.Sprintf("%s:%d:%s", sh.in.name, sh.in.line+1, text)
 	}
-	_ = sh.out.flush() // the next flush returns its error again
+	// An error is ignored here, because the next flush returns it again.
+	_ = sh.out.flush()
 	fmt.Fprintln(sh.out.stderr, sh.resultFormat().Paint(display.Red, text))
 }
 
-// resultFormat is the format of values, which has no colours in a captured file.
+// resultFormat returns the format for printing values. Colours are off while CAPTURE writes the results to a file.
 func (sh *shell) resultFormat() *display.Format {
 	f := sh.format
 	f.Color = f.Color && sh.out.capture == nil

@@ -62,7 +62,8 @@ func (sh *shell) showReplicas(ctx context.Context, token *big.Int, keyspace stri
 			ranges = ownership(res)
 		}
 	}
-	// The range that wraps around has the lowest end, and takes the tokens above all ends.
+	// Sort the ranges by their end tokens. The first range is the one that wraps around the ring, so it also owns the tokens above the
+	// highest end.
 	end := func(r ownedRange) *big.Int {
 		n, _ := new(big.Int).SetString(r.end, 10)
 		return cmp.Or(n, new(big.Int))

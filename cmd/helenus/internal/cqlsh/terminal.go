@@ -26,7 +26,7 @@ type editor struct {
 	file string
 }
 
-// canEdit reports whether the streams are the process's terminal, the only one that the line editor works on.
+// canEdit reports whether stdin and stdout are the process's own terminal. The line editor works only there.
 func canEdit(stdin io.Reader, stdout io.Writer) bool {
 	return stdin == os.Stdin && stdout == os.Stdout && isTerminal(stdin) && isTerminal(stdout)
 }

@@ -133,7 +133,7 @@ func assignment(name string, typ *types.Type, c *row.Cell, live bool) (term stri
 	return name + " = " + name + " + ?", single(c.Path)
 }
 
-// current reads a column of a row.
+// current reads the value that a column of a row has in the target cluster now.
 func (t *target) current(s *session, w clause, name string) ([]byte, error) {
 	res, err := s.run("SELECT "+name+" FROM "+t.name+w.asWhere()+" LIMIT 1", w.values, row.NoTimestamp, true)
 	if err != nil || len(res.Rows) == 0 {

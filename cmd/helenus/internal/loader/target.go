@@ -17,8 +17,9 @@ type target struct {
 	// table is the table as the SSTables define it.
 	table *schema.Table
 	name  string
-	keys  []string                   // the primary key
-	names map[schema.ColumnID]string // without the columns that are left out
+	keys  []string // the primary key
+	// names maps a column's id to its quoted name. Columns that are not loaded have no entry.
+	names map[schema.ColumnID]string
 }
 
 // plainType normalizes the name of a type. It removes the parts that an SSTable's header and system_schema spell differently.
@@ -84,7 +85,7 @@ func (t *target) where(key []byte, prefix [][]byte) clause {
 	return t.rowsOf(key, request.Prefix(t.table, prefix))
 }
 
-// rowsOf selects a partition, and in it the rows that satisfy some relations.
+// rowsOf returns the WHERE clause for the rows of the partition key that satisfy the given relations.
 func (t *target) rowsOf(key []byte, relations []request.Filter) (w clause) {
 	for i := range t.table.PartitionKey {
 		w = w.with(t.keys[i]+" = ?", request.KeyComponent(t.table, key, i))

@@ -18,7 +18,7 @@ import (
 // maxJobs bounds the jobs that run or are remembered. If the operator does not find a job any more, it starts the job again.
 const maxJobs = 256
 
-// job is work that goes on after its call.
+// job is an operation that keeps running after the HTTP request that started it has been answered.
 type job struct {
 	id, what string
 	ended    chan struct{}
@@ -63,7 +63,7 @@ func (js *jobs) begin(what string, work func() error) (*job, error) {
 	return j, nil
 }
 
-// tell answers with the state of a job.
+// tell answers an HTTP request for the state of a job.
 func (js *jobs) tell(w http.ResponseWriter, r *http.Request) error {
 	js.mu.Lock()
 	all := slices.Clone(js.all)

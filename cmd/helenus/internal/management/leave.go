@@ -25,7 +25,7 @@ import (
 // leaveWait is how long a decommission call waits for the node to leave. It is shorter than the operator's timeout of one minute.
 const leaveWait = 50 * time.Second
 
-// departure is how far the node has followed the operator's order to leave.
+// departure is the node's progress in leaving the ring after the operator has ordered it to.
 type departure int
 
 const (

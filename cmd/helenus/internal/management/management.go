@@ -28,7 +28,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Bounds of the port: connections, bytes of a request's head and body, and how long a request may take to arrive.
+// These constants limit the management API's connections, the size of a request's header and body in bytes, and the time that a request
+// may take to arrive.
 const (
 	maxConnections = 128
 	maxHead        = 16 << 10
@@ -65,8 +66,9 @@ type Server struct {
 	orders chan string
 	jobs   jobs
 
-	mu      sync.Mutex // guards the rest
-	node    Node       // nil unless it runs
+	mu sync.Mutex // guards the rest
+	// node is the running node, or nil.
+	node    Node
 	started bool
 	// leaving says that LeaveMark exists. gone says that the node could not start, because it has left.
 	leaving, gone bool
@@ -148,7 +150,7 @@ func (s *Server) Order(replace string) (first bool) {
 	return true
 }
 
-// Watch gives the server the node that runs, or nil when that node stops.
+// Watch sets the running node that the server reports on. Call it with nil when that node stops.
 func (s *Server) Watch(n Node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -191,7 +193,8 @@ func (s *Server) liveness(http.ResponseWriter, *http.Request) error {
 }
 
 func (s *Server) readiness(http.ResponseWriter, *http.Request) error {
-	if s.departure() != staying { // see leave.go
+	// A leaving node stays ready, so that the operator keeps calling it. leave.go explains why.
+	if s.departure() != staying {
 		return nil
 	}
 	n, err := s.running()
@@ -229,7 +232,7 @@ func (s *Server) putRole(_ http.ResponseWriter, r *http.Request) error {
 	return n.PutRole(r.Context(), q.Get("username"), q.Get("password"), login, superuser)
 }
 
-// truth reads a parameter of the query. A missing one is false.
+// truth reads a boolean parameter of the URL's query. A missing parameter is false.
 func truth(r *http.Request, name string) (bool, error) {
 	text := r.URL.Query().Get(name)
 	value, err := strconv.ParseBool(text)

@@ -29,7 +29,8 @@ type Bar struct {
 	mu          sync.Mutex // guards out and the rest
 	done, total int64
 	began       time.Time // when the total became known
-	width       int       // of the line on the screen
+	// width is the length of the bar's line as it was last drawn.
+	width int
 }
 
 // Bytes formats a size.

@@ -32,7 +32,8 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 	return v, err
 }
 
-// items reads what is between the brackets. inNumbers says that a comma between two digits is a part of a number.
+// items parses body, the text between the brackets of a compound value. If inNumbers is true, a comma between two digits is part of a
+// number and not a separator.
 func (c converter) items(t *types.Type, body string, inNumbers bool) (v []byte, err error) {
 	items, err := c.split(body, ",", inNumbers)
 	if err != nil {

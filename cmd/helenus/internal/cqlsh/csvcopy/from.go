@@ -13,10 +13,10 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// chunkBytes bounds a chunk of large rows.
+// chunkBytes is the size at which a chunk is full even if it has few rows.
 const chunkBytes = 1 << 20
 
-// chunk is rows that one connection writes together.
+// chunk is a group of rows that one connection writes together.
 type chunk struct {
 	source  *source
 	records []record
@@ -27,7 +27,8 @@ type chunk struct {
 	bad     []badRow
 }
 
-// load is a running COPY FROM. Its goroutine reads the rows and prints; writers convert and send them.
+// load is a running COPY FROM. The calling goroutine reads the rows and prints the progress, while writer goroutines convert the rows and
+// send them.
 type load struct {
 	*plan
 	meter      *meter
@@ -38,7 +39,7 @@ type load struct {
 	read, sent, written, sources int
 }
 
-// errEnough ends the reading at MAXROWS.
+// errEnough stops the reading of rows when the option MAXROWS is reached.
 var errEnough = errors.New("enough rows")
 
 // From loads CSV into the table.
@@ -140,7 +141,7 @@ func (l *load) readChunk(s *source) (*chunk, error) {
 	return c, nil
 }
 
-// send waits for a free writer, and for INGESTRATE.
+// send passes the chunk c to a writer goroutine. It waits until a writer is free and the option INGESTRATE allows more rows.
 func (l *load) send(ctx context.Context, c *chunk) error {
 	if len(c.records) == 0 {
 		return ctx.Err()

@@ -24,10 +24,11 @@ type Job struct {
 	Keyspace, Table string
 	// Columns lists the columns to copy. nil means all columns.
 	Columns []string
-	// File is "" for STDIN or STDOUT. Path turns a name into the path to open.
+	// File is the name of the CSV file, or "" for STDIN or STDOUT. Path converts a file name to the path to open.
 	File string
 	Path func(string) string
-	// Options has its names in lower case. TimeFormat is the default of DATETIMEFORMAT; FieldLimit bounds a row, in bytes.
+	// Options holds the options of COPY, with their names in lower case. TimeFormat is the default of DATETIMEFORMAT. FieldLimit is the
+	// maximum size of a row, in bytes.
 	Options    map[string]string
 	TimeFormat string
 	FieldLimit int
@@ -35,11 +36,11 @@ type Job struct {
 	// Stdin returns the next line of STDIN with its end, or io.EOF.
 	Stdin          func() (string, error)
 	Stdout, Stderr io.Writer
-	// Report takes the errors that do not end the job.
+	// Report is called with each error that does not end the job.
 	Report func(error)
 }
 
-// plan is a job with its options and columns checked.
+// plan is a Job whose options and columns have been validated.
 type plan struct {
 	*Job
 	options
@@ -78,7 +79,7 @@ func (j *Job) plan(ctx context.Context, direction string) (p *plan, err error) {
 	return p, nil
 }
 
-// column returns the zero value for a name that the table does not have.
+// column returns the table's column with the given name, or the zero value if there is none.
 func (p *plan) column(name string) remote.Column {
 	if i := slices.IndexFunc(p.schema, func(c remote.Column) bool { return c.Name == name }); i >= 0 {
 		return p.schema[i]
@@ -110,7 +111,7 @@ func notApplied(err error) bool {
 		func(code cql.ErrorCode) bool { return remote.Refused(err, code) })
 }
 
-// backOff waits after a failed attempt, which counts from 1. It reports false if ctx ends.
+// backOff waits after a failed attempt. Attempts are numbered from 1. It returns false if ctx ends first.
 func backOff(ctx context.Context, attempt int) bool {
 	return backoff.Sleep(ctx, 100*time.Millisecond<<min(attempt, 7)) == nil
 }

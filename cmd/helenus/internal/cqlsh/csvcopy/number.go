@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// number reads the numbers that Python reads.
+// number parses s as a number of type t, and appends its encoding. It accepts the same spellings as Python.
 func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err error) {
 	for i := range len(s) {
 		if s[i] == '_' || s[i] > unicode.MaxASCII {

@@ -29,7 +29,7 @@ var (
 	ToOptions   = strings.Fields("BEGINTOKEN DOUBLEPRECISION ENDTOKEN FLOATPRECISION MAXOUTPUTSIZE MAXREQUESTS PAGESIZE PAGETIMEOUT")
 )
 
-// pythonOptions tune the processes and the driver of the Python cqlsh.
+// pythonOptions lists the COPY options that only tune the processes and the driver of Cassandra's Python cqlsh.
 var pythonOptions = []string{"childtimeout", "maxbackoffattempts", "maxinflightmessages", "maxpendingchunks", "minbatchsize", "preparedstatements"}
 
 // maxChunk keeps the requests of a chunk within the stream ids of a connection.

@@ -37,7 +37,7 @@ type rejects struct {
 	encoder        io.WriteCloser
 }
 
-// add takes the bad rows of a chunk. It fails if there are too many.
+// add reports and saves the bad rows of a chunk. It returns an error if the job has had too many bad rows.
 func (r *rejects) add(c *chunk) error {
 	slices.SortFunc(c.bad, func(a, b badRow) int { return a.line - b.line })
 	for from, to := 0, 0; from < len(c.bad); from = to {

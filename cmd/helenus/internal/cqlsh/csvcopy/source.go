@@ -15,9 +15,10 @@ import (
 	"github.com/helenusdb/helenus/cql/client/script"
 )
 
-// files returns the files that COPY FROM names, by a list of names and patterns.
+// files returns the input files of COPY FROM, which are given as a comma-separated list of names and glob patterns.
 func (p *plan) files() (paths []string, err error) {
-	if _, err := os.Stat(p.Path(p.File)); err == nil { // it may have a comma in its name
+	// Try the whole text as one file name first, because a file name may contain a comma.
+	if _, err := os.Stat(p.Path(p.File)); err == nil {
 		return []string{p.Path(p.File)}, nil
 	}
 	for name := range strings.SplitSeq(p.File, ",") {
@@ -34,7 +35,7 @@ func (p *plan) files() (paths []string, err error) {
 	return paths, nil
 }
 
-// source is the rows of a file or of STDIN.
+// source reads the rows of one CSV file or of STDIN.
 type source struct {
 	*plan
 	name    string
@@ -68,7 +69,8 @@ func (s *source) next() (record, error) {
 		if err != nil {
 			return rec, err
 		}
-		if delimiter, ok := strings.CutPrefix(strings.TrimRight(rec.raw, "\r\n"), "sep="); ok && rec.line == 1 && len(delimiter) == 1 { // for Excel
+		// A first line such as "sep=;" is Excel's way to name the delimiter.
+		if delimiter, ok := strings.CutPrefix(strings.TrimRight(rec.raw, "\r\n"), "sep="); ok && rec.line == 1 && len(delimiter) == 1 {
 			s.records.dialect = newDialect(delimiter, s.quote, s.escape)
 			continue
 		}

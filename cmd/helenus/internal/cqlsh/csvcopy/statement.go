@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/remote"
 )
 
-// statement writes one row.
+// statement is the prepared statement with which COPY FROM writes one row.
 type statement struct {
 	text string
 	// listed has the columns in the order of the COPY job. markers has the same columns in the order of the statement's bind markers,

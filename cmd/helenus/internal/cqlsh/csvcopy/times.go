@@ -38,7 +38,8 @@ var (
 		'F': "%Y-%m-%d", 'T': "%H:%M:%S", 'X': "%H:%M:%S", 'R': "%H:%M", 'D': "%m/%d/%y", 'x': "%m/%d/%y", 'r': "%I:%M:%S %p", 'v': "%d-%b-%Y",
 		'c': "%a %b %d %H:%M:%S %Y", '+': "%a %b %d %H:%M:%S %Z %Y", 'e': "%d", 'k': "%H", 'l': "%I", 'h': "%b", 'P': "%p", 'n': " ", 't': " ",
 	}
-	timeFormats sync.Map // by their text
+	// timeFormats caches each *timeFormat by the text of its format.
+	timeFormats sync.Map
 )
 
 func timeFormatOf(text string) *timeFormat {
@@ -46,7 +47,8 @@ func timeFormatOf(text string) *timeFormat {
 		return f.(*timeFormat)
 	}
 	f := new(timeFormat)
-	f.pattern, _ = regexp.Compile("(?i)^" + f.translate(text) + "$") // a format that is no UTF-8 matches nothing
+	// If the format is not valid UTF-8, the pattern stays nil and matches nothing.
+	f.pattern, _ = regexp.Compile("(?i)^" + f.translate(text) + "$")
 	timeFormats.Store(text, f)
 	return f
 }
@@ -108,7 +110,7 @@ func (f *timeFormat) parse(s string) (t time.Time, matches bool, err error) {
 	return t, true, nil
 }
 
-// timestamp reads DATETIMEFORMAT, or else the forms of CQL.
+// timestamp parses s in the format of the option DATETIMEFORMAT, or else as a CQL timestamp. It returns Unix milliseconds.
 func (c converter) timestamp(s string) (int64, error) {
 	if c.TimeFormat != display.DefaultTimeFormat {
 		if t, matches, err := timeFormatOf(c.TimeFormat).parse(s); matches {

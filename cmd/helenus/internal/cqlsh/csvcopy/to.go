@@ -120,7 +120,7 @@ func (p *plan) pieces(n int) []*big.Int {
 	return append(bounds, p.end)
 }
 
-// selection returns the query for the tokens above begin and up to end. nil is no bound.
+// selection returns the SELECT for the token range (begin, end]. A nil bound leaves that side open.
 func (p *plan) selection(begin, end *big.Int) string {
 	var key []string
 	for _, c := range p.schema {
@@ -144,7 +144,8 @@ type reader struct {
 	text  string
 	conn  *client.Conn // nil if there is none
 	state []byte
-	size  int // of the last page, in bytes
+	// size is the size of the last page, in bytes.
+	size int
 }
 
 func (r *reader) close() {

@@ -36,9 +36,10 @@ type writer struct {
 	batch         wire.Batch
 }
 
-// row is a record as values for the statement.
+// row is a CSV record that has been converted to the bound values of the statement.
 type row struct {
-	index  int // in the chunk
+	// index is the row's position in its chunk.
+	index  int
 	values []wire.Value
 	size   int
 	// partition and key are hashes of the partition key and the primary key.
