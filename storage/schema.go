@@ -11,8 +11,8 @@ import (
 )
 
 // SetSchema sets the tables and indexes. New tables start empty. Dropped tables are freed and their files deleted. A new index on a table
-// with data receives all later writes, and BuildIndex adds the existing rows. A table that s lacks counts as dropped only if s is known to
-// succeed a schema that had the table.
+// with data receives all later writes, and BuildIndex adds the existing rows. If a table is missing from s, the engine treats it as dropped
+// only when s is known to be newer than a schema that had the table.
 func (e *Engine) SetSchema(s *schema.Snapshot) {
 	e.change.Lock()
 	defer e.change.Unlock()

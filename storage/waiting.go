@@ -96,8 +96,8 @@ func (s *strays) save(id schema.UUID, t *stray) (err error) {
 	return err
 }
 
-// finish saves the remaining batches. It then records in the manifest that no later replay needs these mutations, because a new table may
-// get the same id.
+// finish saves the remaining batches. It then records in the manifest that no later replay needs the mutations in those batches.
+// Otherwise a replay could apply them to a new table that gets the id of their table.
 func (s *strays) finish() error {
 	var ed manifest.Edit
 	for id, t := range s.tables {

@@ -110,7 +110,7 @@ func backupCommand() *cobra.Command {
 	var keep uint16
 	cmd := storeCommand("backup", "Copy a running cluster to a directory or an S3 bucket", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
 		if keep > 0 && len(o.Keyspaces) > 0 {
-			return usageError{errors.New("--keep needs a backup of all keyspaces, because it removes those of any"), cmd}
+			return usageError{errors.New("--keep needs a backup of all keyspaces, because it removes older backups of every keyspace"), cmd}
 		}
 		c, err := f.connect(ctx, cmd)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 // bitnamiVolume is where Bitnami's image has its data, configuration and certificates.
 const bitnamiVolume = "/bitnami/cassandra"
 
-// logins applies the variables that ask for logins.
+// logins applies the variables of Bitnami's image that turn on authentication and name the superuser.
 func (v *variables) logins() {
 	user, password := v.get("USER"), v.get("PASSWORD")
 	seeder, open := v.yes("PASSWORD_SEEDER"), isYes(os.Getenv("ALLOW_EMPTY_PASSWORD"))

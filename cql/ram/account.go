@@ -64,7 +64,7 @@ func (l *Ledger) Open(p *Pool) Account {
 	if p == nil {
 		return Account{}
 	}
-	if l.pool != p { // closed accounts do not read it
+	if l.pool != p { // this write needs no lock, because closed accounts do not read l.pool
 		l.pool = p
 	}
 	return Account{l, l.number}

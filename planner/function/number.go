@@ -60,7 +60,7 @@ func (x number) long() int64 {
 	return x.i
 }
 
-// narrow is Java's intValue. For floats, shortValue and byteValue are its low bits.
+// narrow is Java's intValue. Java converts a float to a short or a byte by taking the low bits of this result.
 func (x number) narrow() int32 {
 	if x.kind == types.Float || x.kind == types.Double {
 		return int32(saturate(x.f, math.MinInt32, math.MaxInt32))

@@ -250,7 +250,8 @@ func (s *Set) choose(data string) int {
 	return s.chosen[data]
 }
 
-// Link implements vfs.FS. A file from outside goes to the first directory on its volume.
+// Link implements vfs.FS. If the source is in none of the data directories, the link goes into the first data directory that is on
+// the same volume as the source.
 func (s *Set) Link(from, to string) error {
 	if len(s.Places(to)) == 1 {
 		return s.FS.Link(s.Real(from), to)

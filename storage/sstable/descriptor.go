@@ -25,7 +25,7 @@ const (
 	CompRows        = "Rows.db"
 	// CompAttached holds the indexes of package attached. It is created and removed with these indexes, so TOC.txt does not list it.
 	CompAttached = "Attached.db"
-	// CompChecksums holds checksums of the other components. Only Helenus knows it, so TOC.txt does not list it either.
+	// CompChecksums holds checksums of the other components. Cassandra has no such component, so TOC.txt does not list it.
 	CompChecksums = "Checksums.db"
 )
 

@@ -147,8 +147,8 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	if stored < leastCount {
 		stored = last
 	}
-	// The Paxos state is older than the table's last truncation, so it can be dropped. No running round relies on its promise, and the
-	// rows whose timestamps a new ballot would have to exceed are gone.
+	// The Paxos state is older than the table's last truncation, so it can be dropped. No running round relies on its promise.
+	// A new ballot need not exceed the timestamps of earlier rows, because the truncation has removed those rows.
 	if stored/1000 <= r.opts.TruncatedAt(id) {
 		return true
 	}

@@ -91,7 +91,7 @@ func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema
 		}
 	}
 	if !hasManifest {
-		return nil, fmt.Errorf("it has no complete snapshot %s: take that of all keyspaces, wait for its end, and name all data directories", x.Tag)
+		return nil, fmt.Errorf("it has no complete snapshot %s: take a snapshot of all keyspaces, wait for its end, and name all data directories", x.Tag)
 	}
 	for _, name := range listed {
 		isOfIndex := strings.HasPrefix(name, ".")
