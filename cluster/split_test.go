@@ -24,6 +24,7 @@ import (
 // splitting runs statements on a node. It lends a random number of cores, and picks the sizes of pieces at random.
 type splitting struct {
 	*Backend
+	Tables     *tableOps
 	t          *testing.T
 	rand       *rand.Rand
 	lent, owed int
@@ -117,7 +118,7 @@ func (s *splitting) pages(text string, o exec.Options) []string {
 // openSplitting fills SSTables and a memtable with all kinds of rows and deletions.
 func openSplitting(t *testing.T, limits reading.TombstoneLimits) *splitting {
 	n := openRingWith(t, 1, func(_ int, o *Options) { o.Dir, o.Storage.Tombstones = "data", limits })[0]
-	s := &splitting{Backend: n.Backend(), t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
+	s := &splitting{Backend: n.Backend(), Tables: n.Tables, t: t, rand: rand.New(rand.NewPCG(uint64(limits.Warn), uint64(limits.Fail)))}
 	testKeyspace(t, n, 1)
 	s.change("CREATE TABLE x (k int, c int, s int STATIC, n bigint, f double, d decimal, e text, pad text, PRIMARY KEY (k, c))")
 	for i := range 4500 {

@@ -244,7 +244,7 @@ func (n *node) start() {
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: keeper{k, n.ring}, Self: n.self, Replica: r, Net: n, Clock: n.host, Token: token.Murmur3{}.Token, Micros: clock, Random: n.host.Rand().Int64N,
 		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage,
-		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, PeerRoundsOutlastTruncate: func() bool { return n.ring.olderPeers },
+		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, PeerLacksPaxosRead: func() bool { return n.ring.olderPeers },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
 	n.startRunner()
