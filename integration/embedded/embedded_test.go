@@ -24,6 +24,12 @@ func connect(t testing.TB, addresses ...string) *gocql.Session {
 	c := gocql.NewCluster(addresses...)
 	c.Timeout, c.ConnectTimeout, c.ReconnectInterval = 10*time.Second, 10*time.Second, 100*time.Millisecond
 	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
+	// gocql identifies nodes by their IP address. If the nodes share one address, the loss of any node can make gocql give up on all of
+	// them. So the session then talks to the first node alone, as docs/embedding.md advises.
+	if len(addresses) > 1 && strings.HasPrefix(addresses[1], "127.0.0.1:") {
+		c.Hosts, c.DisableInitialHostLookup = addresses[:1], true
+		c.Events.DisableNodeStatusEvents, c.Events.DisableTopologyEvents = true, true
+	}
 	s, err := c.CreateSession()
 	if err != nil {
 		t.Fatal(err)

@@ -179,6 +179,8 @@ func (r *reader) block(text string) {
 			r.exports += line + "\n"
 		case starts.MatchString(line):
 			r.start(line)
+		case line == "nodetool checkup": // the roles get their further replicas a moment after a join
+			r.run("for i in $(seq 100); do nodetool checkup >/dev/null && break; sleep 0.3; done; "+line, "")
 		case strings.HasPrefix(line, "(umask"):
 			r.run("command -v openssl || openssl() { echo 0123456789abcdef0123456789abcdef; }\n"+line, "")
 		case strings.HasPrefix(line, "helenus migrate"):

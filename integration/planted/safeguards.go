@@ -26,7 +26,7 @@ const log = "cluster/metadata/"
 var safeguards = []safeguard{
 	{"week: a flush looks for the data folder by its spelling", "flush", "alone:1 restart:1 flush:1 restart:2 flush:1", []edit{
 		{"cluster/paths.go", "\tif o.Dir == \"\" {\n\t\treturn nil", "\tif o != nil {\n\t\treturn nil"},
-		{"storage/engine.go", "dir = path.Clean(dir) //", "_ = dir //"},
+		{"storage/engine.go", "\t\tdir = path.Clean(dir)\n", "\t\t_ = dir\n"},
 		{"storage/folder/folder.go", "\tif f.OfIndex {\n\t\tabove =", "\tfor d := f.Dir; d != f.root.Dir; {\n\t\td = path.Dir(d)\n\t}\n\tif f.OfIndex {\n\t\tabove ="},
 	}},
 	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "", []edit{
