@@ -112,11 +112,6 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 				"in time. It may still be made. %s", metadata.RecoverAdvice)
 		case o.Stale:
 			moving = o.Refused == metadata.ErrMoving.Error()
-			// Wait until the engine has carried out the change that came first, which may take long. Until then, each new attempt would be
-			// based on the old schema, and would waste a synced entry of the metadata log.
-			newest := ss.meta.State().Schema.Epoch
-			// The error is ignored, because the next attempt notices that ctx has ended.
-			_ = ss.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Schema.Epoch >= newest })
 			_ = backoff.Sleep(ctx, rand.N(changeAgain))
 			continue
 		case o.Refused != "":

@@ -311,12 +311,22 @@ func (s *Service) wait(ctx context.Context, epoch uint64) error {
 // outcome is unknown.
 func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	done := make(chan Outcome, 1)
-	if !s.log.Post(func() { s.machine.Propose(c, func(o Outcome) { done <- o }) }) {
+	var reach uint64 // the epoch that this node must have applied before Propose returns
+	decided := func(o Outcome) {
+		reach = o.Epoch
+		// The caller builds a stale command again. Until this node has applied the commands that came first, which may take long, the new
+		// command would be stale too, and would waste a synced entry of the log.
+		if now := s.machine.State(); o.Stale && now != nil {
+			reach = now.Epoch
+		}
+		done <- o
+	}
+	if !s.log.Post(func() { s.machine.Propose(c, decided) }) {
 		return Outcome{}, errClosed
 	}
 	select {
 	case o := <-done:
-		return o, s.wait(ctx, o.Epoch)
+		return o, s.wait(ctx, reach)
 	case <-ctx.Done():
 		s.log.Post(func() { s.machine.Forget(c.ID) })
 		return Outcome{}, ctx.Err()
