@@ -120,7 +120,12 @@ func (mb *membership) refuseWhileMoving(t *schema.Table) error {
 			ends = slices.Concat(ends, change.Before, change.After)
 		}
 	}
-	if slices.ContainsFunc(ends, func(at token.Token) bool { return len(p.Pending(at)) > 0 && ring.Has(p.Writers(at), mb.self.ID) }) {
+	moves := func(at token.Token) bool {
+		// When the number of replicas falls, a range leaves this node although no other node gains it.
+		leaves := p.Other() != nil && !ring.Has(p.Other().Replicas(at), mb.self.ID)
+		return (leaves || len(p.Pending(at)) > 0) && ring.Has(p.Writers(at), mb.self.ID)
+	}
+	if slices.ContainsFunc(ends, moves) {
 		return admin.Failed("Data of keyspace %s are moving to or from this node, so imported rows could be lost. Try again when the move has ended", t.Keyspace)
 	}
 	return nil

@@ -333,5 +333,5 @@ func (ops *tableOps) ForceCompact(ctx context.Context, t *schema.Table, keys []s
 		}
 		list = append(list, v)
 	}
-	return m.ForceKeys(ctx, t.ID, ops.opts.Partitioner, list)
+	return ops.unlessGone(t, m.ForceKeys(ctx, t.ID, ops.opts.Partitioner, list))
 }

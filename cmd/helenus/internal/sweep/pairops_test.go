@@ -260,7 +260,8 @@ func checkSnapshot(x, other *attempt) error {
 				return err
 			}
 		}
-		if len(m.Files) > 0 || other.effect != nil || other.prepared != nil {
+		// A cleanup can leave this node without any row of a table.
+		if len(m.Files) > 0 || other.effect != nil || other.prepared != nil || other.name == "cleanup" {
 			have = append(have, table)
 		}
 	}
