@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
 // TestDiskGuardrail checks that a coordinator refuses exactly the writes that go to another node with a full disk.
 func TestDiskGuardrail(t *testing.T) {
 	t.Parallel()
+	spareport.NeedAddresses(t) // getendpoints names nodes by their address alone
 	s := startSite(t, 2, withLogins)
 	root := s.login("cassandra")
 	s.run(root, createKeyspace, createTable, createAlice)

@@ -55,6 +55,7 @@ func eachNode(change func(number int, c *config.Config)) func(*localring.Options
 }
 
 func TestCheckupOfDefaults(t *testing.T) {
+	spareport.NeedAddresses(t) // the page shows three addresses
 	s := startSite(t, 3, "", eachNode(func(number int, c *config.Config) { c.Rack = fmt.Sprint("r", number%2) }))
 	s.awaitUnsafe("logins permissions node-port roles disk")
 	out, code := s.tryTool(0, "checkup")

@@ -112,16 +112,11 @@ func TestImportOfForeignRows(t *testing.T) {
 
 func TestLoginInSecondDataCenter(t *testing.T) {
 	t.Parallel()
-	s := startSite(t, 2, withLogins+"authorizer: CassandraAuthorizer", func(o *localring.Options) {
-		set := o.Set
-		o.Set = func(c *config.Config) error {
-			err := set(c)
-			if strings.HasSuffix(c.ListenAddress, ".2") {
-				c.DC = "dc2"
-			}
-			return err
+	s := startSite(t, 2, withLogins+"authorizer: CassandraAuthorizer", eachNode(func(number int, c *config.Config) {
+		if number == 2 {
+			c.DC = "dc2"
 		}
-	})
+	}))
 	everywhere := func(role string) (c *client.Conn) {
 		t.Helper()
 		for i := range s.Nodes {
