@@ -318,6 +318,7 @@ func TestRemoveDead(t *testing.T) {
 		t.Errorf("%d writes failed", failed)
 	}
 
+	spareport.NeedAddresses(t) // the replacement starts at another IP address
 	second := g.any()
 	disk := g.kill(second)
 	g.replace = second.self.Internode
