@@ -26,9 +26,9 @@ func members(s *metadata.State) []*ring.Node {
 // ringHash returns a hash of the ring. It changes whenever a node joins or leaves, and whenever a move of ranges begins or ends.
 func ringHash(s *metadata.State) uint64 {
 	h := fnv.New64a()
-	fmt.Fprint(h, s.LastMove, s.AtRest())
+	_, _ = fmt.Fprint(h, s.LastMove, s.AtRest())
 	for _, n := range members(s) {
-		fmt.Fprint(h, n.ID, len(n.Tokens))
+		_, _ = fmt.Fprint(h, n.ID, len(n.Tokens))
 	}
 	return h.Sum64()
 }

@@ -50,6 +50,20 @@ func (d *demoTalk) say(command, want string) string {
 	}
 }
 
+// awaitStatus repeats the command status until the line of a node contains want.
+func (d *demoTalk) awaitStatus(node, want string) {
+	d.t.Helper()
+	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+		line := d.say("status", node)
+		if strings.Contains(line, want) {
+			return
+		}
+		if time.Since(began) > time.Minute {
+			d.t.Fatalf("%q is not in %q", want, line)
+		}
+	}
+}
+
 // startDemo runs a demo until the test ends. The demo must end with its input.
 func startDemo(t *testing.T, nodes int) *demoTalk {
 	in, commands := io.Pipe()
@@ -199,9 +213,7 @@ func TestDemo(t *testing.T) {
 		}
 	}
 	d.say("partition 1", "Node 1 is cut off")
-	for !strings.Contains(d.say("status", "node 1"), "up, cut off, reaches no other") {
-		time.Sleep(50 * time.Millisecond)
-	}
+	d.awaitStatus("node 1", "up, cut off, reaches no other")
 	if err := write(first, cql.One); err != nil {
 		t.Errorf("a node that is cut off does not serve its clients: %v", err)
 	}
@@ -210,9 +222,7 @@ func TestDemo(t *testing.T) {
 	}
 	d.say("add", "heal first")
 	d.say("heal", "can reach each other")
-	for !strings.Contains(d.say("status", "node 1"), "up, reaches 2 and 4") {
-		time.Sleep(50 * time.Millisecond)
-	}
+	d.awaitStatus("node 1", "up, reaches 2 and 4")
 	d.say("USE shop;\nkill 1", "Node 1 is dead.")
 	d.say("kill 2", "Node 2 is dead.")
 	d.say("revive 1", "Node 1 is back")

@@ -4,7 +4,7 @@ package server
 // that much rarely sends requests.
 const quiesceBytes = 64 << 10
 
-// Quiesce(true) holds back all answers until Quiesce(false) is called. Clients that wait for an answer send nothing, so another node can
+// Quiesce with true holds back all answers, until it is called with false. Clients that wait for an answer send nothing, so another node can
 // use this pause to close its own client connections without losing requests.
 func (s *Server) Quiesce(on bool) {
 	if s.quiesced.Swap(on); on {

@@ -32,7 +32,7 @@ type rule int
 
 const (
 	// flat work costs the same on any table.
-	flat rule = iota
+	flat rule = iota //nolint:unused // it is the zero value, which the cases leave out
 	// listing work is flat on the disk, but goes through the list of SSTables in memory, as each change of that list does.
 	listing
 	// eachSSTable is for work that has to look into each SSTable, but not at each partition.
