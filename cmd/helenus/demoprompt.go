@@ -194,7 +194,9 @@ func (d *demo) state(x *localring.Node) string {
 	if x.IsCutOff() {
 		state = "up, cut off"
 	}
-	reached := lists.Append(nil, d.ring.Reached(x), func(other *localring.Node) string { return strconv.Itoa(other.Number) })
+	// Nodes that share an address come in the order of their ports, which are random.
+	others := slices.SortedFunc(slices.Values(d.ring.Reached(x)), func(a, b *localring.Node) int { return a.Number - b.Number })
+	reached := lists.Append(nil, others, func(other *localring.Node) string { return strconv.Itoa(other.Number) })
 	if len(reached) == 0 {
 		return state + ", reaches no other"
 	}
