@@ -58,6 +58,7 @@ func (s *Session) Columns(ctx context.Context, keyspace, table string) (columns 
 		rows, _ = s.Lookup(ctx, fmt.Sprintf(query, "system_virtual_schema"), keyspace, table) // older servers have none
 	}
 	if len(rows) == 0 && keyspace != "" && len(s.Names(ctx, "keyspace_name", "keyspaces", keyspace)) == 0 {
+		//lint:ignore ST1005 The shell prints this text to the user as it is.
 		return nil, fmt.Errorf("Keyspace %s not found.", display.Quote(keyspace))
 	}
 	if len(rows) == 0 {

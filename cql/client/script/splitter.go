@@ -110,6 +110,7 @@ func (s *Splitter) Add(line string, number int) error {
 	}
 	if !valid {
 		s.Reset()
+		//lint:ignore ST1005 The shell prints this text to the user as it is.
 		return fmt.Errorf("Line %d is not UTF-8: save the file as UTF-8", number)
 	}
 	if s.closer == "" && endsWithLine(s.current.First) {

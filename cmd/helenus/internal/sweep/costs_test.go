@@ -31,8 +31,8 @@ var (
 type rule int
 
 const (
-	// flat work costs the same on any table.
-	flat rule = iota //nolint:unused // it is the zero value, which the cases leave out
+	// The zero value is for flat work, which costs the same on any table.
+	_ rule = iota
 	// listing work is flat on the disk, but goes through the list of SSTables in memory, as each change of that list does.
 	listing
 	// eachSSTable is for work that has to look into each SSTable, but not at each partition.
