@@ -29,7 +29,10 @@ func TestTableStatsLeaveSnapshotsAlone(t *testing.T) {
 	if _, err := n.Reporter.TableStats(d.table); err != nil || touched.Load() > 0 {
 		t.Errorf("%d operations on snapshots: %v", touched.Load(), err)
 	}
-	if space, err := n.Reporter.SnapshotSpace(); err != nil || space[[2]string{"k", "t"}] == 0 {
-		t.Errorf("the snapshots take %v: %v", space, err)
-	}
+	// A snapshot takes space of its own only when the truncated SSTables are deleted, which happens in the background.
+	await(t, "the snapshot takes space", func() bool {
+		space, err := n.Reporter.SnapshotSpace()
+		d.must(err)
+		return space[[2]string{"k", "t"}] > 0
+	})
 }
