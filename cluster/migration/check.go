@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -39,9 +40,8 @@ func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *met
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(left) > 0 && (!a.SkipUnsupported || slices.ContainsFunc(left, isTrigger)) {
-		return nil, nil, fmt.Errorf("the origin has unsupported objects: %s. --skip-unsupported leaves them out, "+
-			"but triggers must be dropped, because they write at the origin alone", strings.Join(left, "; "))
+	if err := checkUnsupported(left, a.SkipUnsupported); err != nil {
+		return nil, nil, err
 	}
 	keyspaces := slices.DeleteFunc(theirs.KeyspaceNames(), schema.IsSystem)
 	if missing := lists.Filter(a.Keyspaces, func(name string) bool { return !slices.Contains(keyspaces, name) }); len(keyspaces) == 0 || missing != nil {
@@ -87,23 +87,28 @@ func isView(c schema.Change) bool {
 	return ok && put.Table.View != nil
 }
 
+// checkUnsupported returns an error if the origin's unsupported objects, which left describes, forbid a migration. The parameter skip says
+// that the operator has agreed to leave such objects out.
+func checkUnsupported(left []string, skip bool) error {
+	if len(left) > 0 && (!skip || slices.ContainsFunc(left, isTrigger)) {
+		return fmt.Errorf("the origin has unsupported objects: %s. --skip-unsupported leaves them out, "+
+			"but triggers must be dropped, because they write at the origin alone", strings.Join(left, "; "))
+	}
+	return nil
+}
+
 func isTrigger(left string) bool { return strings.HasPrefix(left, "triggers:") }
 
 // checkTypeNames returns an error if a user-defined type has the name of a native type. The origin's schema tables spell both types alike,
 // so a column's type would be ambiguous.
 func checkTypeNames(records schema.Records) error {
 	for _, r := range records["types"] {
-		if name := string(r["type_name"]); isNativeName(name) {
+		if name := string(r["type_name"]); types.Native(name) != nil {
 			return fmt.Errorf("the origin's schema does not tell the user type %s.%q from the native type of that name: "+
 				"replace it there, or leave its keyspace out by --keyspace", r["keyspace_name"], name)
 		}
 	}
 	return nil
-}
-
-func isNativeName(name string) bool {
-	return slices.Contains(strings.Fields("ascii bigint blob boolean counter date decimal double duration empty float inet int smallint "+
-		"text time timestamp timeuuid tinyint uuid varchar varint"), name)
 }
 
 func (s *Service) checkCluster(ctx context.Context, c liveOrigin) error {

@@ -86,17 +86,22 @@ type liveOrigin struct{ *origin.Cluster }
 // WholeSchema implements source.
 func (c liveOrigin) WholeSchema(ctx context.Context, keyspaces []string) (*schema.Snapshot, []string, error) {
 	records, err := c.Schema(ctx, keyspaces)
-	if err == nil {
-		err = checkTypeNames(records)
-	}
 	if err != nil {
+		return nil, nil, err
+	}
+	return schemaOf(records)
+}
+
+// schemaOf builds a schema from the rows of the origin's system_schema. The result left describes the objects that Helenus does not support.
+func schemaOf(records schema.Records) (whole *schema.Snapshot, left []string, err error) {
+	if err := checkTypeNames(records); err != nil {
 		return nil, nil, err
 	}
 	found, err := foreign.DataOf(records)
 	if err != nil {
 		return nil, nil, err
 	}
-	whole, err := WholeSchema(found, foreign.Options{Skip: true})
+	whole, err = WholeSchema(found, foreign.Options{Skip: true})
 	return whole, found.Left, err
 }
 

@@ -60,6 +60,8 @@ type world struct {
 	// tallies and truncations are what the origin tells of itself.
 	tallies     origin.Counts
 	truncations map[schema.UUID]int64
+	// unsupported describes the objects of the origin's schema that Helenus does not support.
+	unsupported []string
 	// answering is called when the origin has run a read, before the reader gets the answer.
 	answering func(*life, *request.Read)
 	// dialTime is how long a connection to the origin takes.
@@ -397,7 +399,7 @@ func (s *session) Nodes() []*ring.Node {
 }
 
 func (s *session) WholeSchema(context.Context, []string) (*schema.Snapshot, []string, error) {
-	return s.l.Schema(), nil, nil
+	return s.l.Schema(), s.l.w.unsupported, nil
 }
 
 // Clients lists none: the model's other client stays only for a moment.
