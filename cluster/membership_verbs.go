@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -171,6 +172,8 @@ func (mb *membership) beginStep(ctx context.Context, step *metadata.MoveStep) er
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
+		case errors.Is(err, metadata.ErrNotApplied):
+			return admin.Failed("The command has timed out, because %v. See nodetool status for its result", metadata.ErrNotApplied)
 		case err != nil:
 			return admin.Failed("No majority of the nodes that keep the cluster's metadata answered in time. %s", metadata.RecoverAdvice)
 		case o.Refused == "":

@@ -49,10 +49,10 @@ func (p MigrationPort) Propose(ctx context.Context, next metadata.Migration) (bo
 		return false, err
 	}
 	o, err := p.n.meta.Propose(ctx, &metadata.Command{ID: p.n.TimeUUID(), Migration: &metadata.MigrationChange{Next: next, Step: step}})
-	if err != nil {
-		return false, fmt.Errorf("no majority of the nodes that keep the cluster's metadata answered: %w", err)
+	if err != nil && !errors.Is(err, metadata.ErrNotApplied) {
+		err = fmt.Errorf("no majority of the nodes that keep the cluster's metadata answered: %w", err)
 	}
-	return o.Refused == "", nil
+	return err == nil && o.Refused == "", err
 }
 
 // Serve registers f to answer the migration's calls from other nodes. Each call waits until this node's metadata are as new as the

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -107,6 +108,10 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 				"made when the node can", stalled)
 		case err != nil && moving:
 			return schema.Result{}, cql.Configf("%v", metadata.ErrMoving)
+		case errors.Is(err, metadata.ErrNotApplied) && (o.Stale || o.Refused != ""):
+			return schema.Result{}, cql.Serverf("The schema change was not made, because %v. Try again", metadata.ErrNotApplied)
+		case errors.Is(err, metadata.ErrNotApplied):
+			return schema.Result{}, cql.Serverf("The schema change was decided, but is not in force here yet, because %v", metadata.ErrNotApplied)
 		case err != nil:
 			return schema.Result{}, cql.Serverf("The schema change was not decided: no majority of the nodes that keep the cluster's metadata answered "+
 				"in time. It may still be made. %s", metadata.RecoverAdvice)

@@ -308,7 +308,7 @@ func (s *Service) wait(ctx context.Context, epoch uint64) error {
 }
 
 // Propose adds a command to the log and returns its outcome once this node has fully applied it. If ctx ends first, the
-// outcome is unknown.
+// outcome is unknown, unless the error is ErrNotApplied.
 func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	done := make(chan Outcome, 1)
 	var reach uint64 // the epoch that this node must have applied before Propose returns
@@ -326,12 +326,18 @@ func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	}
 	select {
 	case o := <-done:
-		return o, s.wait(ctx, reach)
+		if err := s.wait(ctx, reach); err != nil {
+			return o, fmt.Errorf("%w: %w", ErrNotApplied, err)
+		}
+		return o, nil
 	case <-ctx.Done():
 		s.log.Post(func() { s.machine.Forget(c.ID) })
 		return Outcome{}, ctx.Err()
 	}
 }
+
+// ErrNotApplied means that the log has decided a command in time, and that only this node is slow to follow the log.
+var ErrNotApplied = errors.New("this node is still applying changes of the cluster's metadata")
 
 var errClosed = errors.New("the metadata log is closed")
 
