@@ -148,7 +148,7 @@ func (e *Engine) checkMemory() int64 {
 func (e *Engine) freezeAll() {
 	var stores []*table.Store
 	for _, st := range e.tables.Busy() {
-		// While the table's flushes fail, another frozen memtable would only wait behind them.
+		// Skip a table whose flushes fail. Its memtable could not be flushed either, so freezing it would free no space.
 		if _, dirty := st.Current().Active(); dirty && st.FlushError() == nil {
 			stores = append(stores, st)
 		}

@@ -144,8 +144,8 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	return e
 }
 
-// samplesAround returns the ids of two adjacent sampled rows. before is the last sample for whose token prefix the function above is
-// false, and after is the next sample.
+// samplesAround narrows a search down to the rows between two neighbouring samples, and returns the row ids of those samples. The parameter
+// above reports whether a token prefix lies past the searched place. The sample before is the last one that does not lie past it.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })

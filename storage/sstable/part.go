@@ -98,7 +98,7 @@ func (p *part[T]) load(r *Reader, load func() (*T, error)) (*T, error) {
 // isDamage reports whether an error says that a file is damaged or missing, rather than that the disk has failed.
 func isDamage(err error) bool { return errors.Is(err, ErrCorrupt) || isMissing(err) }
 
-// awaitedPart is the largest piece of metadata, in bytes, for whose load a read waits.
+// awaitedPart is a size in bytes. A read waits while metadata up to this size are loaded. Larger metadata are loaded in the background.
 const awaitedPart = 1 << 20
 
 // missed reports to the Budget that a read needs this metadata, which is not in memory, and loads it if the Budget grants room. It returns

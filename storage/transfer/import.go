@@ -254,7 +254,7 @@ func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string
 		}
 		for _, c := range components {
 			name := w.Descriptor.File(c)
-			if err := copyFile(ctx, fsys, path.Join(dir, name), path.Join(to, name)); err != nil {
+			if err := vfs.CopyFile(ctx, fsys, path.Join(dir, name), path.Join(to, name)); err != nil {
 				return err
 			}
 		}
@@ -263,41 +263,6 @@ func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string
 		return err
 	}
 	return tr.importTables(ctx, st, to, list, publish)
-}
-
-// copyStep is the number of bytes copied at a time.
-const copyStep = 1 << 20
-
-// copyFile copies and syncs a file.
-func copyFile(ctx context.Context, fsys vfs.FS, from, to string) error {
-	in, err := fsys.Open(from)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = in.Close() }() // only read, so nothing can be lost
-	size, err := in.Size()
-	if err != nil {
-		return err
-	}
-	out, err := fsys.Create(to)
-	if err != nil {
-		return err
-	}
-	buf := make([]byte, min(size, copyStep))
-	for at := int64(0); at < size && err == nil; {
-		n := min(int64(len(buf)), size-at)
-		if got, readErr := in.ReadAt(buf[:n], at); int64(got) < n {
-			err = readErr
-			break
-		}
-		_, err = out.WriteAt(buf[:n], at)
-		at += n
-		err = errors.Join(err, ctx.Err())
-	}
-	if err == nil {
-		err = out.Sync()
-	}
-	return errors.Join(err, out.Close())
 }
 
 // importTables imports checked SSTables from another folder on the same volume. It hard-links them into the table's folder under new

@@ -1,8 +1,8 @@
 package vfs
 
 import (
+	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"path"
 )
@@ -23,7 +23,7 @@ func (c Copying) Link(from, to string) error {
 	if _, err := c.Stat(to); err == nil {
 		return &fs.PathError{Op: "link", Path: to, Err: fs.ErrExist}
 	}
-	err := copyFile(c.FS, from, to+copySuffix)
+	err := CopyFile(context.Background(), c.FS, from, to+copySuffix)
 	if err == nil {
 		err = c.Rename(to+copySuffix, to)
 	}
@@ -34,13 +34,16 @@ func (c Copying) Link(from, to string) error {
 	return err
 }
 
-// copyFile writes and syncs a copy of a file, but does not sync its folder.
-func copyFile(fsys FS, from, to string) error {
+// copyStep is the number of bytes copied at a time.
+const copyStep = 1 << 20
+
+// CopyFile writes and syncs a copy of a file, but does not sync its folder. It stops early when ctx ends.
+func CopyFile(ctx context.Context, fsys FS, from, to string) error {
 	in, err := fsys.Open(from)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = in.Close() }() // only read
+	defer func() { _ = in.Close() }() // only read, so nothing can be lost
 	size, err := in.Size()
 	if err != nil {
 		return err
@@ -49,8 +52,18 @@ func copyFile(fsys FS, from, to string) error {
 	if err != nil {
 		return err
 	}
-	const maxBuffer = 1 << 20
-	if _, err = io.CopyBuffer(io.NewOffsetWriter(out, 0), io.NewSectionReader(in, 0, size), make([]byte, min(size+1, maxBuffer))); err == nil {
+	buf := make([]byte, min(size, copyStep))
+	for at := int64(0); at < size && err == nil; {
+		n := min(int64(len(buf)), size-at)
+		if got, readErr := in.ReadAt(buf[:n], at); int64(got) < n {
+			err = readErr
+			break
+		}
+		_, err = out.WriteAt(buf[:n], at)
+		at += n
+		err = errors.Join(err, ctx.Err())
+	}
+	if err == nil {
 		err = out.Sync()
 	}
 	return errors.Join(err, out.Close())

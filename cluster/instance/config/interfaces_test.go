@@ -31,7 +31,7 @@ func TestInterfaces(t *testing.T) {
 	}
 	all, err := net.Interfaces()
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	if i := slices.IndexFunc(all, func(i net.Interface) bool { return i.Flags&net.FlagLoopback != 0 }); i >= 0 {
 		c, _, err := load(t, "listen_interface: "+all[i].Name+"\nrpc_interface: "+all[i].Name+"\nrpc_interface_prefer_ipv6: false\n", true)

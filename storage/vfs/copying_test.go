@@ -1,22 +1,20 @@
-package transfer
+package vfs
 
 import (
 	"bytes"
 	"errors"
 	"testing"
-
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // TestCopyFile copies files of sizes around copyStep.
 func TestCopyFile(t *testing.T) {
-	fs := vfs.NewMem()
+	fs := NewMem()
 	for _, size := range []int{0, 1, copyStep - 1, copyStep, copyStep + 1} {
 		b := bytes.Repeat([]byte{7, 1, 3}, size/3+1)[:size]
-		if err := errors.Join(vfs.WriteFile(fs, "/a", b), copyFile(t.Context(), fs, "/a", "/b")); err != nil {
+		if err := errors.Join(WriteFile(fs, "/a", b), CopyFile(t.Context(), fs, "/a", "/b")); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := vfs.ReadFile(fs, "/b", int64(size)); err != nil || !bytes.Equal(got, b) {
+		if got, err := ReadFile(fs, "/b", int64(size)); err != nil || !bytes.Equal(got, b) {
 			t.Errorf("%d bytes: %d, %v", size, len(got), err)
 		}
 	}
