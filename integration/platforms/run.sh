@@ -17,6 +17,8 @@ if [ "$1" = windows ]; then
 		x86_64-w64-mingw32-as -o "$work/empty.o" </dev/null
 		x86_64-w64-mingw32-ld --shared -e 0 -o "$library" "$work/empty.o" "$work/random.def"
 	fi
+	# A server that is to stay cannot start while the one of winecfg still runs.
+	wineserver -w
 	wineserver -p
 	trap 'wineserver -k' EXIT
 	wine wineboot
