@@ -92,7 +92,7 @@ func describeGuardrails() string {
 
 // writeThresholds adds a table to the page of settings, with one row for each guardrail's pair of warn and fail thresholds.
 func writeThresholds(page *strings.Builder, def *Config) {
-	page.WriteString("\nThese thresholds are off unless defaults are shown.\n\n| Threshold for a warning | Threshold for a refusal | What is limited |\n|---|---|---|\n")
+	page.WriteString("\nEach threshold is off by default, unless its row gives defaults.\n\n| Threshold for a warning | Threshold for a refusal | What is limited |\n|---|---|---|\n")
 	off := func(value string) bool { return value == "" || value == "-1" }
 	for pair := range slices.Chunk(lists.Filter(guardrail.Settings, guardrail.Setting.IsThreshold), 2) {
 		warn, _ := find(pair[0].Name)
