@@ -11,13 +11,13 @@ import (
 // settingsIntro begins the page of settings, docs/configuration.md.
 const settingsIntro = "# Configuration\n\n" +
 	"These settings of cassandra.yaml have an effect. `helenus settings` prints this page.\n\n" +
-	"Give a setting in a file (`helenus start --config cassandra.yaml`) or as an environment variable: `HELENUS_READ_REQUEST_TIMEOUT=10s` for\n" +
-	"`read_request_timeout`. `helenus start --help` lists the flags; each is a variable too: `HELENUS_DATA_DIR` for `--data-dir`.\n" +
+	"Give a setting in a file (`helenus start --config cassandra.yaml`) or as an environment variable, such as `HELENUS_READ_REQUEST_TIMEOUT=10s` for\n" +
+	"`read_request_timeout`. `helenus start --help` lists the flags. Each flag has an environment variable too, such as `HELENUS_DATA_DIR` for `--data-dir`.\n" +
 	"If a setting is given in several places, this is the order of precedence: flags, `HELENUS_` variables, the `CASSANDRA_` variables of\n" +
 	"Cassandra's container image, and last the file.\n\n" +
 	"A node starts with the stock cassandra.yaml of 2.2 to 5.0, and logs each [setting without effect](#settings-without-effect).\n" +
-	"`--strict-config` refuses names that Cassandra does not know either. Former names still work, and take a plain number in the unit\n" +
-	"that the name states. In such names, `kb` and `mb` mean KiB and MiB.\n\n" +
+	"With `--strict-config`, the node refuses to start if a setting is unknown to both Helenus and Cassandra. The former names of\n" +
+	"settings still work, and take a plain number in the unit that the name states. In such names, `kb` and `mb` mean KiB and MiB.\n\n" +
 	"`system_views.settings` shows the values in force, also after [`nodetool setsetting`](operations.md#settings). For a setting without effect it shows Cassandra's\n" +
 	"default. As in Cassandra 5.0, the table cannot be written.\n\n"
 

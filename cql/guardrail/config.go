@@ -104,15 +104,15 @@ func (s Setting) Help() string {
 	help := rules[s.Rule].help
 	switch {
 	case s.level == capacity:
-		return "The disk size that the percentages refer to. By default the data plus the free space."
+		return "The disk size that counts as 100 % for the disk usage thresholds. By default it is the size of the node's data plus the free space."
 	case s.kind == flag:
 		return [...]string{warn: "Warn about ", fail: "Allow "}[s.level] + help + "."
 	case s.kind == list:
 		return help + [...]string{warn: " that cause a warning.", fail: " that are refused.", ignore: " that are dropped with a warning."}[s.level]
 	case s.LogsOnly():
-		return help + "; only logged"
+		return help + ". A violation is only logged, and no statement is refused"
 	case s.Rule == MinReplication:
-		return help + "; these thresholds are minimums, so a lower factor violates them"
+		return help + ". These thresholds are minimums, so a lower factor violates them"
 	}
 	return help
 }
