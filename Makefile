@@ -145,7 +145,7 @@ badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks o
 	cd .cache/source-$* && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../helenus-$* ./cmd/helenus
 	rm -rf .cache/source-$*
 
-planted: ## well-known bugs put into the cluster and safeguards taken out, one at a time: the simulator or the bad week must find each
+planted: ## well-known bugs put into the cluster and safeguards taken out, one at a time: the simulator, the bad week or the sweep over pairs must find each
 	cd integration && $(GO) run ./planted
 
 oracle: build ## compare with a live Cassandra and record its answers anew (needs Java and Maven)

@@ -1,6 +1,7 @@
 // Command planted checks that the simulator's tests find well-known bugs of distributed databases. It plants the bugs
 // in Helenus one at a time. The source files do not change: the compiler gets modified copies instead (go build
-// -overlay). In the same way it takes out safeguards, whose absence the bad week must find, and the cures of a live migration.
+// -overlay). In the same way it takes out safeguards, whose absence the bad week must find, the cures of a live migration,
+// and the fixes for two operations at once, whose absence the sweep over pairs must find.
 //
 //	go run ./planted [-run name] [-seeds n] [-v]
 package main
@@ -218,6 +219,9 @@ func trials(root, dir string, seeds int) (all []trial) {
 	for _, c := range cures {
 		all = append(all, trial{c.name, c.edits, func() (string, string, error) { return c.takeOut(root, dir) }})
 	}
+	for _, o := range overlaps {
+		all = append(all, trial{o.name, o.edits, func() (string, string, error) { return o.takeOut(root, dir) }})
+	}
 	return all
 }
 
@@ -256,22 +260,32 @@ func overlay(root, dir string, edits []edit) (list string, err error) {
 
 // plant runs the test with the planted bug. by is the test if it failed because of it.
 func (b *bug) plant(root, dir string, seeds int) (out, by string, err error) {
-	list, err := overlay(root, dir, b.edits())
+	out, failed, err := testEdited(root, dir, b.edits(), b.pkg, "^"+b.test+"$", fmt.Sprint("SIMULATOR_SEEDS=", seeds))
+	if failed {
+		by = b.test
+	}
+	return out, by, err
+}
+
+// testEdited builds the tests of a package with some edits, and runs the tests that match a pattern. The parameter setting is added to the
+// environment of the tests.
+func testEdited(root, dir string, edits []edit, pkg, pattern, setting string) (out string, failed bool, err error) {
+	list, err := overlay(root, dir, edits)
 	if err != nil {
-		return "", "", err
+		return "", false, err
 	}
 	binary := filepath.Join(dir, "test")
-	build := exec.Command("go", "test", "-c", "-overlay", list, "-o", binary, b.pkg)
+	build := exec.Command("go", "test", "-c", "-overlay", list, "-o", binary, pkg)
 	build.Dir = root
 	if o, err := build.CombinedOutput(); err != nil {
-		return string(o), "", fmt.Errorf("it does not compile: %w", err)
+		return string(o), false, fmt.Errorf("it does not compile: %w", err)
 	}
-	test := exec.Command(binary, "-test.run", "^"+b.test+"$", "-test.timeout", "5m", "-test.failfast")
-	test.Dir = filepath.Join(root, b.pkg)
-	test.Env = append(os.Environ(), fmt.Sprint("SIMULATOR_SEEDS=", seeds))
+	test := exec.Command(binary, "-test.run", pattern, "-test.timeout", "5m", "-test.failfast")
+	test.Dir = filepath.Join(root, pkg)
+	test.Env = append(os.Environ(), setting)
 	o, err := test.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && (exit.ExitCode() == 1 || strings.Contains(string(o), timedOut)) {
-		return string(o), b.test, nil
+		return string(o), true, nil
 	}
-	return string(o), "", err
+	return string(o), false, err
 }

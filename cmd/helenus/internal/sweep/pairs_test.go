@@ -24,9 +24,26 @@ import (
 type pause struct {
 	what string
 	n    int
+	// crossed is set only for the removal of a file. The second operation is then stopped too, just before it puts a file of that kind into
+	// the same folder, and the first operation goes on first. So the folder is empty at a moment when the second operation relies on it.
+	crossed bool
 }
 
-func (p pause) String() string { return fmt.Sprintf("%s#%d", p.what, p.n) }
+// crossedMark ends the name of a crossed step.
+const crossedMark = "+crossed"
+
+func (p pause) String() string {
+	if p.crossed {
+		return fmt.Sprintf("%s#%d%s", p.what, p.n, crossedMark)
+	}
+	return fmt.Sprintf("%s#%d", p.what, p.n)
+}
+
+// stopsSecond reports whether a crossed step stops the second operation at a file operation of the given kind.
+func (p pause) stopsSecond(what string) bool {
+	file := strings.TrimPrefix(p.what, "remove")
+	return p.crossed && (what == "create"+file || what == "link"+file)
+}
 
 // varying matches the parts of a path that differ between runs or between the SSTables of one operation.
 var varying = regexp.MustCompile(`-[0-9a-f]{32}|-\d+-big-.*|-\d{13}-?\w*|backup-[^/]*|staging/.*|\.tmp$`)
@@ -89,7 +106,10 @@ func stepsOf(trace []string, eachEdit bool) (steps []pause) {
 			kind = "second table"
 		}
 		if !stopped[kind] {
-			stopped[kind], steps = true, append(steps, pause{what, counts[what]})
+			stopped[kind], steps = true, append(steps, pause{what, counts[what], false})
+			if is(i, "remove") && strings.HasSuffix(what, ":nb") { // the removal of an SSTable may leave its folder empty
+				steps = append(steps, pause{what, counts[what], true})
+			}
 		}
 	}
 	return steps
@@ -105,6 +125,7 @@ var sample = []struct{ long, second, at string }{
 	{"flush", "drop-index", "create:t:.by_g:nb"},
 	{"drop-index-of-empty-table", "write", "remove:t:.by_g:nb"},
 	{"drop-index", "recreate-index", "remove:t:.by_g:nb"},
+	{"drop-index", "recreate-index", "remove:t:.by_g:nb" + crossedMark},
 	{"import", "create-view", "link:t:nb"},
 	{"refresh", "create-view", "link:t:nb"},
 	{"restore", "create-view", "link:t:nb"},
@@ -130,8 +151,9 @@ func TestPairs(t *testing.T) {
 			long, s := named(c.long), stages[named(c.long).on]()
 			t.Run(c.long+"/"+c.second+"/"+c.at, func(t *testing.T) {
 				t.Parallel()
+				what, crossed := strings.CutSuffix(c.at, crossedMark)
 				for range 20 { // work in the background can take the removal of a file off an operation
-					if s.open(t, long, named(c.second)).overlap(long, named(c.second), pause{c.at, 1}, surelyStuck) {
+					if s.open(t, long, named(c.second)).overlap(long, named(c.second), pause{what, 1, crossed}, surelyStuck) {
 						return
 					}
 				}
@@ -176,14 +198,32 @@ func (o *operation) meets(other *operation) bool {
 // machine that may be a mistake, which only makes the two overlap in another way. The few cases of the sample can afford to be sure.
 const stuck, surelyStuck = 40 * time.Millisecond, 2 * time.Second
 
-// overlap runs one case, and reports whether the long operation came to the step.
+// overlap runs one case, and reports whether the long operation came to the step. At a crossed step the second operation must
+// have been stopped too.
 func (p *play) overlap(long, second *operation, at pause, quiet time.Duration) (met bool) {
 	var count, activity atomic.Int64
-	reached, goOn := make(chan struct{}), make(chan struct{})
-	resume := sync.OnceFunc(func() { close(goOn) })
+	var secondStopped atomic.Bool
+	reached, goOn, secondGoesOn := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	resume, resumeSecond := sync.OnceFunc(func() { close(goOn) }), sync.OnceFunc(func() { close(secondGoesOn) })
 	defer resume()
+	defer resumeSecond()
+	// settle waits until nothing happens on the disk, or until the channel ended is closed. The channel may be nil.
+	settle := func(ended chan struct{}) {
+		for seen := int64(-1); seen != activity.Load() && !isClosed(ended); {
+			seen = activity.Load()
+			select {
+			case <-ended:
+			case <-time.After(quiet):
+			}
+		}
+	}
 	p.first.setHook(func(op vfs.Op, name string) error {
-		if activity.Add(1); describe(op, name) != at.what {
+		what := describe(op, name)
+		if activity.Add(1); at.stopsSecond(what) && isClosed(reached) && !isClosed(goOn) {
+			secondStopped.Store(true)
+			<-secondGoesOn
+		}
+		if what != at.what {
 			return nil
 		}
 		if n := count.Add(1); n == int64(at.n) {
@@ -197,19 +237,20 @@ func (p *play) overlap(long, second *operation, at pause, quiet time.Duration) (
 	a, b := p.actor("a").begin(long), (*attempt)(nil)
 	select {
 	case <-reached:
-		met, b = true, p.actor("b").begin(second)
-		for seen := int64(-1); seen != activity.Load() && !isClosed(b.ended); {
-			seen = activity.Load()
-			select {
-			case <-b.ended:
-			case <-time.After(quiet):
-			}
+		if b = p.actor("b").begin(second); at.crossed {
+			settle(nil) // an operation may leave its files to work in the background
+		} else {
+			settle(b.ended)
 		}
-		resume()
+		if resume(); secondStopped.Load() {
+			settle(nil)
+		}
+		met = !at.crossed || secondStopped.Load()
 	case <-a.ended: // background work has taken the step off it
 		resume()
 		b = p.actor("b").begin(second)
 	}
+	resumeSecond()
 	for _, x := range []*attempt{a, b} {
 		select {
 		case <-x.ended:
