@@ -71,7 +71,10 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Refills = newRefillService(c, n.Members)
 	n.Repairs = &repairService{core: c, proxy: n.Proxy}
 	n.Clocks = &clockService{core: c, repairs: n.Repairs}
-	n.Tables = &tableOps{core: c, schemas: n.Schemas, views: n.Views, members: n.Members, refills: n.Refills, imports: newImportRepairs(n.Repairs)}
+	n.Tables = &tableOps{
+		core: c, schemas: n.Schemas, views: n.Views, members: n.Members, refills: n.Refills, imports: newImportRepairs(n.Repairs),
+		schemaAfterChange: n.SchemaAfterChange,
+	}
 	n.Settings = &settingsService{c}
 	n.Reporter = &reporter{
 		core: c, proxy: n.Proxy, views: n.Views, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients,

@@ -30,6 +30,8 @@ type tableOps struct {
 	members *membership
 	refills *refillService
 	imports *importRepairs
+	// schemaAfterChange is Node.SchemaAfterChange.
+	schemaAfterChange func() *schema.Snapshot
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

@@ -99,6 +99,11 @@ func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, t
 	if errors.Is(err, snapshot.ErrExists) {
 		return admin.Refused("%v", err)
 	}
+	// The snapshot leaves out a table that is being dropped. Wait until the schema shows that drop, because a backup would otherwise take the
+	// table for lost.
+	if slices.ContainsFunc(tables, func(t *schema.Table) bool { return !ops.engine.Serves(t) }) {
+		ops.schemaAfterChange()
+	}
 	return err
 }
 

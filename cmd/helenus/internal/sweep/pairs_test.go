@@ -134,6 +134,7 @@ var sample = []struct{ long, second, at string }{
 	{"create-view", "import", "read:t:nb"},
 	{"drop-table", "truncate", "remove:t:nb"},
 	{"drop-table", "write", "remove:t:nb"},
+	{"drop-table", "backup", "remove:t:nb"},
 	{"cleanup", "import", "read:t:nb"},
 	{"compact", "drain", "create:t:nb"},
 	{"rebuild-index", "drop-index", "read:t:nb"},
