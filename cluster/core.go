@@ -54,6 +54,8 @@ type core struct {
 	gaveBallots  sync.Map
 	migrationBar migrationBar
 
+	// following is held while a new metadata state is applied, and while the engine is installed at the start.
+	following sync.Mutex
 	// opened holds the engine once it is open, and nil before. Code that may run during the start uses it instead of engine.
 	opened atomic.Pointer[storage.Engine]
 	// loaded is set when the node has read its system tables, and has carried out the table drops that it missed while it was down.

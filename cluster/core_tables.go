@@ -224,3 +224,11 @@ func parseKey(t *schema.Table, text string) ([]byte, error) {
 }
 
 func uuidText(id schema.UUID) string { return string(types.AppendUUIDText(nil, id[:])) }
+
+// SchemaAfterChange implements admin.Changer. It returns the schema after any change that is being applied has ended. The wait is needed
+// because the engine drops a table before Schema shows the drop.
+func (n *core) SchemaAfterChange() *schema.Snapshot {
+	n.following.Lock()
+	defer n.following.Unlock()
+	return n.Schema()
+}

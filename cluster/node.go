@@ -14,7 +14,6 @@ import (
 	"io"
 	"io/fs"
 	"math/rand/v2"
-	"sync"
 
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/sampling"
@@ -50,8 +49,7 @@ type Node struct {
 	transactions *transactionHost
 	// lock keeps other processes out of the node's folder. It is nil for a node in memory.
 	lock io.Closer
-	// following is held while a new metadata state is applied, and while the engine is installed at the start. It guards the fields below.
-	following sync.Mutex
+	// The lock core.following guards listeners and earlyDrops.
 	listeners []func(schema.Event)
 	// earlyDrops holds the table drops that the metadata log has delivered before the engine was open.
 	earlyDrops []tableevents.Drop
@@ -71,10 +69,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Refills = newRefillService(c, n.Members)
 	n.Repairs = &repairService{core: c, proxy: n.Proxy}
 	n.Clocks = &clockService{core: c, repairs: n.Repairs}
-	n.Tables = &tableOps{
-		core: c, schemas: n.Schemas, views: n.Views, members: n.Members, refills: n.Refills, imports: newImportRepairs(n.Repairs),
-		schemaAfterChange: n.SchemaAfterChange,
-	}
+	n.Tables = &tableOps{core: c, schemas: n.Schemas, views: n.Views, members: n.Members, refills: n.Refills, imports: newImportRepairs(n.Repairs)}
 	n.Settings = &settingsService{c}
 	n.Reporter = &reporter{
 		core: c, proxy: n.Proxy, views: n.Views, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients,

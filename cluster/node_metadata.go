@@ -79,14 +79,6 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	}
 }
 
-// SchemaAfterChange implements admin.Changer. It returns the schema after any change that is being applied has ended. The wait is needed
-// because the engine drops a table before Schema shows the drop.
-func (n *Node) SchemaAfterChange() *schema.Snapshot {
-	n.following.Lock()
-	defer n.following.Unlock()
-	return n.Schema()
-}
-
 // OnSchemaEvent registers a listener for schema events. The listener runs before the statement is answered and must not
 // block. Register it before the node serves requests.
 func (n *Node) OnSchemaEvent(f func(schema.Event)) {

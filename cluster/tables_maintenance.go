@@ -30,8 +30,6 @@ type tableOps struct {
 	members *membership
 	refills *refillService
 	imports *importRepairs
-	// schemaAfterChange is Node.SchemaAfterChange.
-	schemaAfterChange func() *schema.Snapshot
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

@@ -102,7 +102,7 @@ func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, t
 	// The snapshot leaves out a table that is being dropped. Wait until the schema shows that drop, because a backup would otherwise take the
 	// table for lost.
 	if slices.ContainsFunc(tables, func(t *schema.Table) bool { return !ops.engine.Serves(t) }) {
-		ops.schemaAfterChange()
+		ops.SchemaAfterChange()
 	}
 	return err
 }
