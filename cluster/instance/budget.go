@@ -13,7 +13,7 @@ import (
 )
 
 // Budget divides a node's memory among its uses. A size that is set explicitly is kept, and the other sizes are fractions of the limit.
-// All fields except compactors are in bytes.
+// All fields except compactors and flushWriters are in bytes.
 type Budget struct {
 	// limit is the limit on the node's resident memory.
 	limit int64
@@ -33,8 +33,10 @@ type Budget struct {
 	// large is the memory for large messages while they are being received.
 	large    int64
 	prepared int64
-	// compactors is how many tables are compacted at once.
-	compactors int
+	// compactors is how many tables are compacted at once, and flushWriters is how many memtables are flushed at once.
+	compactors, flushWriters int
+	// compactionBytes is how much all compactions together may read in a second. 0 means no limit.
+	compactionBytes int64
 }
 
 // Each of these constants divides the memory limit to give the size of one part of a Budget. The parts are rarely all full at once. The
@@ -56,44 +58,69 @@ const (
 	compactionPart = 8
 )
 
-// These constants are lower and upper bounds for the sizes in a Budget.
+// Some defaults grow with the machine: they are multiplied by the number of times that it has scaleCores cores, at most by maxScale. A pod
+// may see many cores and have little memory, so each step also needs a part of the memory limit.
+const (
+	scaleCores = 8
+	maxScale   = 8
+	// backgroundStep is that part for flushes and compactions.
+	backgroundStep = 1 << 30
+	// boundsStep is that part for the upper bounds of memtables, cache and requests. Their growth comes out of the memory that is left for
+	// garbage, and this large step leaves over a tenth of the limit for that.
+	boundsStep = 16 << 30
+)
+
+// machine describes what a node runs on. memory and group are the bytes of the machine and of the cgroup; 0 means unknown or unlimited.
+type machine struct {
+	memory, group int64
+	cores         int
+}
+
+// scale returns the factor by which defaults grow on the machine, if each step of growth needs the given bytes of the memory limit.
+func (m machine) scale(limit, step int64) int64 {
+	return min(max(min(int64(m.cores/scaleCores), limit/step), 1), maxScale)
+}
+
+// These constants are lower and upper bounds for the sizes in a Budget. The bounds for memtables, cache, requests and compactors grow on a
+// large machine.
 const (
 	minLimit   = 64 << 20
 	smallLimit = 512 << 20
 	codeSize   = 32 << 20 // the resident part of the binary
 	// maxMemtables limits the memory of all memtables. So it also limits how much commit log a start has to replay, which goes at about
-	// 500 MB/s.
-	maxMemtables = 1 << 30
-	maxCache     = 8 << 30
-	maxRequests  = 256 << 20
-	maxWork      = 4 << 30
-	maxLarge     = 128 << 20
-	maxHints     = 64 << 20
-	maxRepair    = 32 << 20
-	maxOvershoot = 128 << 20
+	// 500 MB/s on two cores.
+	maxMemtables  = 1 << 30
+	maxCache      = 8 << 30
+	maxRequests   = 256 << 20
+	maxWork       = 4 << 30
+	maxLarge      = 128 << 20
+	maxHints      = 64 << 20
+	maxRepair     = 32 << 20
+	maxOvershoot  = 128 << 20
+	maxCompactors = 8
 )
 
 // Divide returns the budget of a node that has the process to itself.
-func Divide(cfg *config.Config) (Budget, error) { return divide(cfg, physicalMemory(), cgroupLimit()) }
+func Divide(cfg *config.Config) (Budget, error) {
+	return divide(cfg, machine{physicalMemory(), cgroupLimit(), runtime.GOMAXPROCS(0)})
+}
 
 // Share returns the budget of one of several nodes that are embedded in another program. The garbage collector of that program is not
 // tuned, so the limit bounds only the node's data and not the whole process.
 func Share(cfg *config.Config, nodes int) (Budget, error) {
-	machine := int64(2 * smallLimit)
+	memory := int64(2 * smallLimit)
 	for _, bytes := range []int64{physicalMemory(), cgroupLimit()} {
 		if bytes > 0 {
-			machine = min(machine, bytes/int64(nodes))
+			memory = min(memory, bytes/int64(nodes))
 		}
 	}
-	return divide(cfg, machine, 0)
+	return divide(cfg, machine{memory: memory, cores: runtime.GOMAXPROCS(0)})
 }
 
-// divide computes a budget from the memory of the machine and of the cgroup; 0 means unknown or unlimited. The default
-// limit is half of the machine's memory, or three quarters of the cgroup's.
-func divide(cfg *config.Config, machine, group int64) (Budget, error) {
+// divide computes the budget for a machine. The default limit is half of the machine's memory, or three quarters of the cgroup's.
+func divide(cfg *config.Config, m machine) (Budget, error) {
 	b := Budget{limit: cfg.MemoryLimitBytes, memtables: cfg.MemtableHeapBytes + cfg.MemtableOffheapBytes,
-		cache: cfg.FileCacheBytes + cfg.KeyCacheBytes, requests: cfg.RequestBytes, prepared: cfg.PreparedStatementsBytes,
-		compactors: cfg.ConcurrentCompactors}
+		cache: cfg.FileCacheBytes + cfg.KeyCacheBytes, requests: cfg.RequestBytes, prepared: cfg.PreparedStatementsBytes}
 	given := b.limit > 0
 	fixed := b.memtables + b.cache + cfg.RowCacheBytes
 	switch {
@@ -103,45 +130,59 @@ func divide(cfg *config.Config, machine, group int64) (Budget, error) {
 		return b, fmt.Errorf("memory_limit of %d bytes has no room for memtables and caches that are set to %d bytes: at most three "+
 			"quarters of it are for them", b.limit, fixed)
 	case !given:
-		if machine <= 0 {
-			machine = 4 << 30
+		if m.memory <= 0 {
+			m.memory = 4 << 30
 		}
-		b.limit = machine / 2
-		if group > 0 && group < machine {
-			b.limit = group / 4 * 3
+		b.limit = m.memory / 2
+		if m.group > 0 && m.group < m.memory {
+			b.limit = m.group / 4 * 3
 		}
 		// The default memory limit is raised if the sizes that the operator has set explicitly need more.
 		b.limit = max(b.limit, minLimit, fixed+fixed/2)
 	}
 	rest := b.limit - cfg.RowCacheBytes // the row cache is subtracted before dividing
+	scale := m.scale(b.limit, boundsStep)
 	part := func(v *int64, divisor, most int64) {
 		if *v <= 0 {
 			*v = min(rest/divisor, most)
 		}
 	}
-	part(&b.memtables, memtablePart, maxMemtables)
+	part(&b.memtables, memtablePart, scale*maxMemtables)
 	if b.limit < smallLimit {
 		part(&b.cache, smallCachePart, maxCache)
 	}
-	part(&b.cache, cachePart, maxCache)
+	part(&b.cache, cachePart, scale*maxCache)
 	// If the operator has given memtables and cache more than their default shares, the excess is subtracted before the share for open
 	// SSTables is computed.
-	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, maxCache), 0))
-	part(&b.requests, requestPart, maxRequests)
+	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, scale*maxCache), 0))
+	part(&b.requests, requestPart, scale*maxRequests)
 	part(&b.work, workPart, maxWork)
 	part(&b.large, largePart, maxLarge)
 	if cfg.Given["prepared_statements_cache_size"] == "" {
 		b.prepared = min(b.prepared, b.limit/preparedPart)
 	}
-	if b.compactors <= 0 {
-		b.compactors = min(max(runtime.GOMAXPROCS(0), 2), 8, int(max(b.limit/compactionPart/compactionCost, 1)))
-	}
+	b.sizeBackground(cfg, m)
 	// With a very small memory limit, less than codeSize is set aside for the binary. That is safe, because the operating system drops
 	// pages of code that are not in use.
 	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
 	// The heap limit must leave room for the explicit sizes, or the garbage collector would run all the time.
 	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8))
 	return b, nil
+}
+
+// sizeBackground sizes flushes and compactions for a machine. A setting that is given explicitly is kept.
+func (b *Budget) sizeBackground(cfg *config.Config, m machine) {
+	scale := int(m.scale(b.limit, backgroundStep))
+	b.compactors, b.flushWriters, b.compactionBytes = cfg.ConcurrentCompactors, cfg.MemtableFlushWriters, cfg.CompactionBytes
+	if b.compactors <= 0 {
+		b.compactors = min(max(m.cores, 2), max(maxCompactors, scale*maxCompactors/2), int(max(b.limit/compactionPart/compactionCost, 1)))
+	}
+	if cfg.Given["memtable_flush_writers"] == "" {
+		b.flushWriters *= scale
+	}
+	if cfg.Given["compaction_throughput"] == "" {
+		b.compactionBytes *= int64(scale)
+	}
 }
 
 // boundPeers limits the memory for traffic with other nodes: message queues, hints that are not yet written to disk, and the rows that

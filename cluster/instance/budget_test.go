@@ -1,8 +1,10 @@
 package instance
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,7 +55,7 @@ func TestDivide(t *testing.T) {
 					t.Fatal(name, known, err)
 				}
 			}
-			b, err := divide(cfg, v.machine, v.group)
+			b, err := divide(cfg, machine{v.machine, v.group, 2})
 			if v.err != "" {
 				if err == nil || !strings.Contains(err.Error(), v.err) {
 					t.Errorf("%v, want %q", err, v.err)
@@ -67,6 +69,39 @@ func TestDivide(t *testing.T) {
 				t.Errorf("%+v", b)
 			}
 		})
+	}
+}
+
+// TestLargeMachines checks that the defaults grow only with both the cores and the memory, and that explicit settings do not grow.
+func TestLargeMachines(t *testing.T) {
+	for _, v := range []struct {
+		cores int
+		set   []string
+		// want has the MiB of memtables, cache and requests, the flush writers, the compactors, and the MiB/s of compaction.
+		want string
+	}{
+		{2, []string{"memory_limit", "256GiB"}, "1024 8192 256 2 2 64"},
+		{15, []string{"memory_limit", "256GiB"}, "1024 8192 256 2 8 64"},
+		{32, []string{"memory_limit", "64GiB"}, "4096 16384 1024 8 16 256"},
+		{32, []string{"memory_limit", "16GiB"}, "1024 4096 256 8 16 256"},
+		{96, []string{"memory_limit", "128GiB"}, "8192 32768 2048 16 32 512"},
+		{96, []string{"memory_limit", "256GiB"}, "8192 65536 2048 16 32 512"},
+		{96, []string{"memory_limit", "384MiB"}, "96 48 48 2 3 64"},
+		{96, []string{"memory_limit", "256GiB", "memtable_flush_writers", "2", "compaction_throughput_mb_per_sec", "64", "concurrent_compactors", "4"},
+			"8192 65536 2048 2 4 64"},
+	} {
+		cfg := config.Default()
+		for pair := range slices.Chunk(v.set, 2) {
+			if known, err := cfg.Set("a test", pair[0], pair[1]); !known || err != nil {
+				t.Fatal(pair, known, err)
+			}
+		}
+		b, err := divide(cfg, machine{cores: v.cores})
+		got := fmt.Sprint(b.memtables>>20, b.cache>>20, b.requests>>20, b.flushWriters, b.compactors, b.compactionBytes>>20)
+		// The metadata of SSTables push the cache down to a quarter of its size.
+		if err != nil || got != v.want || b.limit > smallLimit && b.memtables+b.cache/4+b.sstables+b.requests+b.work > b.limit/10*9 {
+			t.Errorf("%d cores, %v: %s and %d MiB for SSTables, want %s: %v", v.cores, v.set, got, b.sstables>>20, v.want, err)
+		}
 	}
 }
 

@@ -44,5 +44,11 @@ func settingsInForce(cfg *config.Config, b *Budget) map[string]string {
 		delete(all, "commitlog_total_space_in_mb")
 	}
 	maps.Copy(all, cfg.InForce())
+	if b.flushWriters != cfg.MemtableFlushWriters {
+		all["memtable_flush_writers"] = fmt.Sprint(b.flushWriters)
+	}
+	if b.compactionBytes != cfg.CompactionBytes {
+		all["compaction_throughput"] = mib(b.compactionBytes) + "/s"
+	}
 	return all
 }

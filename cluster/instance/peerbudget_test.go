@@ -10,7 +10,7 @@ import (
 // TestPeersFollowMemory checks that all that may wait for a stalled peer is a small part of memory_limit.
 func TestPeersFollowMemory(t *testing.T) {
 	for _, limit := range []int64{minLimit, 128 << 20, 1 << 30, 64 << 30} {
-		b, err := divide(&config.Config{MemoryLimitBytes: limit}, 0, 0)
+		b, err := divide(&config.Config{MemoryLimitBytes: limit}, machine{})
 		if err != nil {
 			t.Fatal(err)
 		}
