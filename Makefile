@@ -18,7 +18,7 @@ KUBE      ?= .cache/kube/bin
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
 	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
-	TestRoundTripsOfMoves/48 TestCostsOfLargeTables
+	TestRoundTripsOfMoves/48 TestCostsOfLargeTables TestLargeRing/200
 LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
@@ -58,7 +58,7 @@ test-integration:
 
 # The package ring takes longest, so it starts first.
 test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, and the tests that take long
-	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m $(SIMULATED) || code=1; \
+	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m -skip TestLargeRing $(SIMULATED) || code=1; \
 	$(GO) test -tags invariants -timeout 25m -run $(call any-of,$(LONG)) ./... || code=1; \
 	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./ring ./...) || code=1; \
 	exit $$code
@@ -77,8 +77,8 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
 	./integration/sstables/sample.sh
 
-race: ## the tests under the race detector, with three seeds of the simulator and without the moves on 48 nodes (needs a C compiler)
-	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip TestRoundTripsOfMoves/48 ./...
+race: ## the tests under the race detector, with three seeds of the simulator and without the rings of 48 and 200 nodes (needs a C compiler)
+	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip 'TestRoundTripsOfMoves/48|TestLargeRing/200' ./...
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)

@@ -71,6 +71,8 @@ type PeerOptions struct {
 type SeedSource interface {
 	// Resolve returns the current addresses of the seeds, in order. A name that has no address gives a zero value.
 	Resolve(ctx context.Context) []netip.AddrPort
+	// Refresh returns the addresses of all seeds too, but looks up only a few names. It prefers names whose last addresses are not reachable.
+	Refresh(ctx context.Context, reachable func(netip.AddrPort) bool) []netip.AddrPort
 }
 
 // resolveEvery is how often a node looks up its seeds again while it cannot reach some members.
@@ -148,8 +150,10 @@ func (p *peers) start(ctx context.Context, n *core) error {
 // followSeeds looks up the seeds again and again, while the node has not found its cluster or cannot reach some member.
 func (p *peers) followSeeds(n *core) {
 	for backoff.Sleep(n.life, resolveEvery) == nil {
-		if nodes := n.nodes(); len(nodes) == 0 || slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) {
-			p.meta.SetSeeds(n.opts.Peers.SeedSource.Resolve(n.life))
+		if source, nodes := n.opts.Peers.SeedSource, n.nodes(); len(nodes) == 0 {
+			p.meta.SetSeeds(source.Resolve(n.life))
+		} else if slices.ContainsFunc(nodes, func(x *ring.Node) bool { return !p.Alive(x) }) {
+			p.meta.SetSeeds(source.Refresh(n.life, p.gossip.Alive))
 		}
 	}
 }

@@ -16,6 +16,10 @@ type lateName struct {
 
 func (l *lateName) Resolve(context.Context) []netip.AddrPort { return []netip.AddrPort{*l.at.Load()} }
 
+func (l *lateName) Refresh(ctx context.Context, _ func(netip.AddrPort) bool) []netip.AddrPort {
+	return l.Resolve(ctx)
+}
+
 // TestSeedsResolvedAgain starts two of three nodes at new addresses before the name of their seed resolves. They must
 // find each other when it does.
 func TestSeedsResolvedAgain(t *testing.T) {

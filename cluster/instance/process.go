@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/internal/seeds"
 	"github.com/helenusdb/helenus/cluster/system"
 )
 
@@ -25,7 +26,7 @@ type process struct {
 	native  *nativeTransport
 	self    netip.AddrPort
 	seeds   atomic.Pointer[[]string]
-	source  *seedList // nil without peers
+	source  *seeds.List // nil without peers
 
 	// mu guards at and gc, which hold the time and the statistics of the last call of gcstats.
 	mu sync.Mutex
@@ -36,7 +37,7 @@ type process struct {
 func newProcess(cfg *config.Config, f *Options, native *nativeTransport, node *cluster.Options) *process {
 	p := &process{options: f, native: native, self: node.Internode, at: time.Now()}
 	if node.Peers != nil {
-		p.source, _ = node.Peers.SeedSource.(*seedList)
+		p.source, _ = node.Peers.SeedSource.(*seeds.List)
 	}
 	p.seeds.Store(&cfg.Seeds)
 	return p
@@ -116,7 +117,7 @@ func (p *process) reloadSeeds(ctx context.Context, _ admin.Nothing) (admin.Seeds
 		case p.source == nil:
 			return admin.Seeds{}, admin.Refused("the node was started without seeds: it needs a restart to speak with other nodes")
 		}
-		if err := p.source.set(cfg.Seeds); err != nil {
+		if err := p.source.Set(cfg.Seeds); err != nil {
 			return admin.Seeds{}, err
 		}
 		p.seeds.Store(&cfg.Seeds)

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/internal/seeds"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/backoff"
@@ -179,12 +180,12 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 	if err := connections(&cfg.Internode, p, log); err != nil {
 		return nil, ConfigError{err}
 	}
-	seeds := &seedList{own: own, lookup: net.DefaultResolver.LookupNetIP, log: log}
-	if err := seeds.set(cfg.Seeds); err != nil {
+	list := seeds.New(own, net.DefaultResolver.LookupNetIP, log)
+	if err := list.Set(cfg.Seeds); err != nil {
 		return nil, ConfigError{err}
 	}
-	if p.SeedSource = seeds; !f.NewCluster {
-		p.Listen = seeds.listenTime()
+	if p.SeedSource = list; !f.NewCluster {
+		p.Listen = list.ListenTime()
 	}
 	if cfg.ReplaceAddress != "" {
 		var err error
@@ -208,6 +209,15 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 	return p, nil
 }
 
+// peerAddress resolves a peer given as host or host:port.
+func peerAddress(s string, port int) (netip.AddrPort, error) {
+	x, err := seeds.Parse(s, port)
+	if err != nil {
+		return netip.AddrPort{}, err
+	}
+	return Resolve(x.Host, int(x.Port))
+}
+
 // hintOptions converts the hint settings. "No throttle" is 0 in the settings and negative in the options.
 func hintOptions(h *config.Hints) hint.Options {
 	o := hint.Options{
@@ -223,7 +233,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 	return storage.Options{
 		CommitLogDir: cfg.CommitlogDir, Sync: mode, SyncPeriod: cfg.CommitlogSyncPeriod, GroupWindow: cfg.CommitlogGroupWindow,
 		SegmentSize: int(cfg.CommitlogSegmentBytes), MaxMutation: int(cfg.MaxMutationBytes), LogSpace: cfg.CommitlogTotalBytes,
-		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: cfg.MemtableFlushWriters,
+		MemtableSpace: b.memtables, CleanupThreshold: cfg.MemtableCleanupThreshold, FlushWriters: b.flushWriters,
 		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
 		SSTableMemory: b.sstables,
 		SavedCaches:   savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
@@ -237,7 +247,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 
 // compactionOptions converts the compaction settings. "No limit" is 0 in the settings and negative in the options.
 func compactionOptions(cfg *config.Config, b *Budget) storage.CompactionOptions {
-	o := storage.CompactionOptions{Throughput: cfg.CompactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
+	o := storage.CompactionOptions{Throughput: b.compactionBytes, Concurrent: b.compactors, Paused: !cfg.AutoCompaction}
 	o.BacklogLimit = cmp.Or(cfg.CompactionBacklog, -1)
 	o.Throughput = cmp.Or(o.Throughput, -1)
 	return o

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -20,7 +21,24 @@ import (
 // snapshotTimeout is how long a member may take to receive a small snapshot.
 const snapshotTimeout = 30 * time.Second
 
+// longestRest is the most ticks for which the leader lets a learner go without a heartbeat. It leaves time to repeat a lost heartbeat before
+// the learner stops counting as up (see recently).
+const longestRest = recently - 5
+
+// needless reports whether a message is a heartbeat that a learner can do without. A learner starts no election, so it needs heartbeats
+// only to catch up, and to show the leader that it is up. The more learners there are, the longer a learner may rest that has the whole log.
+// Otherwise the leader of 200 idle nodes would exchange 2,000 messages a second.
+func (m *Machine) needless(msg *raftpb.Message) bool {
+	learners := m.members.GetLearners()
+	// A heartbeat's commit index is never above the last entry that the receiver has confirmed.
+	return msg.GetType() == raftpb.MsgHeartbeat && msg.GetCommit() == m.disk.last() &&
+		m.lastSeen[msg.GetTo()] < min(len(learners)/4, longestRest) && slices.Contains(learners, msg.GetTo())
+}
+
 func (m *Machine) send(msg *raftpb.Message) {
+	if m.needless(msg) {
+		return
+	}
 	sent := func(status raft.SnapshotStatus) {
 		// Raft sends the member nothing else until it learns whether the snapshot has arrived.
 		if msg.GetType() == raftpb.MsgSnap {

@@ -21,6 +21,8 @@ const (
 	// maxCalls limits the Discover requests in one tick. witnesses is the number of members to which a node periodically reports that it
 	// is running.
 	maxCalls, witnesses = 8, 3
+	// enoughCallers is about how many members call a missing member in one tick. In a larger ring, each member calls less often.
+	enoughCallers = 16
 	// openingTime limits the first round of calls after a start. That round may take several calls in a row, because each answer can name
 	// more addresses.
 	openingTime = discoverTimeout * 3 / 2
@@ -132,10 +134,12 @@ func (r *roll) tick() {
 		clear(r.aliases)
 		r.vouch()
 	}
-	missing := r.missing()
-	for range min(len(missing), maxCalls) {
-		r.nextMissing++
-		r.call(missing[r.nextMissing%len(missing)])
+	if r.ticks%(1+len(r.present)/enoughCallers) == 0 {
+		missing := r.missing()
+		for range min(len(missing), maxCalls) {
+			r.nextMissing++
+			r.call(missing[r.nextMissing%len(missing)])
+		}
 	}
 	r.m.env.AfterFunc(callEvery, r.tick)
 }

@@ -40,7 +40,7 @@ var floors = map[string]string{
 
 	"cluster/localring": "cluster/faultnet cluster/instance cluster/instance/config storage/vfs",
 	"cluster/instance": "cluster cluster/admin cluster/checkup cluster/faultnet cluster/hint cluster/instance/config cluster/instance/console " +
-		"cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
+		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail cql/latency cql/schema cql/server cql/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
 		"storage/vfs",
@@ -88,6 +88,7 @@ var floors = map[string]string{
 	"cluster/metadata":           "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
 	"cluster/internal/loop":      "cluster/messaging",
 	"cluster/internal/simulator": "cluster/messaging storage/vfs",
+	"cluster/internal/seeds":     "",
 	"cluster/linear":             "",
 	"cluster/serial":             "",
 	"cluster/internal/gossip":    "cluster/messaging",

@@ -75,9 +75,20 @@ func (h *hints) NotifyLeave(n *memberlist.Node) { h.hint(h.note(n, false), true)
 // NotifyUpdate implements memberlist.EventDelegate.
 func (h *hints) NotifyUpdate(n *memberlist.Node) { h.note(n, true) }
 
-// startMembers starts the memberlist.
-func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, error) {
+// profile returns memberlist's timing for a cluster. Between data centers, the timing for a LAN would take slow answers for failures, and
+// would send needless traffic over the long links.
+func profile(distant bool) *memberlist.Config {
+	if distant {
+		return memberlist.DefaultWANConfig()
+	}
 	c := memberlist.DefaultLANConfig()
+	// The default is 200 ms. A shorter interval speeds up a shutdown, which waits for two intervals.
+	c.GossipInterval = 50 * time.Millisecond
+	return c
+}
+
+// startMembers starts the memberlist, with the timing in c.
+func startMembers(c *memberlist.Config, t *transport, d *Detector, host, cluster [16]byte) (*members, error) {
 	h := &hints{detector: d, present: map[string]netip.AddrPort{}}
 	c.Name, c.Label, c.Transport, c.Events = hex.EncodeToString(host[:]), string(cluster[:]), t, h
 	c.AdvertisePort, c.BindPort = int(t.self.Port()), int(t.self.Port())
@@ -88,8 +99,6 @@ func startMembers(t *transport, d *Detector, host, cluster [16]byte) (*members, 
 	// TCP pings would use the same connections as the other pings, so they would add nothing.
 	c.DisableTcpPings = true
 	c.DeadNodeReclaimTime = time.Second
-	// The default is 200 ms. A shorter interval speeds up a shutdown, which waits for two intervals.
-	c.GossipInterval = 50 * time.Millisecond
 	t.open()
 	list, err := memberlist.Create(c)
 	if err != nil {

@@ -20,6 +20,8 @@ type Options struct {
 	Started time.Time
 	// Peers returns all registered nodes and may include this one. It is called several times a second.
 	Peers func() []netip.AddrPort
+	// Distant, if set, reports whether the cluster has several data centers. It is called each time gossip starts.
+	Distant func() bool
 	// Hidden makes this node appear down until Return, so that it gets no data requests.
 	Hidden bool
 	// PhiConvictThreshold is phi_convict_threshold. The default of 8 allows three seconds of silence; higher values
@@ -102,7 +104,7 @@ func (s *Service) Start(host, cluster [16]byte) error {
 }
 
 func (s *Service) startLocked() (err error) {
-	if s.members, err = startMembers(s.transport, s.detector, s.host, s.cluster); err != nil {
+	if s.members, err = startMembers(profile(s.o.Distant != nil && s.o.Distant()), s.transport, s.detector, s.host, s.cluster); err != nil {
 		return err
 	}
 	s.latest.Store(s.members)

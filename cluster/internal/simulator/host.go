@@ -25,6 +25,8 @@ type Host struct {
 	epoch       func() uint64
 	handlers    map[messaging.Verb]messaging.Handler
 	asked       []*call // requests received in this life
+	// sent counts the requests and replies that the host has sent, whether they arrived or not.
+	sent int
 }
 
 // call is a request that was sent to a host.
@@ -54,6 +56,9 @@ func (h *Host) Rand() *rand.Rand { return h.rand }
 
 // FS returns the host's disk. Crash replaces the disk, so call FS again after a restart.
 func (h *Host) FS() *vfs.Mem { return h.disk }
+
+// Sent returns how many requests and replies the host has sent, in all its lives.
+func (h *Host) Sent() int { return h.sent }
 
 // Up reports whether the host runs.
 func (h *Host) Up() bool { return h.up }
@@ -136,6 +141,7 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 		stop = h.AfterFunc(m.Timeout, func() { c.end(nil, messaging.ErrTimeout) })
 	}
 	if peer == nil || !peer.up {
+		h.sent++
 		h.AfterFunc(0, func() { c.end(nil, messaging.ErrUnreachable) })
 		return
 	}
@@ -167,6 +173,7 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 
 // deliver schedules the callback on the receiving host once, twice or never, depending on the network's faults.
 func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func()) {
+	from.sent++
 	n := 1
 	if from != to {
 		if w.cut[[2]*Host{from, to}] || w.rand.Float64() < w.Faults.Drop {
