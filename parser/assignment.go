@@ -96,7 +96,8 @@ func (c *cursor) combined(a *ast.Assignment) (err error) {
 	return nil
 }
 
-// wrongColumn returns an error for an operand that is another column. form is the correct form.
+// wrongColumn returns the error for an assignment such as a = b + 1, whose two columns differ. The parameter form is the right side that
+// the message shows as correct.
 func (c *cursor) wrongColumn(form string) error {
 	return c.refuse("Only expressions of the form X = " + form + " are supported.")
 }
@@ -142,8 +143,8 @@ func (d *deletion) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// conflict returns a column that a SET clause sets completely and also a second time, if there is one. Elements,
-// fields, additions and removals can be repeated. Source: Operation.RawUpdate.isCompatibleWith.
+// conflict returns a column that a SET clause assigns more than once, if one of these assignments replaces the whole value. Assignments to
+// elements or fields, additions and removals may be repeated. Source: Operation.RawUpdate.isCompatibleWith.
 func conflict(set []ast.Assignment) (string, bool) {
 	if len(set) < 2 {
 		return "", false

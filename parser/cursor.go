@@ -9,11 +9,12 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// cursor reads the tokens of the parser library participle for the hand-written rules, which participle's ordered choice cannot express. A
-// rule that fails leaves the cursor at the unexpected token and returns an error, so that participle knows how far the rule got.
+// cursor reads tokens for the hand-written grammar rules. Those rules cover the syntax that the parser library participle cannot express,
+// because it always takes the first alternative that matches. A rule that fails leaves the cursor at the unexpected token and returns an
+// error, so that participle knows how far the rule got.
 type cursor struct {
 	*lexer.PeekingLexer
-	// depth counts the nested hand-written rules for type hints and signs, which have no brackets.
+	// depth counts how deeply type hints and signs are nested. The lexer cannot limit this nesting, because no brackets enclose it.
 	depth int
 }
 
@@ -81,7 +82,7 @@ func (c *cursor) noViableFrom(start *lexer.Token) error {
 	return &unexpected{participle.ParseError{Msg: "no viable alternative", Pos: t.Pos}, t, start.Pos.Offset, kindEOF}
 }
 
-// refusal is an error that does not concern a single token.
+// refusal is a parse error that rejects the statement as a whole, as opposed to an error about one unexpected token.
 type refusal struct {
 	participle.ParseError
 	class refusalClass
@@ -191,7 +192,8 @@ func (c *cursor) literal() *ast.Literal {
 	return &ast.Literal{Kind: l.Kind, Text: l.Text, Slot: slotOf(t)}
 }
 
-// marker parses ? or :name. Index holds the token's offset until the function "number" replaces it by the marker's index.
+// marker parses a bind marker, which is ? or :name. For now, the marker's Index is its offset in the text. When the whole statement is
+// parsed, the function named number replaces that offset by the marker's index.
 func (c *cursor) marker() (*ast.Marker, error) {
 	t := c.Next()
 	m := &ast.Marker{Index: t.Pos.Offset}

@@ -9,8 +9,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// The rules of the dialect 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may consume a token in the
-// dialect 5.0. Each of them begins either with one of addedWords, or with the rule named six, which fails in the dialect 5.0.
+// The grammar rules for the syntax of Cassandra 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may
+// consume a token when the dialect is 5.0. To ensure that, each of them begins with something that never matches in 5.0: a word from the
+// list addedWords, or the rule named six.
 
 // addedWords holds the token values for the words that the dialect 6.0 adds. These words are not reserved, and can still be used as names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
@@ -43,7 +44,8 @@ func (c *cursor) six() bool { return c.Peek().Pos.Column >= modeSix }
 // inTransaction reports whether the text is a transaction. It is false at the end of the text.
 func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransaction }
 
-// behindAny holds the keywords that, in the dialect 6.0, can follow rules which they cannot follow in the dialect 5.0.
+// behindAny holds the keywords that may follow any rule in the dialect 6.0, in addition to the tokens that may follow that rule in the
+// dialect 5.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
 
 // among reports whether the next token is in set, or begins a clause of the dialect 6.0.

@@ -8,7 +8,7 @@ type kindSet [4]uint64
 // has reports whether k is in the set.
 func (s *kindSet) has(k Kind) bool { return s[k/64]&(1<<(k%64)) != 0 }
 
-// kinds returns the set of the kinds spelled in a text, separated by blanks. EOF is one of them.
+// kinds returns a set of token kinds. The text spells the tokens, separated by blanks, and may include the word EOF.
 func kinds(text string) *kindSet {
 	set := new(kindSet)
 	for word := range strings.FieldsSeq(text) {
@@ -23,7 +23,7 @@ func kinds(text string) *kindSet {
 	return set
 }
 
-// The tokens that can follow a rule anywhere in the grammar.
+// Each of these sets holds the tokens that may follow one rule (a selector, a name, a term, a table or a type) anywhere in the grammar.
 var (
 	behindSelector = kinds("EOF , ) ] } : + - * / % AS FROM ORDER PER LIMIT ALLOW")
 	behindName     = kinds("EOF , ) ] } : + - * / % AS FROM ORDER PER LIMIT ALLOW ; . [")

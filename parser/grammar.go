@@ -6,13 +6,14 @@ import (
 	"github.com/alecthomas/participle/v2"
 )
 
-// The grammar, with one struct per rule. Rules that ordered choice cannot express are types that implement
-// participle.Parseable. Two conventions make participle's backtracking work: the lookahead is unlimited, and an
-// alternative that begins with a capture is a separate struct, because participle keeps the captures of an alternative
-// if a struct inside it fails.
+// root is the top rule of the grammar, which the parser library participle builds from one struct per rule. participle always takes the
+// first alternative that matches. Rules that cannot be expressed that way are hand-written, as types that implement participle.Parseable.
 //
-// The field of root is optional, because then participle always returns the error that is furthest into the text.
-// Source: Parser.g of 5.0.6.
+// Two conventions make participle's backtracking work. First, the lookahead is unlimited. Second, an alternative that begins by capturing
+// a token is a struct of its own, because participle keeps what an alternative has captured if a struct inside it fails.
+//
+// The field Statement is optional, because participle then always returns the error that is furthest into the text. Source: Parser.g of
+// 5.0.6.
 type root struct {
 	Statement *statement `parser:"( @@ ';'* )?"`
 }
@@ -80,7 +81,7 @@ type insertJSON struct {
 	Unset    bool     `parser:"( 'DEFAULT' ( 'NULL' | @'UNSET' ) )?"`
 }
 
-// insertValues is (columns) VALUES (terms). Their numbers are compared later.
+// insertValues is the rule for (columns) VALUES (terms) in an INSERT. The grammar does not check that the two lists have the same length.
 type insertValues struct {
 	Columns columnList `parser:"@@"`
 	Values  termList   `parser:"'VALUES' @@"`

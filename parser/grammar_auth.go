@@ -33,13 +33,13 @@ type roleOption struct {
 	CIDRs       *cidrs       `parser:"| 'ACCESS' 'FROM' @@"`
 }
 
-// datacenters is ALL DATACENTERS, or some of them.
+// datacenters is the rule for a role's ACCESS TO clause. It matches ALL DATACENTERS, or DATACENTERS with a set of names.
 type datacenters struct {
 	All  bool   `parser:"  @'ALL' 'DATACENTERS'"`
 	List []text `parser:"| 'DATACENTERS' '{' @@ ( ',' @@ )* '}'"`
 }
 
-// cidrs is ALL CIDRS, or some groups of them.
+// cidrs is the rule for a role's ACCESS FROM clause. It matches ALL CIDRS, or CIDRS with a set of CIDR group names.
 type cidrs struct {
 	All  bool   `parser:"  @'ALL' 'CIDRS'"`
 	List []text `parser:"| 'CIDRS' '{' @@ ( ',' @@ )* '}'"`

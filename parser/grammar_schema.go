@@ -127,7 +127,8 @@ type createView struct {
 	With        []viewProperty `parser:"( 'WITH' @@ ( 'AND' @@ )* )?"`
 }
 
-// viewProperty accepts COMPACT STORAGE, in order to reject it with the right error.
+// viewProperty is the rule for one entry in the WITH clause of a materialized view. It matches COMPACT STORAGE only to reject it with
+// Cassandra's error message.
 type viewProperty struct {
 	Compact  *compactStorage   `parser:"  @@"`
 	Order    []clusteringOrder `parser:"| 'CLUSTERING' 'ORDER' 'BY' '(' @@ ( ',' @@ )* ')'"`

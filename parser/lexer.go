@@ -39,8 +39,8 @@ type scanner struct {
 	err   *lexError
 }
 
-// lexError says where and why the lexer stopped. For the classes plain and bounds, the message is complete. For the other classes, the
-// line and column are added to it. Errors of the class bounds are not syntax errors.
+// lexError says where and why the lexer stopped. If its class is placedError, the line and column are added to msg for the client.
+// Otherwise msg is the complete message. An error of the class boundError reports an exceeded limit, and is not a syntax error.
 type lexError struct {
 	offset int
 	msg    string
@@ -90,7 +90,7 @@ func lex(text string, toks []Token) ([]Token, *lexError) {
 	}
 }
 
-// tooManyTokens returns the error for the token after maxTokens.
+// tooManyTokens returns the error for a statement with more than maxTokens tokens.
 func tooManyTokens(offset int) *lexError {
 	return &lexError{offset, "Statement has more than " + strconv.Itoa(maxTokens) + " tokens", boundError}
 }
@@ -298,7 +298,7 @@ func (s *scanner) pair(start int, second byte, double, single Kind) Kind {
 	return single
 }
 
-// quoted scans '..'.
+// quoted scans a string literal in single quotes.
 func (s *scanner) quoted(start int) Kind {
 	for i := start + 1; ; i += 2 {
 		end := strings.IndexByte(s.text[i:], '\'')
@@ -313,7 +313,7 @@ func (s *scanner) quoted(start int) Kind {
 	}
 }
 
-// name scans "..".
+// name scans a name in double quotes.
 func (s *scanner) name(start int) Kind {
 	for i := start + 1; ; i += 2 {
 		end := strings.IndexByte(s.text[i:], '"')
@@ -331,8 +331,8 @@ func (s *scanner) name(start int) Kind {
 	}
 }
 
-// dollars scans $$..$$. If it is not closed, the generated lexer stops one character before the end of the text and
-// reports that character.
+// dollars scans a string literal of the form $$text$$. If the string is not closed, it mimics Cassandra's lexer, which stops one character
+// before the end of the text and reports that character.
 func (s *scanner) dollars(start int) Kind {
 	if s.at(start+1) != '$' {
 		return s.mismatch(start+1, "'$'")

@@ -6,14 +6,14 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Literal is a constant taken out of a statement. Text is its value without quotes and escapes. It shares the
-// statement's memory unless it contained doubled quotes. Its index in the list is the Slot of the ast.Literal.
+// Literal is a constant taken out of a statement. Text is its value without quotes and escapes, and shares the statement's memory unless
+// the constant contained doubled quotes. The syntax tree refers to a Literal by its index in Parsed.Literals, which is ast.Literal.Slot.
 type Literal struct {
 	Kind ast.LiteralKind
 	Text string
 }
 
-// literalKinds maps the token kinds from kindString to kindHex.
+// literalKinds holds the ast.LiteralKind for each kind of literal token. It is indexed by the token's kind minus kindString.
 var literalKinds = [...]ast.LiteralKind{
 	ast.StringLiteral, ast.IntegerLiteral, ast.FloatLiteral, ast.BooleanLiteral, ast.DurationLiteral, ast.UUIDLiteral,
 	ast.HexLiteral,

@@ -36,8 +36,8 @@ func (i *column) Parse(lex *lexer.PeekingLexer) (err error) {
 // qualified is [keyspace.]name.
 type qualified struct{ ast.Name }
 
-// tableName, indexName, newIndexName, keyspaceName and roleName are names for which Cassandra's grammar also accepts a
-// ?, in order to reject it with a special error.
+// These types are the rules for the names of tables, indexes, keyspaces and roles. Like Cassandra's grammar, they recognise a bind marker
+// (?) in place of the name, and reject it with a special error message.
 type (
 	tableName    struct{ qualified }
 	indexName    struct{ qualified }
@@ -254,7 +254,7 @@ func (n *localFunctionName) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// plainName is [keyspace.]name without a special error for markers.
+// plainName is the rule for [keyspace.]name. Unlike tableName, it treats a bind marker in place of the name as an ordinary syntax error.
 type plainName struct{ qualified }
 
 // Parse implements participle.Parseable.
@@ -265,7 +265,7 @@ func (n *plainName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "names", true)
 }
 
-// compactStorage is COMPACT STORAGE where it is rejected.
+// compactStorage is a rule that matches the words COMPACT STORAGE and returns an error, for statements that do not allow them.
 type compactStorage struct{}
 
 // Parse implements participle.Parseable.

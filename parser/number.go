@@ -20,7 +20,7 @@ func (s *scanner) number(start, first int) Kind {
 		}
 	}
 	end := first + digitRun(s.text[first:])
-	// mayUUID says whether a letter at this position can still select the rule for a UUID.
+	// mayUUID says that the digits so far could be the beginning of a UUID, provided that a hexadecimal letter follows.
 	mayUUID := !negative && end-first < 8
 	switch c := s.at(end) | 0x20; {
 	case s.at(end) == '.':
@@ -201,7 +201,8 @@ func isoPeriod(text string, i int) (stop, bad int) {
 	return isoUnits(text, i+1, "HMS")
 }
 
-// isoUnits scans one or more numbers, each followed by one of units, in their order.
+// isoUnits scans one or more parts of an ISO 8601 duration, such as 1Y2M. Each part is a number followed by a letter from the string
+// units, and the letters must come in the order of that string. The results have the same meaning as in isoPeriod.
 func isoUnits(text string, i int, units string) (stop, bad int) {
 	for first := true; ; first = false {
 		n := digitRun(text[i:])

@@ -27,9 +27,9 @@ type Parsed struct {
 	Markers []string
 	// Literals holds the constants in the order of the text. ast.Literal.Slot is the index in this list.
 	Literals []Literal
-	// Shaped says that the tree only refers to literals by their slots, so it can be used for every statement with the
-	// same shape. It is false for statements whose tree contains the texts of literals: schema statements, and type
-	// hints with a class or a dimension.
+	// Shaped says that the tree can be reused for every statement that differs only in its literals (see Shape), because the tree refers
+	// to literals only by their index. It is false if the tree contains the text of a literal. That is the case for schema statements, and
+	// for type hints with a Java class or a vector dimension.
 	Shaped bool
 }
 

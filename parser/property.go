@@ -120,7 +120,8 @@ func rawTerm(e ast.Expr) string {
 	return ast.Print(e)
 }
 
-// unboundHint returns the end of the error for a marker.
+// unboundHint returns the remark that Cassandra appends to the error message if the invalid value e is a bind marker. For any other value
+// it returns "".
 func unboundHint(e ast.Expr) string {
 	if _, ok := e.(*ast.Marker); ok {
 		return " (bind variables are not supported in DDL queries)"

@@ -136,8 +136,8 @@ func (c *cursor) selectedSign() (ast.Expr, error) {
 	return c.modified(base)
 }
 
-// modified parses the fields, elements and slices after base, if they are complete and a selector can end after them.
-// Otherwise it leaves the cursor unchanged.
+// modified parses the field accesses, element accesses and slices that follow the selector base. If they are incomplete, or if the next
+// token cannot follow a selector, it leaves the cursor unchanged and returns base.
 func (c *cursor) modified(base ast.Expr) (ast.Expr, error) {
 	mark := c.MakeCheckpoint()
 	e, err := c.modifiers(base)
@@ -271,8 +271,9 @@ func (c *cursor) selectedColumn() (ast.Expr, error) {
 	return &ast.Column{Name: nameText(start)}, nil
 }
 
-// selectedHint tries to parse (type)base, which has priority: in (a)[1], a is a type. If it does not match, it returns
-// nil and leaves the cursor unchanged. It only returns errors that apply to every alternative.
+// selectedHint tries to parse a selector with a type hint, (type)x. A type hint takes priority over a selector in parentheses: in (a)[1],
+// the name a is a type. If there is no type hint, selectedHint returns nil and leaves the cursor unchanged. It returns an error only if no
+// other reading of the tokens could succeed either.
 func (c *cursor) selectedHint() (ast.Expr, error) {
 	mark, depth := c.MakeCheckpoint(), c.depth
 	c.Next()
@@ -324,8 +325,8 @@ func (c *cursor) selectedCall() (ast.Expr, error) {
 	return e, err
 }
 
-// countOfConstant converts count(1), or with any other constant except null, to count(*), which has the same meaning.
-// Source: org.apache.cassandra.cql3.selection.Selectable.WithFunction.Raw; tested with 5.0.6.
+// countOfConstant converts a count of a constant other than null, such as count(1), to count(*), which has the same meaning. Source:
+// org.apache.cassandra.cql3.selection.Selectable.WithFunction.Raw; tested with 5.0.6.
 func countOfConstant(call *ast.Call) {
 	if call.Func.Name != "count" || call.Func.Keyspace != "" && call.Func.Keyspace != "system" || len(call.Args) != 1 {
 		return

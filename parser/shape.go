@@ -83,7 +83,8 @@ type numberList struct {
 	integers, floats bool
 }
 
-// see takes the next token, which is not in the shape yet.
+// see must be called for each token, before the token is appended to shape. At the end of a list that mixes integers and floats, it
+// changes the placeholder of every number but the first to $N.
 func (l *numberList) see(kind Kind, shape []byte) {
 	switch kind {
 	case kindInteger:
@@ -106,7 +107,8 @@ func (l *numberList) see(kind Kind, shape []byte) {
 	}
 }
 
-// Count returns how many tokens of a statement Parse may keep. It does not allocate.
+// Count returns the number of tokens in a statement, so that the caller can estimate the memory that Parse will need. It does not
+// allocate.
 func Count(text string) (n int) {
 	s, err := newScanner(text)
 	s.literalsOnly = true

@@ -69,9 +69,9 @@ func (c *cursor) term() (ast.Expr, error) {
 	return left, err
 }
 
-// sumGoesOn reports whether the next token is a + or - that belongs to this term. In SET c = v + c, the + does not belong to the term v.
-// That case is recognised by a column name (not a call) after the operator, followed by a comma or WHERE. Cassandra's parser looks equally
-// far ahead for every term.
+// sumGoesOn reports whether the next token is a + or - that continues the current term. In SET c = v + c, the + belongs to the assignment
+// and not to the term v. sumGoesOn recognises that case by the two tokens after the +: a column name, and then a comma or WHERE.
+// Cassandra's parser looks equally far ahead for every term.
 func (c *cursor) sumGoesOn() (bool, error) {
 	if c.kind() != kindPlus {
 		return c.kind() == kindMinus, nil
@@ -196,8 +196,9 @@ func (c *cursor) tuple(item func(*cursor) (ast.Expr, error)) ([]ast.Expr, error)
 	return c.items(item, kindRParen)
 }
 
-// hintFollows decides whether the next parenthesis starts a type hint or contains terms. Terms have no columns, so a
-// name that is not a call is a type. A string is a type only if a value follows the parenthesis.
+// hintFollows reports whether the next parenthesis starts a type hint, as opposed to enclosing terms. A term cannot refer to a column, so
+// a name in the parenthesis must be a type unless it is a function call. A string in the parenthesis names a type only if a value follows
+// the closing parenthesis.
 func (c *cursor) hintFollows() bool {
 	k := c.ahead(1)
 	if k == kindString {
@@ -284,7 +285,8 @@ func (c *cursor) functionName() (n ast.Name, err error) {
 	return n, nil
 }
 
-// braces parses {a, b}, {k: v} and {field: v}. Terms have no columns, so a simple name is a field.
+// braces parses a set {a, b}, a map {k: v} or a value of a user type {field: v}. A term cannot refer to a column, so a name before the
+// colon must be a field.
 func (c *cursor) braces() (ast.Expr, error) {
 	if isName(c.ahead(1)) && c.ahead(2) == kindColon {
 		return c.udt()

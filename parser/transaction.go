@@ -65,7 +65,7 @@ type plainPart struct {
 	Writes []placedWrite `parser:"( @@ ';' )* ( '#COMMIT' | 'APPLY' )"`
 }
 
-// offset matches nothing, and notes where the next token is.
+// offset is a grammar rule that consumes no token. It only records the position of the next token in the text.
 type offset struct{ at int }
 
 // Parse implements participle.Parseable.
@@ -103,7 +103,7 @@ func (s *letSelectors) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// hasFrom matches nothing, and fails unless FROM comes before the next semicolon.
+// hasFrom is a grammar rule that consumes no token. It succeeds only if FROM comes before the next semicolon.
 type hasFrom struct{}
 
 // Parse implements participle.Parseable.
@@ -114,7 +114,7 @@ func (*hasFrom) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// references is a SELECT without FROM.
+// references is the rule for a transaction's SELECT without FROM, which lists values from the rows that LET has read.
 type references struct{ list []*ast.Reference }
 
 // Parse implements participle.Parseable.

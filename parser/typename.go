@@ -69,7 +69,7 @@ func (c *cursor) typeName() (*ast.TypeName, error) {
 	return c.userType()
 }
 
-// given returns a native type or class as printed in the error for frozen<>.
+// given returns the name of a native type or Java class in the form that Cassandra prints when it rejects frozen<> around that type.
 func given(t *ast.TypeName) string {
 	if t.Class == "" || strings.Contains(t.Class, ".") {
 		return t.String()

@@ -111,7 +111,8 @@ func (k Kind) describes() bool {
 	return false
 }
 
-// wanted parses the start of participle's description of what it expected: a quoted word or one of our types.
+// wanted returns the kind of token that the parser library participle expected, or kindEOF if that is unknown. The parameter grammar is
+// participle's description of the expected input. It begins with either a quoted word or the name of a grammar rule.
 func wanted(grammar string) Kind {
 	if word, ok := strings.CutPrefix(grammar, `"`); ok {
 		word, _, _ = strings.Cut(word, `"`)
