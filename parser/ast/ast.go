@@ -80,7 +80,7 @@ type Binary struct {
 // Negate is -x, if x is not a literal.
 type Negate struct{ Of Expr }
 
-// List is [a, b]: a list or a vector, depending on the receiver.
+// List is [a, b]. It is a list or a vector, depending on the type of the column or parameter that receives it.
 type List struct{ Items []Expr }
 
 // Set is {a, b}. Without items it is an empty set or map.
@@ -89,8 +89,8 @@ type Set struct{ Items []Expr }
 // Map is {k: v}.
 type Map struct{ Keys, Values []Expr }
 
-// Tuple is (a, b). With one item it can also be an expression in parentheses; the planner decides according to the
-// receiver.
+// Tuple is (a, b). With one item it can also be an expression in parentheses. The planner decides that from the type of the column or
+// parameter that receives the value.
 type Tuple struct{ Items []Expr }
 
 // UDT is {field: v}.
@@ -173,7 +173,7 @@ type Relation struct {
 	Token, Multi bool
 	// Key is k in m[k] = v, else nil.
 	Key Expr
-	// Index and Text belong to expr(index, 'text').
+	// Index names the index in a relation of the form expr(index, 'text'). It is nil for other relations.
 	Index *Name
 	Op    Operator
 	// Value is the right side. For IN it is the marker in IN ?, or nil with a list.

@@ -2,8 +2,9 @@ package ast
 
 import "strings"
 
-// Check is a constraint of the dialect 6.0: Column Op Term, Func() Op Term, or Func alone. Func is in upper case, and
-// NOT_NULL for NOT NULL. Term is a constant as CQL, or "" without a comparison.
+// Check is a CHECK constraint on a column, as in Cassandra 6.0. It has one of three forms: "Column Op Term", "Func() Op Term", or just
+// "Func". Func is in upper case, and is "NOT_NULL" for the constraint NOT NULL. Term is the CQL text of a constant, or "" if there is no
+// comparison.
 type Check struct {
 	Column, Func string
 	Op           Operator

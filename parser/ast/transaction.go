@@ -30,8 +30,8 @@ type Let struct {
 	Placed[*Select]
 }
 
-// Reference names the row of a LET or, unless Column is "", a value in it: row.column, row.column.field or
-// row.column[key].
+// Reference refers to the row that a LET of a transaction has read. If Column is "", it means the whole row. Otherwise it means one value:
+// row.column, row.column.field or row.column[key].
 type Reference struct {
 	Row, Column, Field string
 	Key                Expr
