@@ -17,13 +17,13 @@ import (
 // Completer completes statements for a session.
 type Completer struct {
 	Session *remote.Session
-	// First are the words that begin a statement.
+	// First lists the words with which a statement can begin.
 	First []string
 	// Commands maps the beginning of a shell command, in upper case, to the words that follow it.
 	Commands map[string][]string
-	// CopyOptions holds the options of COPY for FROM and for TO.
+	// CopyOptions maps the words FROM and TO to the options that COPY accepts in that direction.
 	CopyOptions map[string][]string
-	// Files offers the names of this machine's files, where a command takes one.
+	// Files enables the completion of local file names, for the commands that take a file.
 	Files bool
 }
 

@@ -70,7 +70,7 @@ func (p *place) copyKeywords() []string {
 	return []string{"FROM", "TO"}
 }
 
-// allKeywords returns the words that the lexer gives a kind of their own.
+// allKeywords returns all keywords that the CQL lexer knows.
 func allKeywords() (words []string) {
 	for k := range 256 {
 		word := parser.Kind(k).String()

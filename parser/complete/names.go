@@ -38,7 +38,8 @@ func (p *place) names(ctx context.Context) []string {
 	return names
 }
 
-// objects returns the kinds of things whose name may stand here, as system_schema calls them.
+// objects returns the kinds of schema objects, such as "table" or "keyspace", whose name may come next in the statement. The kinds are
+// named as in system_schema.
 func (p *place) objects() []string {
 	switch {
 	case p.begins("CREATE") && !p.follows("ON", "FROM"):
@@ -55,7 +56,7 @@ func (p *place) objects() []string {
 	return nil
 }
 
-// columns returns the columns of the statement's table, where one may stand.
+// columns returns the column names of the statement's table, or nil if a column name cannot come next.
 func (p *place) columns(ctx context.Context) []string {
 	inValues := p.has("VALUES") || p.begins("COPY") && (p.has("FROM") || p.has("TO"))
 	if inValues || p.has("WITH") || !p.follows("SELECT", "DISTINCT", "JSON", "DELETE", "WHERE", "AND", "SET", "IF", "BY", "DROP", "RENAME", "(", ",") {
