@@ -73,7 +73,8 @@ func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
 	return commit, err
 }
 
-// viewCheck says how apply guards tables with materialized views. The zero value checks nothing.
+// viewCheck says what the caller of Engine.apply has assumed about the materialized views of the written tables. apply writes only if that
+// assumption still holds. The zero value checks nothing.
 type viewCheck struct {
 	// refuse says that no view updates were derived, so no table may have views.
 	refuse bool
@@ -141,8 +142,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
-		// The write has no commit log record. Give it the log's next sequence number, so that its memtable does not keep any earlier
-		// record from being released.
+		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. With a lower
+		// number, its memtable would keep earlier log records from being deleted.
 		seq, err = e.log.LastSequence()+1, nil
 		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
 	}

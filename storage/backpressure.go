@@ -32,8 +32,9 @@ type brake struct {
 const (
 	// defaultBacklogLimit is the default of compaction_backlog_limit. It lies above the 32 SSTables that one task merges.
 	defaultBacklogLimit = 40
-	// When its backlog reaches the limit, a table accepts writes at firstShare times compaction_throughput. The rate halves each time the
-	// backlog grows by limit/halvingPart, down to leastShare times compaction_throughput. At some rate in between, compaction keeps up.
+	// These constants set the write rate of a table whose compaction backlog has reached compaction_backlog_limit. At the limit, the rate
+	// is firstShare times compaction_throughput. The rate halves each time the backlog grows by another 1/halvingPart of the limit, but
+	// never falls below leastShare times compaction_throughput. Somewhere in that range, compaction keeps up with the writes.
 	firstShare, leastShare, halvingPart = 4.0, 1.0 / 32, 5
 	// maxBrake is the longest delay of one write. It is well below write_request_timeout.
 	maxBrake = 500 * time.Millisecond

@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// publishEvery is how often captured changes are written and shown to consumers. Each time costs two syncs.
+// publishEvery is the interval at which change data capture writes new changes to disk and makes them visible to consumers. Doing so costs
+// two syncs.
 const publishEvery = 100 * time.Millisecond
 
 // Changes returns the log of change data capture, or nil if that is off.
@@ -27,7 +28,8 @@ func (e *Engine) openChanges() (err error) {
 	o := *e.opts.CDC
 	o.Dir = cmp.Or(o.Dir, path.Join(e.dir, "cdc_raw"))
 	e.changes, err = cdc.Open(e.opts.FS, o, func() error {
-		// Until the commit log has started, replay.recapture syncs the segments itself.
+		// ErrNotStarted means that the commit log is still being replayed. That is harmless, because the replay syncs each segment itself
+		// before it captures changes from it.
 		if err := e.log.Sync(); !errors.Is(err, commitlog.ErrNotStarted) {
 			return err
 		}
@@ -49,7 +51,8 @@ func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) 
 	return body, e.changes.Admit()
 }
 
-// appendCaptured appends mutations to the commit log, and adds their encoded changes, body, to the log of change data capture.
+// appendCaptured appends mutations to the commit log. It also adds body, which is their encoding for consumers, to the log of change data
+// capture.
 func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
 	err = e.changes.Add(body, func() (uint64, error) {
 		seq, commit, err = e.append(ms, kind, sc)

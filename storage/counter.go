@@ -10,10 +10,10 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// ApplyCounter applies counter mutations as their leading replica. Holding the partition locks, it reads the counter
-// shards of host, adds the increments, and logs and applies the new shards as one record. It returns them as led, to be
-// sent to the other replicas. clockMicros is the current time in microseconds; the clock of a shard never goes back.
-// Other mutations in the batch are applied unchanged.
+// ApplyCounter applies counter mutations on the replica that leads the counter write. It locks the partitions, reads the counter shards of
+// the given host, and adds the increments. It then writes the new shards as one commit log record. The result led holds the mutations with
+// these shards, which the caller sends to the other replicas. clockMicros is the current time in microseconds; the clock of a shard never
+// goes back. Other mutations in the batch are applied unchanged.
 //
 // As in Cassandra, an increment continues from the last count that the host wrote, even if the row was deleted since.
 //
@@ -63,7 +63,7 @@ type leader struct {
 	builder request.Builder
 	// made holds the counter shards that earlier rows of the batch have produced. These shards are not in a memtable yet.
 	made map[counterPlace]counterShard
-	// The map named there holds the counter shards that memtables and SSTables store for the row being incremented.
+	// This map holds the stored counter shards of the row that is being incremented, as read from memtables and SSTables.
 	there map[schema.ColumnID]counterShard
 	row   row.Row
 	buf   []byte
@@ -174,7 +174,8 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 	return nil
 }
 
-// note records in l.there the local host's shards in r, where they are newer than the recorded ones. r may be nil.
+// note copies the local host's counter shards from the row r into the map l.there, unless the map already has a shard that is at least as
+// new. r may be nil.
 func (l *leader) note(r *row.Row) {
 	if r == nil {
 		return

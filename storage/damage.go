@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Loss describes the rows that a table loses with an SSTable.
+// Loss describes the rows that a table loses when a damaged or missing SSTable is given up.
 type Loss struct {
 	Ranges []token.Range
 	// Since is the time of the oldest deletion that may be among the lost rows, in Unix seconds.
@@ -110,8 +110,8 @@ func (e *Engine) unopenable(st *table.Store, d sstable.Descriptor, why error) er
 	return st.GiveUp(d)
 }
 
-// DropMissing gives up the live SSTables whose data file is gone, as after the loss of a disk, and returns their number.
-// It rebuilds the indexes that have lost some.
+// DropMissing gives up the live SSTables whose data file is gone, as after the loss of a disk, and returns their number. If a secondary
+// index has lost SSTables, DropMissing rebuilds that index.
 func (e *Engine) DropMissing(ctx context.Context) (dropped int, err error) {
 	drop := func(st *table.Store, names []string) {
 		for _, name := range names {

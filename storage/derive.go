@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// viewHost is what a deriver needs of its engine.
+// viewHost holds the parts of the engine that are needed to compute and write the updates of materialized views.
 type viewHost struct {
 	tables *table.Set
 	reader *reading.Reader
@@ -155,9 +155,9 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 }
 
-// applyPending passes the collected view updates of a base partition to the ViewRouter, if their size in bytes exceeds the parameter
-// above. If the updates are too large to share a commit log record with the change of the base table, applyPending also writes them at
-// once.
+// applyPending passes the view updates collected for a base partition to the ViewRouter. It does nothing unless they take more bytes than
+// the parameter above. If the updates are too large to share a commit log record with the change of the base table, applyPending also
+// writes them at once.
 func (d *deriver) applyPending(base token.Token, above int) error {
 	if d.bytes <= above || len(d.changes) == 0 {
 		return nil
@@ -218,9 +218,9 @@ func touched(t *schema.Table, ms []*request.Mutation) (over deletions, wanted []
 	return over, slices.CompactFunc(wanted, func(a, b row.Slice) bool { return compare(a, b) == 0 }), nil
 }
 
-// maxDerived is roughly the size, in bytes, of the view updates that one record holds besides the base change. Updates
-// beyond it are written in earlier records. If the node stops in between, the base change was not acknowledged, and
-// repeating it repairs the views.
+// maxDerived is roughly the most bytes of view updates that share a commit log record with the write to the base table. Any further
+// updates are written first, in records of their own. If the node stops between these records, the client has not been acknowledged, and
+// its retry of the write repairs the views.
 const maxDerived = 1 << 20
 
 // ViewRouter decides where updates of materialized views go. changes are the updates that follow from a change in the

@@ -17,8 +17,9 @@ import (
 type Hooks struct {
 	// Flushed is called when a memtable has become a live SSTable. The file is valid during the call.
 	Flushed func(table *schema.Table, f *table.File)
-	// Discard is called before a truncation or drop discards a table's data. The files stay during the call. Memtables
-	// were flushed before if FlushBeforeDiscard returned true. If Discard fails, so does Truncate, and a drop keeps the files.
+	// Discard is called before a truncation or drop discards a table's data. The files exist until the call returns. If FlushBeforeDiscard
+	// returned true, the memtables have been flushed first. If Discard returns an error, a truncation fails, and a drop goes ahead but
+	// keeps the files.
 	Discard func(table *schema.Table, files []*table.File, dropped bool) error
 	// SaveDropped is called by Replay before it deletes the files of a dropped table that Discard has not seen.
 	SaveDropped folder.Saver
@@ -31,7 +32,8 @@ type Hooks struct {
 	// Losing is called before the engine gives up an SSTable whose rows no other SSTable has. If Losing returns an error, the SSTable
 	// stays.
 	Losing func(table *schema.Table, l Loss) error
-	// Replicated reports whether other nodes have all rows of a table, so that a start can do without a damaged SSTable.
+	// Replicated reports whether other nodes have all rows of a table. If they do, the node may start without a damaged SSTable of that
+	// table.
 	Replicated func(table *schema.Table) bool
 	// FlushBeforeDiscard reports whether to flush a table before Discard.
 	FlushBeforeDiscard func(table *schema.Table, dropped bool) bool
@@ -58,8 +60,8 @@ func (e *Engine) flushedHook(f *table.File) {
 // discardTimeout is the longest time that the engine waits for a table's flush before it calls the Discard hook.
 const discardTimeout = time.Minute
 
-// beforeDiscard calls the hooks that precede the loss of the stores' data. A flush that lacks room is only logged, because
-// discarding data is the way to make room.
+// beforeDiscard calls the hooks FlushBeforeDiscard and Discard for tables that are about to be truncated or dropped. If a flush fails
+// because the disk is full, the error is only logged, because discarding data is how an operator frees space.
 func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error) {
 	h := e.hooks.Load()
 	if e.log == nil || h.Discard == nil {

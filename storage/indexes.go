@@ -112,7 +112,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, id schema.UUID, name string) 
 	return nil
 }
 
-// buildIndexes builds in the background the indexes that lack entries for the SSTables.
+// buildIndexes starts a goroutine that builds the secondary indexes which do not yet cover all SSTables of their table.
 func (e *Engine) buildIndexes() {
 	e.bg.Go(func() {
 		for id, st := range e.tables.All().All() {
@@ -185,8 +185,8 @@ func (e *Engine) dropIndexes(old, next []*index.Index) {
 	e.relieved()
 }
 
-// adoptIndexes registers the indexes of new stores with compaction and records them as built: they have received all
-// writes from the start.
+// adoptIndexes registers the indexes of newly created tables with the compaction manager, and records them as built. They need no build,
+// because they have seen every write to their table.
 func (e *Engine) adoptIndexes(stores []*table.Store) {
 	if !e.ready.Load() || e.dir == "" {
 		return

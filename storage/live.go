@@ -34,8 +34,8 @@ func (e *Engine) Live(table schema.UUID) (*Live, error) {
 // Release releases the SSTables. Call it once.
 func (l *Live) Release() { l.held.Release() }
 
-// Tables returns the tables of the schema, in no order. It leaves out tables that the schema lacks, whose data is kept only because no
-// DROP is known.
+// Tables returns the tables of the current schema, in no order. The engine may also keep data of tables that are missing from the schema
+// without a known DROP. Those tables are not returned.
 func (e *Engine) Tables() []*schema.Table {
 	stores := *e.tables.All()
 	out := make([]*schema.Table, 0, stores.Len())

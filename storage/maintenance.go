@@ -317,8 +317,8 @@ const (
 	idlePeriod = 10 * time.Minute
 	// idleMemtable is the smallest memtable, in bytes, that is flushed early.
 	idleMemtable = 16 << 20
-	// idlePages is the number of page reads in idlePeriod that drivers and monitoring tools cause by themselves. Up to
-	// it, the cache counts as idle.
+	// idlePages is the most page reads within idlePeriod at which the cache still counts as idle. It is above zero because drivers and
+	// monitoring tools read from a node even when no application does.
 	idlePages = 10_000
 )
 

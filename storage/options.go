@@ -47,7 +47,8 @@ type Options struct {
 	SyncPeriod   time.Duration // commitlog_sync_period
 	GroupWindow  time.Duration // commitlog_sync_group_window
 	SegmentSize  int           // commitlog_segment_size, in bytes
-	// InStep makes the log work only within calls to it, without goroutines of its own, as simulations need.
+	// InStep makes the commit log prepare new segments during appends, instead of in a background goroutine. Simulations need that to be
+	// deterministic.
 	InStep bool
 	// MaxMutation is max_mutation_size in bytes. 0 means half a log segment, which is also the maximum.
 	MaxMutation int
@@ -171,8 +172,8 @@ const (
 	tinyOpenFiles     = 4
 )
 
-// withTinyBudget returns options under which even the small SSTables of tests lose their filters, summaries, cached pages
-// and descriptors all the time.
+// withTinyBudget returns options with very little memory and very few file descriptors. Under them, even the small SSTables of tests
+// constantly have their Bloom filters, summaries, cached pages and descriptors evicted.
 func (o Options) withTinyBudget() Options {
 	o.CacheSize, o.SSTableMemory, o.Handles, o.tiny = min(o.CacheSize, tinyCache), tinySSTableMemory, vfs.NewHandles(tinyOpenFiles), true
 	return o
@@ -219,7 +220,8 @@ type CompactionOptions struct {
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
 	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
 	Now func() time.Time
-	// Latest is the time for new tombstones and for numbers that must not repeat. Nil means Now.
+	// Latest is the clock that dates new tombstones, and from which the engine derives numbers that must never repeat. It may be ahead of
+	// the clock Now. If Latest is nil, Now is used.
 	Latest func() time.Time
 	// Horizon, unless nil, caps the time that decides which tombstones are purged from an answer to another node, even if the read carries
 	// a later time.

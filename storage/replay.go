@@ -22,8 +22,8 @@ const (
 	replayPart = 16
 	// minReplayBatch is the smallest batch worth handing to the workers, in bytes.
 	minReplayBatch = 64 << 10
-	// If the memtable space is at least twoSegments times the size of a segment, one segment is read while another is
-	// applied.
+	// A replay reads the next commit log segment while it applies the current one, provided that the memtable space is at least
+	// twoSegments times the size of a segment.
 	twoSegments = 8
 )
 
@@ -44,7 +44,7 @@ type replay struct {
 	workers []replayWorker
 	idle    sync.WaitGroup // counts unapplied batches
 	ended   sync.WaitGroup // counts running workers
-	// free holds empty batches: two for each worker, so that one fills while another is applied.
+	// free holds the empty batches. There are two batches for each worker, so that one can be filled while the other is applied.
 	free  chan *replayBatch
 	most  int // bytes read between two batches
 	bytes int // bytes read since the last batch
@@ -199,8 +199,8 @@ func (r *replay) give() {
 	}
 }
 
-// makeRoomInReplay flushes memtables when they use half of the memory, and waits while they use too much. Smaller
-// memtables are flushed after the start.
+// makeRoomInReplay limits the memory of memtables during a replay. It starts flushes once they use half of the memtable space, and waits
+// while they use more than all of it. If they stay below half, nothing is flushed until the replay is over.
 func (e *Engine) makeRoomInReplay(seq uint64, idle *sync.WaitGroup) error {
 	if e.MemoryBytes() <= e.opts.MemtableSpace/2 {
 		return nil
@@ -215,7 +215,7 @@ func (e *Engine) makeRoomInReplay(seq uint64, idle *sync.WaitGroup) error {
 	return nil
 }
 
-// finish applies the rest and stops the workers.
+// finish applies the remaining mutations and stops the workers.
 func (r *replay) finish() error {
 	r.give()
 	for i := range r.workers {

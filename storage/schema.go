@@ -47,7 +47,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		e.noteSchema(s, dropped)
 	}
 	viewed := s.Views().Len() > 0
-	// Keep the flag set while the old views exist, because writes still update them until they are replaced.
+	// Keep e.viewed set until the stores have been replaced. Until then, writes must still update the materialized views of the old
+	// schema.
 	e.viewed.Store(viewed || e.viewed.Load())
 	indexes := e.tables.Replace(next, e.listed, s.ByID, changed)
 	e.viewed.Store(viewed)
@@ -78,8 +79,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	}
 }
 
-// SetGeneration says to which generation of the metadata log the next schemas belong. The first schema of another
-// generation drops no table.
+// SetGeneration sets the generation of the metadata log from which the following schemas come. Epochs of different generations cannot be
+// compared. So if the first schema of a new generation lacks a table, that table does not count as dropped.
 func (e *Engine) SetGeneration(generation uint64) {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -92,8 +93,9 @@ func (e *Engine) isDropped(table schema.UUID, s *schema.Snapshot) bool {
 	return e.dir == "" || e.before.IsDropped(table, e.generation, s.Epoch)
 }
 
-// noteSchema records the schema s in the run journal before any write uses it. The record still names the tables that s drops, so that a
-// start finishes their removal. The caller must hold the lock e.change, unless it is Replay.
+// noteSchema durably records the epoch and the tables of the schema s in the file run.journal. It must be called before any write uses s.
+// The record also names the tables that s drops, so that a start after a crash finishes their removal. The caller must hold the lock
+// e.change, unless it is Replay.
 func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	if e.dir == "" {
 		return
@@ -114,8 +116,8 @@ func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	for _, st := range dropped {
 		run.Tables = run.Tables.With(st.ID, st.ID)
 	}
-	// After the commit log has failed, nothing is written with s. Keep the old record, so that the next start still carries out the drops
-	// in s.
+	// If the commit log has failed, no write will use the new schema s, so s need not be recorded. Keep the old record, which lets the
+	// next start recognise the tables that s drops.
 	if e.log != nil && e.log.Failed() {
 		return
 	}

@@ -31,9 +31,9 @@ type Stats struct {
 	LogLost bool
 }
 
-// Replay opens the SSTables, replays the log records that are not in them yet, and starts the engine with schema s, as
-// SetSchema takes it. If the log is damaged in a way that a crash cannot explain, or an SSTable is missing, the error
-// wraps ErrCorrupt and names file and offset. Missing index entries are rebuilt in the background.
+// Replay starts the engine with the schema s, which it passes to SetSchema. It opens the SSTables, and replays the commit log records that
+// are not in them yet. If the log is damaged in a way that a crash cannot explain, or an SSTable is missing, the error wraps ErrCorrupt
+// and names file and offset. Missing index entries are rebuilt in the background.
 func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 	e.SetSchema(s)
 	var stats Stats
@@ -148,8 +148,9 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 	return e.manifest.Commit(nil) // from now on, files with the names of removed SSTables belong to the operator
 }
 
-// voidReplacedIndexes marks the classic indexes of a table as not built if an operator has replaced some of its SSTables. It must precede
-// other edits of the manifest, because a later start recognises a replaced file by its being newer than the last edit.
+// voidReplacedIndexes marks a table's classic (not storage-attached) indexes as not built if an operator has replaced some of the table's
+// SSTables. A replaced file is recognised by being newer than the last edit of the manifest. So this must be the first edit of a start:
+// after any other edit and a crash, the next start would miss the replacement.
 func (e *Engine) voidReplacedIndexes() error {
 	var void []*index.Index
 	for st := range e.tables.All().Values() {
@@ -180,8 +181,8 @@ func (e *Engine) recallIndexes(st *table.Store, list []*table.Store) error {
 	return folder.RemoveIndexes(e.opts.FS, st.Dir, dirs)
 }
 
-// noteCleared reports whether the operator has emptied a store's folder together with the commit log, as ccm's clear does. If so, it calls
-// Hooks.Losing, because the other replicas may not have been cleared.
+// noteCleared reports whether the operator has emptied a table's folder as well as the commit log, as the command "ccm clear" does. If so,
+// it reports the lost rows to Hooks.Losing, because the other replicas may still have them.
 func (e *Engine) noteCleared(st *table.Store, emptied bool) (bool, error) {
 	if !emptied || len(e.manifest.Entry(st.ID).Live) == 0 || e.opts.Restored {
 		return false, nil

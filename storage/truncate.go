@@ -69,8 +69,8 @@ func (e *Engine) SyncManifest() error {
 	return nil
 }
 
-// discard frees the stores of dropped tables. If the manifest cannot be written now, the next start sees that they were
-// dropped and deletes their files.
+// discard frees the stores of dropped tables and deletes their files. If the manifest cannot be written now, the next start sees that the
+// tables were dropped, and deletes the files then.
 func (e *Engine) discard(list []*table.Store) {
 	if len(list) == 0 {
 		return

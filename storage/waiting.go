@@ -155,8 +155,8 @@ func (e *Engine) openWaiting(st *table.Store) error {
 	return errors.Join(e.tables.NoteBuilt(st.Current().Indexes, false), opening.Add(st, true, &folder.Findings{}), opening.Finish(e.unopenable))
 }
 
-// admit finishes the arrival of tables that the schema lacked until now: it replays their journals and builds their indexes. Call it after
-// openWaiting, once their stores accept writes. The caller holds e.change.
+// admit handles tables that had data on this node but were missing from the schema until now. It replays the mutations that were saved for
+// them, and builds their indexes. Call it after openWaiting, once their stores accept writes. The caller holds e.change.
 func (e *Engine) admit(arrived []*table.Store) {
 	for _, st := range arrived {
 		delete(e.waiting, st.ID)
