@@ -25,7 +25,7 @@ type Answer struct {
 	More bool
 	// Size is the length of the partitions' encoding, if they were decoded.
 	Size int
-	// Paid accounts for the memory of the answer. Whoever reads the answer must close it.
+	// Paid holds the memory that was charged for this answer. The reader of the answer must close Paid to release the charge.
 	Paid ram.Tab
 }
 
@@ -40,10 +40,11 @@ type Partition struct {
 	// is known about the partition's rows.
 	Items []row.Unfiltered
 	Whole bool
-	// End is the last clustering that a merged partition covers, if it is not whole. Items lacks that row if another replica's answer has
-	// deleted it. End is not encoded.
+	// End is set in a merged partition that is not whole. It is the clustering of the last row that the merge has covered. That row may be
+	// missing from Items, if one replica's answer has deleted it. End is not encoded.
 	End [][]byte
-	// Doubted says that not all replicas of a search have returned these rows. It is not encoded.
+	// Doubted is used in reads with filters or an index. It says that only some replicas returned these rows, so the coordinator must read
+	// them again. It is not encoded.
 	Doubted bool
 }
 
@@ -66,7 +67,7 @@ const (
 	itemEnd    = 0
 	itemRow    = 1
 	itemMarker = 2
-	// flags of itemMarker
+	// These flags are combined with itemMarker to describe a range tombstone marker.
 	markerAfter  = 4
 	markerClosed = 8
 	markerOpened = 16

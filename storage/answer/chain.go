@@ -41,7 +41,8 @@ func (c *Chain) Read(i int) *request.Read {
 	return &one
 }
 
-// Add takes the answer to the next range. A partition counts as one row, because rows are not decoded.
+// Add appends the encoded answer for the next range. It does not decode rows, so each partition counts as one row against the read's
+// limit.
 func (c *Chain) Add(b []byte) error {
 	if len(b) < headBytes {
 		return row.ErrEncoding

@@ -8,8 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// AppendRows encodes an answer with only the rows that a client sees: those that match the read's filters and index, up
-// to its limits. It closes the iterator. Such answers can be merged, but cannot show what a replica lacks.
+// AppendRows encodes an answer that holds only the rows that a client would see. These are the rows that match the read's filters and
+// index, up to the read's limits. It closes the iterator. Such answers can be merged, but cannot be used for read repair, because they do
+// not show what a replica lacks.
 func AppendRows(dst []byte, rd *request.Read, it row.Iterator) ([]byte, error) {
 	defer it.Close()
 	left, maxBytes := limitsOf(rd)

@@ -8,9 +8,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Surplus returns mutations that delete the data which the answer ours contains and the answer theirs does not contain in any version.
-// Only data with a timestamp below before(token), or above the timestamp after, is deleted. The mutations delete nothing that the answer
-// theirs contains. The function before returns 0 for a partition that must be left alone.
+// Surplus compares two answers, ours and theirs, and returns mutations that delete the data which only ours has. Data that theirs has in
+// any version is never deleted.
+//
+// The timestamps limit the deletions further: data is deleted only if its timestamp is below before(token) or above after. The function
+// before returns 0 for a partition that must be left alone.
 func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
 	next := 0
 	for i := range ours.Partitions {
