@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// An Archiver looks for complete segments every archiveEvery, and retries a failed one after archiveRetry. A segment that does not fill up
-// is closed archiveWithin after its first write was seen.
+// These constants time the Archiver. archiveEvery is the interval at which it looks for complete commit log segments. archiveRetry is its
+// pause after a failure. archiveWithin is how long a segment may hold writes before the Archiver closes it, even if it is not full.
 const (
 	archiveEvery  = time.Second
 	archiveRetry  = background.LongestPause
@@ -104,8 +104,8 @@ func (a *Archiver) Run() {
 	}
 }
 
-// CatchUp archives the closed segments, and reports whether that has succeeded. It first closes the current segment if that has held
-// writes for archiveWithin, or if all is set.
+// CatchUp archives the closed commit log segments, and reports whether it succeeded. If the current segment has held writes for the
+// duration archiveWithin, CatchUp closes it first. With the flag all, it closes that segment however recent its writes are.
 func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 	select {
 	case a.turn <- struct{}{}:
@@ -174,7 +174,8 @@ func (a *Archiver) cut() error {
 	if err != nil {
 		return err
 	}
-	// If another record was appended just before the empty one, that write may have begun the new segment.
+	// Treat the new segment as free of writes only if no other record was appended just before the empty one. Such a record may have
+	// landed in the new segment, and must still be archived.
 	if a.since = (time.Time{}); seq == before+1 {
 		a.cutAt = seq
 	}
