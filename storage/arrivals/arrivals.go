@@ -51,8 +51,8 @@ type record struct {
 	// The record is valid only for this store, and only while store.Truncations still returns truncations.
 	store       *table.Store
 	truncations int64
-	// known has the ids of the SSTables whose data the baselines account for. The value is true if the SSTable must be
-	// live, and false while a compaction is about to add or remove it.
+	// known holds the ids of the SSTables whose data are already reflected in the baselines. The value is true if the SSTable is expected
+	// to be live. It is false while a compaction is about to add or remove the SSTable.
 	known map[string]bool
 	// settled holds the baselines of finished repair rounds, and begun holds the baselines of rounds that are still running. Within each
 	// list, the ranges do not overlap.
@@ -175,7 +175,7 @@ func (rec *record) misses(live []compaction.Live) bool {
 	return missing > 0
 }
 
-// account counts an SSTable as arrived, unless it is known.
+// account treats the data of an SSTable as new since the last repair, unless the record already knows that SSTable.
 func (rec *record) account(x *compaction.Table) {
 	if _, known := rec.known[x.ID]; !known {
 		rec.known[x.ID] = true
@@ -227,7 +227,8 @@ func (t *Tracker) Replacing(id schema.UUID, task *compaction.Task, removed []*co
 	}
 }
 
-// dropLosing drops the baselines of the ranges in which a task may leave out rows.
+// dropLosing forgets the repair baselines of the token ranges in which a cleanup or scrub task may drop rows. The next repair then
+// compares all data of these ranges.
 func (rec *record) dropLosing(task *compaction.Task, p token.Partitioner) {
 	if task.Kind != compaction.Cleanup && task.Kind != compaction.Scrub {
 		return
