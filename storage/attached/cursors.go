@@ -13,7 +13,7 @@ type cursor interface {
 	next() (p position, ok bool)
 }
 
-// cursors is a heap of the cursors that have not ended, by their next positions.
+// cursors is a heap of the cursors that still have candidates. It is ordered by each cursor's next candidate.
 type cursors struct {
 	table *schema.Table
 	list  []head

@@ -33,7 +33,8 @@ type part struct {
 	// Count is the number of entries in the part.
 	Count int
 	Blobs []blob
-	// Guide is set in a part of terms, and Tokens in a part of the row map. Parts that older versions wrote have neither.
+	// Guide is the search tree of a part that holds index terms. Tokens holds the sampled tokens of a part that maps row ids to primary
+	// keys. Both are nil in the files that older versions wrote.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`
 	// The remaining fields are set only in a part of a vector index. Flat says that a search graph was tried for these vectors and would
@@ -69,8 +70,8 @@ func (f *File) Hold() bool {
 	return false
 }
 
-// Pin keeps the file's descriptor open, so that its holders can read it after it is removed or replaced. If that fails, their searches go
-// on without the file. f may be nil.
+// Pin keeps the file's descriptor open, so that running searches can still read the file after it is removed or replaced. If pinning
+// fails, those searches go on without the file. f may be nil.
 func (f *File) Pin() {
 	if f != nil {
 		_ = f.in.Pin()

@@ -52,8 +52,9 @@ func (w *writer) link(p part, old *part) (parts []part, err error) {
 	return parts, cmp.Or(fault, err)
 }
 
-// linkInMemory builds graphs for vectors that have no quantized codes. Such a build needs the full vectors in memory, so it splits the
-// part into pieces of whole chunks that fit into GraphMemory.
+// linkInMemory builds search graphs for vectors that have no quantized codes. Such a build needs the full vectors in memory. So
+// linkInMemory splits the index part p into smaller parts, each of which fits into Build.GraphMemory and consists of whole chunks of
+// vectors.
 func (w *writer) linkInMemory(p part, r *vectorReader) (parts []part, err error) {
 	perChunk := r.set.PerChunk()
 	most := max(w.GraphMemory/(perChunk*(r.set.GraphBytes()+4*r.set.Dim)), 1)

@@ -43,7 +43,7 @@ func newGuideWriter(longestTerm int) *guideWriter {
 	return &guideWriter{guide: guide{Width: 1 + longestTerm + entryNumbers}}
 }
 
-// add takes a term, whose bytes must stay as they are until finish.
+// add passes the next term to the writer. The caller must not change the term's bytes until it has called finish.
 func (g *guideWriter) add(term []byte, offset, before int) {
 	if g.High = term; offset == 0 {
 		g.Low = term
@@ -72,7 +72,8 @@ func (g *guideWriter) finish(w *writer) *guide {
 	}
 }
 
-// find returns the last sampled term that is not above low, or else the first term. The term is valid until w moves.
+// find returns the greatest term in the guide that is at most low. If there is no such term, it returns the guide's first term. The term
+// is valid until the next read through the window w.
 func (g *guide) find(w *window, low []byte) (term []byte, offset, before uint32) {
 	var entry []byte
 	width, perNode, i := int64(g.Width), int64(pageBytes/g.Width), int64(0)

@@ -77,7 +77,7 @@ func partsOf(t *types.Type) int {
 	return len(t.Elems) + lists.Sum(t.Elems, partsOf)
 }
 
-// Find returns the index of a list that has a name, or nil.
+// Find returns the index with the given name, or nil if the list has none.
 func Find(list []*Index, name string) *Index {
 	if i := slices.IndexFunc(list, func(x *Index) bool { return x.Def.Name == name }); i >= 0 {
 		return list[i]

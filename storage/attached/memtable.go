@@ -126,7 +126,7 @@ func (m *Memtable) Bytes() (sum int64) {
 	return sum
 }
 
-// Scratch is memory for Add.
+// Scratch holds buffers that Memtable.Add reuses from one call to the next.
 type Scratch struct {
 	written written
 	row     row.Row

@@ -23,7 +23,7 @@ const (
 	siftShare = 12
 )
 
-// hit is a candidate with the score of the vector that its row once had.
+// hit is a row that a vector index has found. Its score comes from the indexed vector, which a later write may have replaced.
 type hit struct {
 	index.Entry
 	score float32
@@ -93,7 +93,8 @@ func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []inde
 	}
 }
 
-// leaders holds the best rows so far by their current vectors, the best first.
+// leaders holds the rows that a vector search has found most similar so far, with the best row first. Each row is scored by its current
+// vector.
 type leaders struct {
 	vectorKind
 	wanted         int
@@ -114,7 +115,8 @@ func (l *leaders) offer(e index.Entry, r *row.Row) {
 	}
 }
 
-// beats reports whether the last wanted row is clearly better than a score.
+// beats reports whether the search already has the wanted number of rows, and all of them score better than the given score by more than
+// tieMargin.
 func (l *leaders) beats(score float32) bool {
 	if len(l.list) < l.wanted {
 		return false
@@ -123,7 +125,8 @@ func (l *leaders) beats(score float32) bool {
 	return score < last-tieMargin*float32(math.Abs(float64(last)))
 }
 
-// areSafeFrom reports whether hits with this score and lower ones need not be read.
+// areSafeFrom reports whether the vector search can stop at a hit with the given score. It can if no such hit could displace one of the
+// best rows so far, or if more than tieRows tied hits have been read.
 func (l *leaders) areSafeFrom(score float32) bool {
 	if len(l.list) >= l.wanted && score <= l.list[l.wanted-1].score {
 		l.ties++
@@ -131,7 +134,8 @@ func (l *leaders) areSafeFrom(score float32) bool {
 	return l.beats(score) || l.ties > tieRows && score <= l.list[l.wanted-1].score
 }
 
-// entries returns the wanted rows and their ties, in the order of the ring.
+// entries returns the best rows in token order. Besides the wanted number of rows, it includes the rows whose score ties with the last of
+// them.
 func (l *leaders) entries() (list []index.Entry) {
 	for _, h := range l.list {
 		if !l.beats(h.score) {

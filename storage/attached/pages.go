@@ -52,7 +52,7 @@ type pages struct {
 	taken []uint32
 }
 
-// stretch is a run of bytes from a file that have passed their checksums.
+// stretch is a run of bytes from an index file, starting at the offset base. Their checksums have been verified.
 type stretch struct {
 	base int64
 	b    []byte
@@ -76,7 +76,7 @@ const (
 	// scanning is for vectors and graphs. It reads and caches a whole sheet of pages if the cache would admit it, and otherwise reads
 	// single pages.
 	scanning
-	// sampling is for scattered items. It caches as scanning does, but does not read ahead.
+	// sampling is for reads of scattered items. It caches pages in the same way as the pattern scanning, but does not read ahead.
 	sampling
 	// building is for index builds. It bypasses the cache, and its reads do not count as disk waits of requests.
 	building
@@ -126,8 +126,8 @@ func must(b []byte, err error) []byte {
 	return b
 }
 
-// read returns n or more bytes from a position, or an error. If it has to read from the disk, it reads on up to the offset until. If until
-// is 0, it does not read from the disk, and returns nil for bytes that are not cached.
+// read returns at least n bytes of the file, starting at the offset at. If they are not cached, it reads from the disk, and continues up
+// to the offset until. If until is 0, it never reads from the disk, and returns nil for bytes that are not cached.
 func (w *window) read(at int64, n int, until int64) ([]byte, error) {
 	if at < 0 || n < 0 || int64(n) > w.Length-at {
 		return nil, fmt.Errorf("%d bytes at %d lie outside of the file", n, at)
@@ -290,7 +290,7 @@ func (w *window) sumOf(page int64) (uint32, error) {
 	return w.sums[page-first], nil
 }
 
-// summer takes the checksums of the pages of a file that is written or read from its beginning.
+// summer computes a checksum for each page of a file. It must be given the file's bytes in order, from the beginning.
 type summer struct {
 	seed uint32
 	// sums holds the checksums of the complete pages. open is the running checksum of the next page, and filled is the number of bytes

@@ -13,7 +13,7 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// position is a row or, without a clustering, a partition.
+// position identifies a row by its primary key. If it has no clustering, it identifies a whole partition.
 type position struct {
 	index.Entry
 	// print is a 32-bit hash of the row's primary key, and so is the same in all memtables and SSTables. A row's cells may lie in several
@@ -44,7 +44,7 @@ func (p *position) store(a *slab.Arena) slab.Ref {
 	return ref
 }
 
-// stored returns the position at the start of b, whose memory it shares.
+// stored decodes the position that position.store has written at the start of b. The result shares memory with b.
 func stored(b []byte) (p position) {
 	p.Token.Prefix, p.print = binary.LittleEndian.Uint64(b), storedPrint(b)
 	r := row.Reader{B: b[12:]}
@@ -58,7 +58,7 @@ func stored(b []byte) (p position) {
 
 func storedPrint(b []byte) uint32 { return binary.LittleEndian.Uint32(b[8:]) }
 
-// detach returns e with bytes of its own.
+// detach returns a copy of e that shares no memory with e.
 func detach(e index.Entry) index.Entry {
 	b := append(append(make([]byte, 0, len(e.Key)+len(e.Clustering)), e.Key...), e.Clustering...)
 	if e.Key = b[:len(e.Key):len(e.Key)]; e.Clustering != nil {
@@ -71,8 +71,8 @@ func sameRow(t *schema.Table, a, b index.Entry) bool {
 	return bytes.Equal(a.Key, b.Key) && index.Compare(t, a, b) == 0
 }
 
-// sieve is a Bloom filter of prints, the 32-bit hashes of rows' keys. A print sets three bits of one word. So a sieve can be small enough
-// to stay in the processor's cache, and a test is one load.
+// sieve is a Bloom filter over the 32-bit hashes of rows' primary keys. Each hash sets three bits within a single word, so a test needs
+// only one memory load. A sieve can be small enough to stay in the processor's cache.
 type sieve struct {
 	words []uint64
 	shift uint8

@@ -22,7 +22,7 @@ type probe struct {
 // maxProbes limits the index lookups for one filter. More lookups would hardly reduce the number of candidates.
 const maxProbes = 8
 
-// probesOf returns the probes for the filters of a read.
+// probesOf returns the index lookups that can serve the filters of a read.
 func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
 	for i := range r.Filter {
 		f := &r.Filter[i]
@@ -48,7 +48,8 @@ func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
 	return list
 }
 
-// narrow adds a bound to the index's range.
+// narrow applies the inequality f to the range lookup that list has for this index, and returns the list. If the list has no such lookup
+// yet, narrow adds one.
 func (k termKind) narrow(list []*probe, f *request.Filter) []*probe {
 	i := slices.IndexFunc(list, func(p *probe) bool { return p.index == k.Index && p.ranged })
 	if i < 0 {
@@ -68,7 +69,8 @@ func (k termKind) narrow(list []*probe, f *request.Filter) []*probe {
 	return list
 }
 
-// spans returns the spans of each probe for a filter.
+// spans returns the term ranges to look up for the filter f. Each element of the result is one lookup, and a matching row has a term in at
+// least one range of every lookup.
 func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
 	values, how := [][]byte{f.Value}, request.Matcher(0)
 	switch f.Op {

@@ -10,11 +10,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A row id is the number of a row in its SSTable, so ids have the order of results. A part of the row map has three blobs:
+// A row id is the number of a row in its SSTable, so row ids have the same order as the results of a query. The row map of an index file
+// maps row ids to primary keys. Each part of the row map has three blobs:
 //
-//	entries  for each row: the key's length + 1 and the key, or 0 for the key before it in the block; the clustering with its length
-//	offsets  where each block of entries begins
-//	prints   one for each row
+//	entries  the primary key of each row, in blocks of blockRows rows. The partition key comes first, after its length + 1. A single 0
+//	         stands for the partition key of the previous row in the block. The clustering follows, after its length.
+//	offsets  the offset at which each block of entries begins
+//	prints   a 32-bit hash of each row's primary key
 const (
 	blockRows = 16
 	// rowPartBytes is the size in bytes at which the writer ends one part of the row map and begins the next.
@@ -144,8 +146,9 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	return e
 }
 
-// samplesAround narrows a search down to the rows between two neighbouring samples, and returns the row ids of those samples. The parameter
-// above reports whether a token prefix lies past the searched place. The sample before is the last one that does not lie past it.
+// samplesAround narrows a search for a token down to the rows between two neighbouring token samples. The function above must report
+// whether a token prefix lies beyond the searched place. The result before is the row id of the last sample for which above is false. The
+// result after is the row id of the next sample.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })

@@ -41,7 +41,7 @@ func (s *Sources) Have(x *Index) bool {
 }
 
 const (
-	// pageSize is the most candidates in a page.
+	// pageSize is the largest number of candidates that one call of Search.Page returns.
 	pageSize = 128
 	// scanCost is the cost of testing one row in a scan, and candidateCost is the cost of reading one candidate. The unit is the cost of
 	// reading one index entry.
@@ -71,7 +71,8 @@ type Search struct {
 	last    index.Entry
 	yielded int
 	err     error
-	// terms and vectors read one part after the other. vectors is nil until it is needed.
+	// terms and vectors are the readers for the parts of index files. They are reused from one part to the next. vectors is nil until it
+	// is needed.
 	terms   termReader
 	vectors *vectorReader
 	// vectorBytes is the memory that was charged to s.paid for the buffers of s.vectors.
@@ -269,7 +270,7 @@ func (s *Search) lastShard() int {
 	return shardOf(index.Entry{Token: s.span.End.Token})
 }
 
-// open makes a cursor for each source.
+// open creates a cursor over the candidates of each memtable and each index file.
 func (s *Search) open() {
 	p, t := s.driver, s.read.Table
 	s.cursors = cursors{table: t, list: make([]head, 0, len(s.sources.Memtables)+len(s.sources.Files))}

@@ -15,8 +15,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A term is a short string of bytes for a value. Equal values have equal terms. For types with ranges, a greater value
-// never has a smaller term. Different values may share one, because each candidate is tested again.
+// A term is the short byte string under which an index stores a value. Equal values have equal terms. If the type supports range queries,
+// a greater value never has a smaller term. Different values may share a term. That is safe, because the engine tests each row that the
+// index finds against the query.
 
 const (
 	// maxTerm is the maximum length of a term in bytes. A longer term is cut to keptBytes, followed by a checksum of the whole term.
@@ -29,7 +30,7 @@ const (
 	maxDigits = 18
 )
 
-// appendTerm appends the term of a value. exact says that no other value has it.
+// appendTerm appends the index term of a value to dst. The result exact says that no other value has the same term.
 func appendTerm(dst []byte, t *types.Type, v []byte) (out []byte, exact bool) {
 	n := len(dst)
 	if len(v) == 0 {
@@ -118,7 +119,8 @@ func appendDecimal(dst, unscaled []byte, scale int64) []byte {
 	exponent := int64(len(digits)) - scale
 	digits = bytes.TrimRight(digits, "0")
 	first, _ := strconv.ParseUint((string(digits[:min(len(digits), maxDigits)]) + "000000000000000000")[:maxDigits], 10, 64)
-	// The exponent has 34 bits. Above them, 0xc0 puts the number after zero.
+	// The exponent takes the low 34 bits of head. The constant 0xc0 sets the top bits, so that a positive number sorts after the term for
+	// zero.
 	start, head := len(dst), uint64(exponent+1<<33)|0xc0<<32
 	dst = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(append(dst, byte(head>>32)), uint32(head)), first)
 	if negative {
@@ -159,7 +161,8 @@ func prefixOf(term []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// termKind is a sorted dictionary from terms to rows. It serves equality, ranges, elements of collections and texts.
+// termKind is the kind of index that keeps a sorted dictionary from terms to rows. It serves equality and range restrictions, searches for
+// elements of collections, and text searches.
 type termKind struct{ *Index }
 
 // valueType returns the type of the indexed values. For an index on map entries, it returns the type of the map's values.

@@ -12,16 +12,18 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A part of termKind has two blobs:
+// In an index file, each part of a term index has two blobs:
 //
-//	terms   in order, in blocks. Each has the bytes that it shares with the one before it in the block and the number of its
-//	        other bytes, as a half byte each, where 15 means that a byte with the number follows; these bytes; and its rows
-//	blocks  for each block its offset and the number of entries before it, and the same for the end
+//	terms   the sorted terms, in blocks of blockTerms. A term begins with two lengths of half a byte each: the number of bytes that it
+//	        shares with the previous term in the block, and the number of its other bytes. A length of 15 means that a byte with the
+//	        real length follows. Then come the other bytes, and the ids of the term's rows.
+//	blocks  the offset of each block, and the number of entries before it. A last pair gives both numbers for the end of the terms.
 //
-// Only a part without a guide is searched by its blocks. They are still written, because earlier versions need them.
+// A search uses the blob of blocks only if the part has no search tree (guide). The blob is still written, because earlier versions need it.
 //
-// The ids of rows count from the part's first. They begin with a uvarint. If that is even, its half is the only id. Otherwise
-// its half is the number of ids, and they follow with their size: as uvarints of differences, or as a Roaring bitmap.
+// A term's row ids are relative to the first row of the part. They begin with a uvarint n. If n is even, the term has a single row, whose
+// id is n/2. If n is odd, the term has n/2 rows. The size of their ids in bytes follows, and then the ids, either as uvarints of
+// differences or as a Roaring bitmap.
 const (
 	blockTerms = 32
 	// listedRows is the largest number of row ids that is stored as a list. More ids are stored as a bitmap.
@@ -140,7 +142,8 @@ func appendRows(dst []byte, ids []uint32) []byte {
 // termReader reads the terms of one file, and is positioned at one term of one part. Use it only within File.guard.
 type termReader struct {
 	*part
-	// terms is the window on the part's blob of terms. leads is the window on its guide or its blocks.
+	// terms reads the current part's dictionary of terms. leads reads the structure that locates a term in that dictionary: the part's
+	// search tree (guide), or else its list of blocks.
 	terms, leads window
 	// at is where the next term begins in the file, and end where the part's terms end.
 	at, end int64
@@ -220,7 +223,7 @@ func (r *termReader) seek(low []byte) (ok bool) {
 	return ok
 }
 
-// entries returns the number of entries in spans.
+// entries returns the number of index entries whose terms lie in the given ranges.
 func (r *termReader) entries(spans []span) (sum int) {
 	for _, in := range spans {
 		if r.Guide.excludes(in) || !r.seek(in.low) || in.endsBefore(r.term()) {
@@ -239,7 +242,8 @@ func (r *termReader) entries(spans []span) (sum int) {
 	return sum
 }
 
-// each yields the rows of the terms in spans, in no order and perhaps repeated: single ids, and bitmaps.
+// each yields the ids of the rows that have a term in the given ranges. It passes single ids to the function one, and bitmaps of ids to
+// the function many. The ids come in no order, and may be repeated.
 func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.Bitmap)) {
 	for _, in := range spans {
 		for ok := !r.Guide.excludes(in) && r.seek(in.low); ok && !in.endsBefore(r.term()); ok = !in.isPoint() && r.next() {
@@ -266,7 +270,7 @@ func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.
 	}
 }
 
-// rows returns the ids of the terms in spans.
+// rows returns the ids of the rows that have a term in the given ranges.
 func (r *termReader) rows(spans []span) *roaring.Bitmap {
 	var sets []*roaring.Bitmap
 	var few []uint32
@@ -299,7 +303,7 @@ func (r *termReader) rows(spans []span) *roaring.Bitmap {
 	return roaring.FastOr(sets...)
 }
 
-// fileCursor yields the positions of an SSTable that a probe finds.
+// fileCursor yields the rows that one index lookup finds in the index file of an SSTable.
 type fileCursor struct {
 	rows   rowMap
 	search *Search

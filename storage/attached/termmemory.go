@@ -21,8 +21,9 @@ type termMemory struct {
 	shards [1 << shardBits]termShard
 }
 
-// termShard has a tree of entries, sorted by term and position. An entry is the token's prefix, the address of the
-// position, the length of the term and the term. Neither changes once it is written.
+// termShard is one shard of a memtable's term index. It is a tree of entries, sorted by term and then by primary key. An entry consists of
+// the token's prefix, the address of the row's primary key, the length of the term, and the term. Entries and primary keys never change
+// once they are written.
 type termShard struct {
 	mu    sync.RWMutex // guards the rest
 	arena slab.Arena
@@ -38,7 +39,8 @@ func (k termKind) newMemory() memory { return &termMemory{termKind: k} }
 
 func shardOf(e index.Entry) int { return int(e.Token.Prefix >> (64 - shardBits)) }
 
-// compare returns the comparison of a shard's entries with a term at a position. A nil position is before all.
+// compare returns a function that compares an entry of the shard with the given term and primary key. If the primary key at is nil, it
+// sorts before all entries of that term.
 func (m *termMemory) compare(s *termShard, term []byte, at *index.Entry) slab.Compare {
 	return func(ref uint32) int {
 		b := s.arena.At(slab.Ref(ref))
@@ -136,7 +138,7 @@ func (m *termMemory) prints(spans []span, into *sieve) {
 	}
 }
 
-// memoryCursor yields the positions of a memtable that a probe finds.
+// memoryCursor yields the rows that one index lookup finds in the index of a memtable.
 type memoryCursor struct {
 	*termMemory
 	search *Search

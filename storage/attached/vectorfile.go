@@ -14,7 +14,8 @@ type vectorReader struct {
 	file *File
 	part *part
 	set  vector.Set
-	// sizes has the bytes of an item of each array. shift is the logarithm of the vectors in a chunk.
+	// sizes holds, for each vector.Array, the size of one item in bytes. shift is the base-2 logarithm of the number of vectors in a
+	// chunk.
 	sizes [vector.TwinArray + 1]int
 	shift int
 	// inOrder is the window for sequential reads by Run. scattered has one window for each item of a batch, so that all items are valid at
@@ -99,7 +100,7 @@ func (r *vectorReader) Has(a vector.Array) bool {
 	}
 }
 
-// place returns where an item is in the file, and where its blob ends.
+// place returns the file offset of the i-th item of the array a, and the offset at which the blob with that item ends.
 func (r *vectorReader) place(a vector.Array, i uint32) (at, end int64) {
 	var b blob
 	switch a {
@@ -163,7 +164,7 @@ func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
 	return items
 }
 
-// loadItems reads the items that are nil from the disk.
+// loadItems fills in the nil elements of items, by reading them from the disk.
 func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
 	size, gaps := int64(r.sizes[a]), make([]gap, 0, len(at))
 	for i, x := range at {
@@ -211,7 +212,7 @@ func (p *part) idOf(ids *window, at uint32) uint32 {
 	return ids.uint32(p.Blobs[0], at)
 }
 
-// firstFrom returns the first vector whose row id is not below id.
+// firstFrom returns the position, within the current part, of the first vector whose row id is at least id.
 func (r *vectorReader) firstFrom(id uint32) uint32 {
 	switch p := r.part; {
 	case id <= p.First:

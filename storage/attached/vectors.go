@@ -9,11 +9,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vector"
 )
 
-// vectorKind holds vectors in flat arrays. In a file, a large part also gets a graph. The blobs of a part are the
-// row id of each vector, and then the chunks of a vector.Set.
+// vectorKind is the kind of index that serves nearest-neighbor searches. It keeps the vectors in flat arrays. In an index file, a part
+// with many vectors also gets a search graph. The first blob of a part holds the row id of each vector, and the other blobs hold the
+// chunks of a vector.Set.
 type vectorKind struct{ *Index }
 
-// graphBlobs is a vector.Graph in a file. Center and Codes may be empty.
+// graphBlobs says where the arrays of a vector.Graph are stored in an index file. Center and Codes may be empty.
 type graphBlobs struct {
 	Center, Codes, Links, Twins blob
 	Scale, Longest              float32
@@ -131,14 +132,14 @@ func (w *vectorWriter) finish() []part {
 // vector counts as its dimension plus vectorOverhead.
 const flatFloats, vectorOverhead = 1 << 20, 32
 
-// isFew reports whether so many vectors are best compared one by one.
+// isFew reports whether there are so few vectors that comparing all of them is as fast as searching a graph.
 func isFew(count, dim int) bool { return count <= max(flatFloats/(dim+vectorOverhead), 1024) }
 
 func (p *part) lacksGraph() bool {
 	return p.Vectors != nil && p.Graph == nil && !p.Flat && !isFew(p.Count, p.Vectors.Dim)
 }
 
-// Graphs returns how many vectors are in graphs, and how many wait for one. f may be nil.
+// Graphs returns how many of the file's vectors are in search graphs, and how many still need a graph to be built. f may be nil.
 func (f *File) Graphs() (linked, waiting int) {
 	if f == nil {
 		return 0, 0

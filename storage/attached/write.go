@@ -46,7 +46,7 @@ type writer struct {
 	at  int64
 	// sum is the checksum of all bytes written so far.
 	sum uint32
-	// summer has the checksums of pages that are not in the file yet, and written says where the others are.
+	// summer holds the page checksums that have not been written to the file yet. written locates the checksums that have been written.
 	summer  summer
 	written []blob
 }
@@ -70,7 +70,7 @@ func (w *writer) align() {
 	}
 }
 
-// writeSums writes the first n checksums of summer as a blob.
+// writeSums writes the first n pending page checksums to the file, as one blob.
 func (w *writer) writeSums(n int) {
 	b := slices.Clone(bytesOf(w.summer.sums[:n]))
 	w.summer.sums, w.written = slices.Delete(w.summer.sums, 0, n), append(w.written, blob{w.at, int64(len(b))})
