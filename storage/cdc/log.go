@@ -33,14 +33,14 @@ type Options struct {
 	Overwrite bool
 }
 
-// ErrFull is returned by Admit.
+// ErrFull is returned by Admit when the log of changes has reached its size limit.
 var ErrFull = errors.New("cdc_total_space is used up: a consumer has to release the changes that it has read")
 
 const (
 	checkpointName = "checkpoint.journal"
 	defaultSpace   = 4 << 30
 	maxSegment     = 8 << 20
-	// maxPending is the number of unwritten bytes from which writers wait.
+	// maxPending limits the bytes of changes that are not on disk yet. Beyond it, writers wait.
 	maxPending = 4 << 20
 	// decidedReserve is the number of bytes by which the log may exceed Options.Space for writes that the cluster has already decided on.
 	// It is far more than the size of the writes that are under way when the log becomes full.
@@ -64,7 +64,7 @@ type Log struct {
 	taken   []change
 	covered uint64 // no record up to here is missing
 
-	// mu guards the fields below. A change to them also needs writing to be held.
+	// mu guards the fields below. To modify them, the lock named writing must be held as well.
 	mu       sync.Mutex
 	segments []segment // oldest first; not empty after Start
 	last     uint64
@@ -251,7 +251,8 @@ func (l *Log) writeSome() error {
 	return nil
 }
 
-// write durably replaces whatever follows the end of a segment.
+// write appends lines to a segment and syncs it. It overwrites or cuts off any bytes after the segment's recorded size, such as those of a
+// failed write.
 func (l *Log) write(s segment, lines []byte) error {
 	f, err := l.fs.Open(l.path(s))
 	if err != nil {
@@ -290,7 +291,8 @@ func (l *Log) dropOldest() error {
 	return l.fs.SyncDir(l.opts.Dir)
 }
 
-// Checkpoint records that no replay has to add the records up to a position. The commit log may then delete them.
+// Checkpoint durably records that this log has all changes up to the given position. No later replay needs the commit log records up to
+// that position, so the commit log may delete them.
 func (l *Log) Checkpoint(position uint64) error {
 	if err := errors.Join(l.syncLog(), l.Flush()); err != nil {
 		return err
@@ -324,7 +326,8 @@ func (l *Log) Release(position uint64) (err error) {
 	return err
 }
 
-// Status describes a log: it has the changes after Released, up to Last. Sizes are bytes.
+// Status describes the log of changes. The log holds the changes whose positions are above Released and at most Last. Used is its size and
+// Space its size limit, in bytes.
 type Status struct {
 	Released, Last uint64
 	Used, Space    int64

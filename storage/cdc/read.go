@@ -12,7 +12,7 @@ import (
 	"sort"
 )
 
-// Errors about positions and files.
+// These errors say that the requested position cannot be read, or that a file of the log is damaged.
 var (
 	ErrGone    = errors.New("changes after this position were released or overwritten")
 	ErrAhead   = errors.New("this node has no such position")
