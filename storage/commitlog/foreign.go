@@ -28,7 +28,8 @@ func EmptyForeign(fsys vfs.FS, name string) (bool, error) {
 	if n, err := f.ReadAt(b, 0); n < len(b) {
 		return false, err
 	}
-	// Header: version, 4 bytes; id, 8; length of the parameters, 2; the parameters; checksum, 4.
+	// The header consists of the version (4 bytes), the segment id (8), the length of the parameters (2), the parameters, and a checksum
+	// (4).
 	if len(b) < 14 {
 		return false, nil
 	}
@@ -45,7 +46,8 @@ func EmptyForeign(fsys vfs.FS, name string) (bool, error) {
 	if crc32.ChecksumIEEE(head) != binary.BigEndian.Uint32(b[14+parameters:]) {
 		return false, fmt.Errorf("%s is not a known commit log segment: the checksum of its header is wrong", name)
 	}
-	// Sections: end of the section, 4 bytes, 0 after the last one; checksum, 4; writes.
+	// Each section begins with a marker that holds the section's end offset (4 bytes) and a checksum (4 bytes). The section's writes
+	// follow. An end offset of 0 means that there are no more sections.
 	const marker = 8
 	for at := int64(14 + parameters + 4); at+marker <= size; at += marker {
 		var m [marker]byte

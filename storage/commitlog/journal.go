@@ -19,9 +19,9 @@ import (
 //	header  8 bytes: "HELENUSJ"
 //	records uint32 length | uint32 crc32c of offset (uint64), length and body | body
 //
-// A record with the body 0xff, "format" and a uint32 declares that later records may have that format version; before
-// it they are V1. Readers of the journal do not see it. The first release did not know versions, and refuses the
-// metadata log and the manifest because of this record.
+// A version record declares the format version that later records may have. Its body is the byte 0xff, the text "format" and the version
+// as a uint32. Records before the first version record have V1. Version records are not returned to readers of the journal. The first
+// release does not know them, and so refuses a metadata log or manifest that contains one.
 //
 // Integers are little-endian. An incomplete record at the end of the file was never acknowledged and is cut off. An
 // invalid record with a valid one after it is damage.
@@ -257,7 +257,7 @@ func (j *Journal) Append(record []byte) error {
 	return j.appendLocked(record)
 }
 
-// Version returns the format version that the journal carries.
+// Version returns the format version that is recorded in the journal.
 func (j *Journal) Version() format.Version {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -300,7 +300,8 @@ func (j *Journal) appendLocked(record []byte) error {
 	return nil
 }
 
-// cutLocked removes what a failed append has left. All earlier records are on disk, so a failed sync has lost no others.
+// cutLocked truncates the file to remove the bytes of a failed append. That is enough even after a failed sync, because every earlier
+// record had been synced before that append began.
 func (j *Journal) cutLocked() error {
 	if !j.torn {
 		return nil

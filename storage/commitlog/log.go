@@ -115,8 +115,8 @@ type Log struct {
 	idle     bool       // the syncer is waiting for kick
 	late     bool       // periodic mode: the last sync is overdue, so appends wait
 	full     bool       // the disk is too full to write accepted records, so their writers wait
-	// prepared is the newest segment with allocated disk space; ready lists the prepared segments that have no records
-	// yet. lack is the reason why the next one could not be prepared.
+	// prepared is the id of the newest segment whose disk space is allocated. ready lists the segments that have their space but no
+	// records yet. lack is the error that kept the next segment from being allocated, or nil.
 	prepared uint64
 	ready    []file
 	lack     error
@@ -138,8 +138,9 @@ type Log struct {
 	ended   []file     // earlier segments that are not synced yet, oldest first
 	past    []part     // already written, reused for the next parts
 
-	// The following fields belong to the syncer goroutine. taken is the sequence number after the last record that it has seen. crowd
-	// estimates the number of concurrent writers: the records made durable by the last sync plus those that arrived meanwhile.
+	// The following fields belong to the goroutine that syncs the log. taken is the sequence number of the first record that this
+	// goroutine has not seen yet. crowd estimates the number of concurrent writers. It is the number of records that the last sync made
+	// durable, plus the number that arrived during that sync.
 	taken, crowd uint64
 	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
 	hasty int
@@ -345,7 +346,7 @@ func (l *Log) refusedLocked() error {
 	return nil
 }
 
-// partLocked returns the part that takes the next record.
+// partLocked returns the buffer to which the next record is appended. Each buffer holds consecutive records of one segment.
 func (l *Log) partLocked() *part {
 	if n := len(l.parts); n > 0 && l.parts[n-1].segment == l.segment {
 		return &l.parts[n-1]

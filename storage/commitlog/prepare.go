@@ -69,7 +69,8 @@ func (l *Log) newSegment(id uint64) (vfs.File, error) {
 	return f, nil
 }
 
-// enlargeNextLocked allocates more disk space for the prepared segment if its first record makes it longer than SegmentSize.
+// enlargeNextLocked allocates more disk space for the next segment, if that segment must hold a record larger than SegmentSize. The
+// parameter size is the length that the segment needs.
 func (l *Log) enlargeNextLocked(size int) error {
 	if size <= l.opts.SegmentSize {
 		return nil

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Record is a record during a replay. Body is valid during the call, or as long as ReplayInto says.
+// Record is a commit log record that a replay passes to its callback. Body is valid until the callback returns. With ReplayInto it stays
+// valid for longer, until the segment's buffer is reused.
 type Record struct {
 	Sequence uint64
 	Body     []byte
@@ -210,8 +211,8 @@ type replayer struct {
 	next   uint64 // expected sequence number; 0 before the first segment
 }
 
-// segment replays one segment. The result named there is false if this segment and all later ones must be deleted. That happens when a
-// power failure has lost the beginning of this segment, or records before it.
+// segment replays one segment. It returns false if this segment and all later ones must be deleted. That happens when a power failure has
+// lost the beginning of this segment, or records before it.
 func (r *replayer) segment(id uint64) (there bool, err error) {
 	name := segmentName(id)
 	f, err := r.log.fs.Open(path.Join(r.log.dir, name))
@@ -282,8 +283,9 @@ func (r *replayer) synced(b []byte, id uint64, pos int) bool {
 	return at >= 0 && int(rec.synced) > pos
 }
 
-// find searches for valid records after pos. Of these it returns the one with the highest synced offset, and its
-// position, or -1.
+// find searches the rest of a segment, from the offset pos, for valid records. Each record says up to which offset the segment had been
+// synced when it was made. find returns the record with the highest such offset, and its position. The position is -1 if there is no valid
+// record.
 func (r *replayer) find(b []byte, id uint64, pos int, next uint64) (best record, at int) {
 	at = -1
 	for ; pos+recordHeader <= len(b); pos += alignment {

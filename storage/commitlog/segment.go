@@ -112,8 +112,8 @@ func appendSeal(dst []byte, id uint64) []byte {
 	return binary.LittleEndian.AppendUint32(dst, crc32.Checksum(b[:], castagnoli)|1)
 }
 
-// summer completes the checksums of records. Its buffer is a field because arguments of crc32 functions escape to the
-// heap.
+// summer computes the checksum of a record from the checksum of its body and the fields of its header. Its buffer is a field, because a
+// local buffer that is passed to crc32 would be allocated on the heap.
 type summer struct{ b [32]byte }
 
 // sum completes the checksum of a record; body is the checksum of its body.

@@ -50,10 +50,11 @@ const (
 	hastySyncs = 100
 )
 
-// gather gives the writers released by the last sync a moment to append again, so that one sync serves all of them.
-// Otherwise the first writer would start a sync for itself, and the others would have to wait for two. It yields the
-// processor until there are as many records as writers, no more arrive, or it has taken longer than the last sync. If
-// other work keeps the processors busy, this only pays off with many writers.
+// gather briefly delays the next sync, so that the writers which the last sync has released can append again and share it. Otherwise the
+// first writer would start a sync for itself, and the others would have to wait for two syncs.
+//
+// gather yields the processor until there are as many new records as writers. It gives up when no more records arrive, or when it has
+// taken longer than the last sync did. If other work keeps the processors busy, the delay pays off only with many writers.
 func (l *Log) gather(lastSync time.Duration) {
 	if l.crowd < fewWriters && l.hasty > 0 {
 		l.hasty--
@@ -131,7 +132,8 @@ func (l *Log) runPeriodic() {
 	for {
 		l.mu.Lock()
 		size, asked, closing, next := l.buffered, l.asked, l.closing, l.seq
-		// While records keep coming, the timer is enough. Otherwise the first append after each Flush would wake the syncer.
+		// Count as idle only if no record has arrived since the last iteration. An append must wake an idle syncer, and under load that
+		// would happen after every Flush. While records keep coming, the timer wakes the syncer often enough.
 		quiet := size == 0 && next == seen
 		l.idle, seen = quiet && !asked && !closing, next
 		l.mu.Unlock()
@@ -173,8 +175,8 @@ func (l *Log) runPeriodic() {
 	}
 }
 
-// setLate makes periodic appends wait for an overdue sync. It also requests one, so that they do not wait for a whole
-// period if that sync has just finished.
+// setLate is called in periodic mode when a sync is overdue. It makes appends wait until the next sync ends. It also requests a sync: if
+// the overdue one has just finished, the appends would otherwise wait for a whole period.
 func (l *Log) setLate() {
 	l.mu.Lock()
 	l.late = l.err == nil
@@ -262,7 +264,8 @@ func (l *Log) Full() bool {
 	return l.full || vfs.IsFull(l.lack)
 }
 
-// writeLocked writes the buffered records, and buffers again what it could not write. The caller holds writing.
+// writeLocked writes the buffered records to their segments. Records that it could not write go back into the buffer. The caller holds the
+// lock l.writing.
 func (l *Log) writeLocked() error {
 	l.mu.Lock()
 	parts, last := l.parts, l.seq-1
