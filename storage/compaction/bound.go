@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// purgeBounds decides which tombstones a task can purge: those older than all data of their partition in memtables and
-// in SSTables outside of the task. It follows changes of the store, so a memtable that is flushed during the task
-// counts as an SSTable from then on. For one goroutine. Source:
+// purgeBounds decides which tombstones a compaction task can purge. A tombstone can be purged if it is older than all data that its
+// partition has in memtables and in SSTables outside of the task. purgeBounds follows changes of the store, so a memtable that is flushed
+// during the task counts as an SSTable from then on. It is for one goroutine. Source:
 // org.apache.cassandra.db.compaction.CompactionController.getPurgeEvaluator.
 type purgeBounds struct {
 	store  Store
@@ -26,7 +26,7 @@ type purgeBounds struct {
 	active []*other
 	// soonest is the SSTable in active whose range ends first, or nil.
 	soonest *other
-	// first and last limit the inputs' keys; oldest and newest limit their timestamps.
+	// first and last are the lowest and the highest key of all inputs. oldest and newest are their lowest and highest timestamp.
 	first, last    Key
 	oldest, newest int64
 }
@@ -40,7 +40,7 @@ type other struct {
 	projection   *sstable.Projection
 }
 
-// newPurgeBounds returns the bounds for at least one input. The caller closes them.
+// newPurgeBounds returns the purgeBounds for a task's inputs, of which there must be at least one. The caller must close the result.
 func newPurgeBounds(s Store, inputs []*Table) *purgeBounds {
 	b := &purgeBounds{store: s, inputs: map[string]bool{}, first: inputs[0].First, last: inputs[0].Last, oldest: math.MaxInt64, newest: math.MinInt64}
 	for _, t := range inputs {
@@ -89,8 +89,9 @@ func (b *purgeBounds) at(k Key) []*other {
 	return b.active
 }
 
-// of returns the lowest timestamp, in microseconds, of data that a partition may have outside of the task, and whether
-// it may have any. SSTables that are newer than all inputs do not count, because no input can hide their data.
+// of returns the lowest timestamp, in microseconds, that a partition's data may have in memtables and in SSTables outside of the task. The
+// result any is false if they have no data of the partition. SSTables that are newer than all inputs are ignored, because no tombstone of
+// an input can hide their data.
 func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	least = math.MaxInt64
 	for _, o := range b.at(Key{tok, key}) {

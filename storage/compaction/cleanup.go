@@ -127,11 +127,12 @@ func inside(t *Table, ranges []token.Range) bool {
 	})
 }
 
-// keptOf uses the index of an SSTable to report whether all of its partitions are in the ranges, and whether none is. The first and last
-// key are not enough: with many tokens per node, an SSTable spans the ranges of other nodes even if it has no data in them.
+// keptOf reports whether a cleanup would keep all partitions of an SSTable, or none of them. It finds that out from the SSTable's index.
+// The first and last key are not enough: with many tokens per node, an SSTable spans the ranges of other nodes even if it has no data in
+// them.
 func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	p, err := token.ByClass(l.Reader.Statistics().Partitioner)
-	// token.Ranges cannot express whether they contain the minimum token.
+	// Give no answer for an SSTable that begins at the minimum token, because token.Ranges cannot express whether they contain that token.
 	if err != nil || l.First.Token == p.Min() {
 		return false, false
 	}

@@ -12,11 +12,11 @@ import (
 // has removed this strategy, but older schemas may name it. Source: DateTieredCompactionStrategy, 4.1.
 type dateTiered struct {
 	o *options
-	// checked is the last time that expired SSTables were searched, in seconds.
+	// checked is the time of the last search for fully expired SSTables, in Unix seconds.
 	checked int64
 }
 
-// target is a time window: all timestamps that, divided by size, give position.
+// target is a time window. It holds the timestamps t for which t/size equals position. limit is the largest size that a window may have.
 type target struct{ size, position, limit int64 }
 
 // older returns the time window before t. At a point where enough windows of t's size add up to a window of the next larger size, it

@@ -19,7 +19,8 @@ type garbage struct {
 	err    error
 }
 
-// newGarbage implements provide_overlapping_tombstones.
+// newGarbage wraps src in a source that drops the data which SSTables outside of the task have made obsolete. It implements the compaction
+// option provide_overlapping_tombstones.
 func newGarbage(l *row.Layout, src row.Source, b *purgeBounds, cells bool) row.Source {
 	return &garbage{src: src, layout: l, bounds: b, cells: cells}
 }
@@ -81,7 +82,8 @@ func (g *garbage) Err() error { return g.err }
 // Close implements row.Source.
 func (g *garbage) Close() { g.src.Close() }
 
-// garbageRows walks through a partition's rows and markers in parallel with those that may make them obsolete.
+// garbageRows drops the obsolete rows and markers of one partition. It walks through them side by side with the same partition in the
+// SSTables outside of the task.
 type garbageRows struct {
 	cells  bool
 	layout *row.Layout
@@ -122,8 +124,9 @@ func (g *garbageRows) Next() *row.Unfiltered {
 	}
 }
 
-// step consumes the next item of the partition (order < 0), of the other SSTables (order > 0), or of both (0). It
-// returns what remains of it, or nil.
+// step consumes the next row or marker. If order is negative, it takes the item from the partition being compacted. If order is positive,
+// it takes the item from the other SSTables, and if order is 0, from both. It returns the part of the partition's item that is not
+// obsolete, or nil.
 func (g *garbageRows) step(order int) *row.Unfiltered {
 	var of, by *row.Unfiltered
 	if order <= 0 {
@@ -173,7 +176,7 @@ func (g *garbageRows) step(order int) *row.Unfiltered {
 	return out
 }
 
-// hold copies the memory that the item out shares with the iterator it came from, because that iterator is about to advance.
+// hold gives the row or marker out its own copy of its bytes. They belong to an iterator that is about to advance and overwrite them.
 func (g *garbageRows) hold(out *row.Unfiltered) {
 	if out.Row != nil {
 		out.Row = out.Row.Clone()

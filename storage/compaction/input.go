@@ -37,7 +37,7 @@ func newInput(l *row.Layout, t Live, n int) *input {
 	return in
 }
 
-// inputOf returns an input that reads an SSTable by scan.
+// inputOf returns the input for the SSTable t, whose partitions come from the source scan.
 func inputOf(t Live, scan row.Source) *input {
 	in := &input{table: t.Table, scan: scan, src: scan, ratio: 1}
 	if n := t.Reader.DataLength(); n > 0 {
@@ -93,8 +93,8 @@ func damaged(err error) *Table {
 // because rows may be large.
 const tickRows = 16
 
-// meter is a source over the merged inputs of a task. It enforces the throughput limit, records progress and stops with
-// the task. It also wraps the rows of each partition, so that this works within large ones.
+// meter wraps the merged inputs of a task. It enforces the throughput limit, records progress, and ends when the task is stopped. It does
+// that between rows as well as between partitions, so that a large partition does not escape it.
 type meter struct {
 	ctx    context.Context
 	job    *Job
@@ -125,7 +125,7 @@ func (m *meter) tick() error {
 	return m.limit.Wait(m.ctx, n)
 }
 
-// one counts a row or partition.
+// one counts a row or partition that was read, and calls tick after every tickRows of them. It reports whether the task may go on.
 func (m *meter) one() bool {
 	if m.rows++; m.rows >= tickRows && m.err == nil {
 		m.err = m.tick()

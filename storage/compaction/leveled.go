@@ -23,8 +23,8 @@ const (
 )
 
 const (
-	// Level 0 is merged into level 1 once it holds 1/l1Ratio of the bytes that the merge would rewrite in level 1, or once it has reached
-	// its target size.
+	// Level 0 is merged into level 1 when it has reached its target size. It is merged earlier if it is at least 1/l1Ratio as large as the
+	// SSTables of level 1 that the merge would rewrite.
 	l1Ratio = 4
 	// An SSTable of level 0 counts as tiny if it is at most 1/tinyPart of sstable_size_in_mb.
 	tinyPart = 128
@@ -167,7 +167,8 @@ func (s *leveled) pick(v *Inventory, l *levels, level int) []*Table {
 	return nil
 }
 
-// lastWritten returns the last key of a level's newest SSTables, which is where the last task that wrote to it ended.
+// lastWritten returns the last key of the newest of a level's SSTables, or nil if there is none. That key is where the last compaction
+// into the level ended.
 func lastWritten(tables []*Table) *Key {
 	var newest *Table
 	for _, t := range tables {
@@ -203,8 +204,9 @@ func span(tables []*Table) (first, last token.Token) {
 	return first, last
 }
 
-// pickL0 returns the inputs of a task for level 0, or nil. If level 0 has gathered enough, they include the overlapping
-// SSTables of level 1. Running or suspect SSTables can prevent that task.
+// pickL0 returns the inputs for a compaction of level 0, or nil. If level 0 is large enough to be merged into level 1, the inputs include
+// the overlapping SSTables of level 1. That merge is not possible while it would overlap an SSTable that is being compacted or is
+// suspected of damage.
 func (s *leveled) pickL0(v *Inventory, l *levels) []*Table {
 	busy := lists.Filter(l[0], func(t *Table) bool { return v.Running[t.ID] })
 	running := newOverlapIndex(busy)
@@ -253,9 +255,9 @@ func oldestL0(free []*Table, running *overlapIndex) (picked []*Table) {
 	return picked
 }
 
-// smallest returns the SSTables of level 0 that are worth merging into one that stays there, or nil. An SSTable takes part
-// only if it is tiny, or if the smaller ones together are about as large. So each byte is written again a logarithmic
-// number of times.
+// smallest returns the small SSTables of level 0 that are worth merging into one SSTable of level 0, or nil. An SSTable takes part only if
+// it is tiny, or if all smaller SSTables together are about as large as it is. That rule keeps the number of times that a byte is
+// rewritten logarithmic.
 //
 // Deviation: Cassandra merges all of a small level 0 after each flush.
 func (s *leveled) smallest(tables []*Table) (worth []*Table) {
@@ -288,9 +290,9 @@ func (s *leveled) nextLevel(l *levels, picked []*Table) int {
 	return high
 }
 
-// feed adds an SSTable of the highest level to the picked SSTables, if that level has not been compacted for a long time and has an
-// SSTable within the tokens being compacted. Otherwise a level that has become too small would never shrink further. Source:
-// LeveledManifest.getOverlappingStarvedSSTables.
+// feed keeps the highest level from being starved of compactions. If no task has written to that level for a long time, feed adds one of
+// its SSTables to the picked SSTables, provided that one lies within their key range. Without this, a highest level with too little data
+// would never be compacted away. Source: LeveledManifest.getOverlappingStarvedSSTables.
 func (s *leveled) feed(v *Inventory, l *levels, to int, picked []*Table) []*Table {
 	for n := 1; n < maxLevels; n++ {
 		s.rounds[n]++
@@ -374,7 +376,7 @@ func (s *leveled) Pending(v *Inventory) int {
 	return int(n)
 }
 
-// Backlog counts level 0 only, because a read meets one SSTable of each other level however large that is.
+// Backlog counts only the SSTables of level 0. In any other level, a read touches just one SSTable, however large the level is.
 func (s *leveled) Backlog(v *Inventory) int {
 	return depth((&Inventory{Tables: split(v.Tables)[0], Running: v.Running}).free())
 }

@@ -78,7 +78,7 @@ type Manager struct {
 	limit *Limiter
 	wake  chan struct{}
 	wait  sync.WaitGroup
-	// stop cancels all jobs and the loop.
+	// stop cancels ctx, which ends all jobs and the manager's loop.
 	ctx  context.Context
 	stop context.CancelCauseFunc
 
@@ -115,7 +115,7 @@ type member struct {
 	strategies *Strategies
 	// retry is set after a failure, and ends the pause that follows it.
 	retry *time.Timer
-	// turn is the number of the store's last background task.
+	// turn is the sequence number of the store's last background task. The store with the lowest number is served first.
 	turn uint64
 	// written counts the bytes of outputs.
 	written int64
@@ -212,7 +212,7 @@ func (m *Manager) grace(t *schema.Table) merge.Purger {
 	return m.opts.PurgeLimit.Purger(t, m.now().Unix())
 }
 
-// lapse returns which expired data of a table need not wait for a repair.
+// lapse returns the rule by which a table's expired data may be purged by age alone, without waiting for a repair.
 func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 	if m.opts.LongestTTL == nil {
 		return merge.Lapse{}

@@ -2,8 +2,8 @@ package compaction
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// needed is a source without the rows that Options.Obsolete selects. They are dropped without a tombstone, so an older version in another
-// SSTable can become visible again.
+// needed wraps a source, and drops the rows for which the predicate from Options.Obsolete is true. It leaves no tombstone, so an older
+// version of such a row in another SSTable can become visible again.
 type needed struct {
 	row.Source
 	obsolete func(key []byte, r *row.Row) bool

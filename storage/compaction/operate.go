@@ -57,9 +57,11 @@ func (m *Manager) free() {
 // plan returns the tasks of an operation.
 type plan func(v *Inventory, s *Strategies) []*Task
 
-// operate runs the tasks of a plan, at most parallel at a time (0 means as many as there are slots), and waits for all
-// of them. With exclusive set, it first stops the table's jobs, so that the plan can have all SSTables. Background
-// compaction goes on with the SSTables that the plan has not taken. If one task fails, the others still run.
+// operate runs the tasks of an operator's command, such as a major compaction, and waits for all of them. The function p chooses the
+// tasks. The parameter parallel limits how many run at a time; 0 means concurrent_compactors.
+//
+// If exclusive is set, operate first stops the table's running jobs, so that p can choose among all SSTables. Background compaction goes
+// on with the SSTables that p has not taken. If one task fails, the others still run.
 func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool, parallel int, p plan) error {
 	tasks, jobs, err := m.claimPlan(table, exclusive, p)
 	if err != nil {
@@ -74,7 +76,8 @@ func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool
 	return errors.Join(errs...)
 }
 
-// claimPlan returns the tasks of a plan, and a job for each that has claimed its inputs.
+// claimPlan calls p to get the tasks of an operation. It returns them with one job for each task. The jobs have already claimed their
+// input SSTables.
 func (m *Manager) claimPlan(table schema.UUID, exclusive bool, p plan) ([]*Task, []*Job, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,8 +199,8 @@ func (m *Manager) GarbageCollect(ctx context.Context, table schema.UUID, by Prov
 	})
 }
 
-// singles returns one task for each free, undamaged SSTable for which want returns true (nil means all), in the given
-// order.
+// singles returns one task for each SSTable that is neither being compacted nor damaged, sorted by the function order. If the function
+// want is not nil, it selects the SSTables. The function edit adjusts each task.
 func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int, want func(*Table) bool, edit func(*Task)) []*Task {
 	tables := lists.Filter(v.free(), func(t *Table) bool { return want == nil || want(t) })
 	slices.SortFunc(tables, order)
@@ -215,9 +218,9 @@ func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want
 	})
 }
 
-// Anticompact marks the data that some SSTables have in the ranges as repaired, at a time in Unix milliseconds. The map named whole has
-// the id of each of these SSTables, and says whether all of its data is in the ranges. An SSTable that also has other data is split.
-// Source: CompactionManager.performAnticompaction.
+// Anticompact marks data in the given ranges as repaired at the time at, in Unix milliseconds. The keys of the map whole are the ids of
+// the SSTables to process. The value is true if all data of the SSTable lies in the ranges. Any other SSTable is split into a repaired and
+// an unrepaired one. Source: CompactionManager.performAnticompaction.
 func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[string]bool, ranges []token.Range, at int64) error {
 	return m.operate(ctx, table, false, 0, func(v *Inventory, _ *Strategies) (tasks []*Task) {
 		for _, t := range v.free() {

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// output writes the SSTables of a task and splits them between partitions as the task demands. For one goroutine.
-// Source: org.apache.cassandra.db.compaction.writers.
+// output writes the SSTables of a task. It begins a new SSTable where the task demands it, but never within a partition. It is for one
+// goroutine. Source: org.apache.cassandra.db.compaction.writers.
 type output struct {
 	fs    vfs.FS
 	store Store
@@ -42,8 +42,8 @@ type written struct {
 	size int64
 }
 
-// For up to exactKeys keys, a writer keeps all their hashes in memory, and sizes the Bloom filter when it knows their
-// number.
+// If a task has at most exactKeys keys, its writer keeps the hashes of all keys in memory. The writer can then size the Bloom filter at
+// the end, when it knows their exact number.
 const exactKeys = 512 << 10
 
 // newOutput returns the output of a task with at least one input.
@@ -79,8 +79,8 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 	return o
 }
 
-// encodingOf returns the base values to which the output's timestamps and other times are encoded as differences. Each is the minimum over
-// all inputs.
+// encodingOf returns the base values for the output's timestamps, deletion times and TTLs, which an SSTable stores as differences from a
+// base. Each base is the minimum over all inputs.
 func encodingOf(inputs []Live) sstable.EncodingStats {
 	var e sstable.EncodingStats
 	for i, in := range inputs {

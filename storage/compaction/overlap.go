@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// overlapIndex finds the SSTables whose token ranges meet a given one, without a walk of all of them. It is an interval
-// tree in a slice: the SSTable in the middle of a part of the slice is the root of that part.
+// overlapIndex finds the SSTables whose token ranges overlap a given range, without looking at every SSTable. It is an interval tree that
+// is stored in a sorted slice. Each subtree is a subslice, and its root is the middle element.
 type overlapIndex struct {
 	tables []*Table // ordered by first key
 	// reach[i] is the greatest last token in the subtree whose root is tables[i].

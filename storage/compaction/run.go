@@ -185,9 +185,9 @@ func (m *Manager) room(s Store) (int64, error) {
 	return int64(float64(free) * usable), nil
 }
 
-// fit returns as many inputs as the disk has space for, besides the outputs of running jobs, and reserves that space.
-// The inputs left out restrict purging like any other SSTable (CASSANDRA-18507), so create the purge bounds after this
-// call.
+// fit returns as many of a task's inputs as the disk has room to compact, and reserves that room. It allows for the room that running jobs
+// still need. Create the purgeBounds after this call: an input that is left out can keep tombstones from being purged, like any other
+// SSTable outside of the task (CASSANDRA-18507).
 func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 	if len(inputs) == 0 {
 		return nil, nil
@@ -254,8 +254,8 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	bounds := newPurgeBounds(s, tables)
 	defer bounds.close()
 	var src row.Source = metered{mt}
-	// Use a second purgeBounds here, because the data read from SSTables outside of the task must stay valid for as long as the current
-	// partition does.
+	// Use a second purgeBounds to read the SSTables outside of the task. The first one may release these SSTables in the middle of a
+	// partition, but the rows read from them must stay valid until the partition ends.
 	others := newPurgeBounds(s, tables)
 	defer others.close()
 	if t.Provide != ProvideNone {

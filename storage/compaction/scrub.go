@@ -97,7 +97,7 @@ func (m *Manager) scrub(ctx context.Context, table schema.UUID, jobs int, onlyDa
 	return out, err
 }
 
-// probe reads an SSTable and returns the positions of its damaged partitions, and ranges with their tokens.
+// probe reads an SSTable to find its damaged partitions. It returns their positions, and token ranges that contain them.
 func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]bool, []token.Range, error) {
 	read, ratio := int64(0), float64(t.Reader.DataSize())/float64(max(t.Reader.DataLength(), 1))
 	return findDamage(l, t.Projection, func(position int64) error {
@@ -121,8 +121,8 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	defer src.Close()
 	var order merge.CheckedRows
 	damaged = map[int64]bool{}
-	// The variable last is the token of the last intact partition, and the variable sound is the nearest different token before it. A
-	// damaged partition may have the same token as the last intact one, so a lost range begins at the earlier token.
+	// last is the token of the last intact partition. sound is the token of the intact partition before it, ignoring partitions with the
+	// same token as last. A lost range begins at sound, because a damaged partition may have the same token as last.
 	var sound, last token.Token
 	// seen is the number of damaged partitions that precede the last intact partition.
 	seen := 0

@@ -59,8 +59,9 @@ type bucket struct {
 	tables  []*Table
 }
 
-// buckets groups SSTables by size. Each goes to the first bucket whose average size is close to its own, or where both
-// are small; then the average is updated. Source: SizeTieredCompactionStrategy.getBuckets.
+// buckets groups SSTables by size. An SSTable joins the first bucket whose average size is close to its own size. It also joins a bucket
+// if both sizes are below min_sstable_size. The bucket's average is updated after each SSTable. Source:
+// SizeTieredCompactionStrategy.getBuckets.
 func (o *options) buckets(tables []*Table) []*bucket {
 	sorted := slices.Clone(tables)
 	slices.SortFunc(sorted, bySize)

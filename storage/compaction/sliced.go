@@ -11,16 +11,18 @@ import (
 
 // A sliced task compacts one slice of the token range after the other, so it needs disk space for one slice only.
 //
-// It cannot simply drop each input that the merge has passed. That input may have a purged tombstone whose row is still
-// in an input that reaches further. So the task first splits each SSTable that crosses the border of a slice, and purges
-// nothing in doing so. After that no two slices share an SSTable, and each is compacted by itself. Every step is an
-// ordinary compaction with one edit of the manifest, so a power cut between any two leaves a correct table.
+// The task cannot simply delete each input as soon as the merge has passed its last key. The merge may have purged a tombstone of that
+// input, while the deleted row is still in another input that reaches into later slices. The row would then reappear. So the task first
+// splits each SSTable that crosses the border of a slice, and purges nothing in doing so. After that no two slices share an SSTable, and
+// each slice is compacted by itself. Every step is an ordinary compaction with one edit of the manifest, so a power cut between two steps
+// leaves a correct table.
 
 const (
 	// usualSlices is the number of slices into which the compaction of a large table is divided. mostSlices is the number of slices on a
 	// disk that is nearly full.
 	usualSlices, mostSlices = 16, 256
-	// A slice holds at least sliceOutputs outputs of a limited size, because its last output is smaller than the others.
+	// If a task limits the size of its output SSTables, a slice is large enough to fill at least sliceOutputs of them. The last output of
+	// each slice is undersized, and such SSTables should be rare.
 	sliceOutputs = 4
 	// leastSlice is the smallest size of a slice in bytes, unless the disk is nearly full. Smaller slices are not worth the extra steps.
 	leastSlice = 1 << 20
@@ -102,7 +104,7 @@ func (s *slicer) merge(ctx context.Context, inputs []*Table) error {
 	return nil
 }
 
-// step runs one step of the task, and has its inputs deleted, because the next step counts on their space.
+// step runs one step of the task. It then deletes the files of the replaced SSTables, because the next step needs their disk space.
 func (s *slicer) step(ctx context.Context, t *Task, entry *Entry) (*output, error) {
 	defer s.store.Reclaim()
 	return s.m.step(ctx, s.job, s.store, t, entry)

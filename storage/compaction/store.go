@@ -26,9 +26,9 @@ type Live struct {
 type Moment interface {
 	// Tables returns the live SSTables. The caller must not change them.
 	Tables() []Live
-	// MemtableMin returns the lowest timestamp in all memtables, math.MaxInt64 if they are empty. MemtableBound only
-	// considers memtables that contain a partition; ok is false if none does. Both must include data that only a replay
-	// of the commit log would restore.
+	// MemtableMin returns the lowest timestamp in all memtables, or math.MaxInt64 if they are empty. MemtableBound returns the lowest
+	// timestamp in the memtables that contain the given partition, and false if none contains it. Both methods must also account for data
+	// that only a replay of the commit log would restore.
 	MemtableMin() int64
 	MemtableBound(tok token.Token, key []byte) (min int64, ok bool)
 	// Current reports whether the set of SSTables and memtables is still the same.

@@ -129,8 +129,8 @@ func meetsRange(t *Table, r token.Range) bool {
 	return t.First.Token.Less(r.End) && r.End.Less(t.Last.Token)
 }
 
-// Singles returns a task for each of some SSTables of v, which rewrites it alone, with outputs shaped as its strategy
-// prefers.
+// Singles returns one task for each of the given SSTables, which must belong to v. Each task rewrites its SSTable alone, and splits the
+// output as the compaction strategy prefers.
 func (s *Strategies) Singles(v *Inventory, tables []*Table, kind Kind) []*Task {
 	s.groups(v) // creates the strategies
 	return lists.Map(tables, func(t *Table) *Task {

@@ -130,8 +130,8 @@ func (t *Table) droppableRatio(gcBefore int64) float64 {
 	return t.droppedBefore(gcBefore) / float64(cells)
 }
 
-// keysOutside estimates how many of the SSTable's keys are outside of the ranges of all others, assuming evenly spread
-// tokens.
+// keysOutside estimates how many of the SSTable's keys lie in no token range of the other SSTables. It assumes that tokens are spread
+// evenly.
 func (t *Table) keysOutside(others []*Table) int64 {
 	lo, hi := t.First.Token.Prefix, t.Last.Token.Prefix
 	if hi <= lo {

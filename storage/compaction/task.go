@@ -127,7 +127,8 @@ type Task struct {
 type Inventory struct {
 	// Now and GCBefore are Unix seconds. Tombstones from before GCBefore can be purged.
 	Now, GCBefore int64
-	// HoldBelow delays purging: a tombstone with a lower timestamp is kept until GCBefore has passed that timestamp too. See merge.Purger.
+	// HoldBelow delays purging. A tombstone whose write timestamp is below HoldBelow is purged only when both its deletion time and its
+	// write timestamp are before GCBefore. See merge.Purger.
 	HoldBelow int64
 	// Lapse says which expired data can be purged in addition to the tombstones from before GCBefore.
 	Lapse merge.Lapse

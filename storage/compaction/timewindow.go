@@ -11,7 +11,7 @@ type timeWindow struct {
 	o *options
 	// newest is the start of the newest window seen so far, in seconds.
 	newest int64
-	// checked is the last time that expired SSTables were searched, in seconds.
+	// checked is the time of the last search for fully expired SSTables, in Unix seconds.
 	checked int64
 }
 
@@ -27,9 +27,11 @@ func (s *timeWindow) Next(v *Inventory) *Task {
 	})
 }
 
-// withExpired calls choose with the free SSTables that are not fully expired, and adds the expired ones to the task,
-// because dropping them costs nothing. It searches for expired ones periodically; checked is the time of the last
-// search in seconds. It returns nil if there are neither.
+// withExpired returns the next task of a time-based strategy. It lets the function choose make a task from the SSTables that are available
+// and not fully expired. It then adds the fully expired SSTables to that task, because dropping them costs nothing. The result is nil if
+// there is nothing to compact or drop.
+//
+// The search for expired SSTables runs only periodically. *checked is the time of the last search, in Unix seconds.
 func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table) *Task) *Task {
 	candidates := v.free()
 	var gone []*Table
@@ -55,9 +57,11 @@ func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table
 	return t
 }
 
-// lapsed returns the SSTables that would be fully expired if their tombstones did not have to wait for a repair. Statistics do not show
-// whether an SSTable has real tombstones besides expired values, so these SSTables are compacted instead of dropped. The output of such a
-// compaction has no TTL. It is included again in later ones, because it could keep the other SSTables from being purged.
+// lapsed returns the SSTables that would be fully expired if purging did not have to wait for a repair. These SSTables are compacted
+// instead of dropped, because their statistics do not show whether they hold real tombstones, which must wait.
+//
+// The output of such a compaction holds only tombstones, and so has no TTL. It is still included in later results, because it could keep
+// the other SSTables from being purged.
 func (v *Inventory) lapsed(candidates []*Table) []*Table {
 	if v.Lapse.Before <= v.GCBefore {
 		return nil

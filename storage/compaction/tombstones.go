@@ -6,15 +6,16 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// worthDropping reports whether compacting one SSTable alone would purge enough tombstones: it is older than the
-// interval, the share of purgeable cells is above the threshold, and other SSTables do not prevent purging too many of
-// them. all returns the index of v.All. Source: AbstractCompactionStrategy.worthDroppingTombstones.
+// worthDropping reports whether compacting the SSTable t alone would purge enough tombstones. That requires three things: t is older than
+// tombstone_compaction_interval, its share of purgeable cells exceeds tombstone_threshold, and overlapping SSTables do not prevent too
+// much of the purge. The function all returns an index over all SSTables of the table. Source:
+// AbstractCompactionStrategy.worthDroppingTombstones.
 func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex) bool {
 	if o.onlyRepaired && !t.Repaired() {
 		return false
 	}
-	// The ratio is an estimate. Without this check, an SSTable that keeps its tombstones would be compacted again and
-	// again.
+	// Skip an SSTable that is younger than tombstone_compaction_interval. Its share of purgeable tombstones is only an estimate, so an
+	// SSTable that keeps its tombstones would otherwise be compacted again and again.
 	if v.Now*1000 < t.CreationMs+o.tombstoneInterval*1000 {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 // UnifiedCompactionStrategy, unified.Controller; UnifiedCompactionStrategy.md.
 type unified struct {
 	o *options
-	// checked is the last time that expired SSTables were searched, in seconds.
+	// checked is the time of the last search for fully expired SSTables, in Unix seconds.
 	checked int64
 }
 
@@ -157,8 +157,9 @@ func overlapSets(tables []*Table) [][]*Table {
 	return out
 }
 
-// groups joins each set of at least threshold SSTables with neighbouring sets that share SSTables with it, as
-// overlap_inclusion_method demands. Source: org.apache.cassandra.utils.Overlaps.assignOverlapsIntoBuckets.
+// groups takes the sets of overlapping SSTables, and returns a group for each set that has at least threshold SSTables. Depending on
+// overlap_inclusion_method, the group also includes the neighbouring sets that share SSTables with that set. Source:
+// org.apache.cassandra.utils.Overlaps.assignOverlapsIntoBuckets.
 func (s *unified) groups(sets [][]*Table, threshold int) (out [][][]*Table) {
 	last := -1
 	for i := 0; i < len(sets); i++ {
@@ -190,8 +191,9 @@ func (s *unified) groups(sets [][]*Table, threshold int) (out [][][]*Table) {
 	return out
 }
 
-// oldest returns the SSTables of overlapping sets to compact: all of them or, if there are too many, the oldest ones
-// that suffice to reach a level. Source: UnifiedCompactionStrategy.Bucket.constructPick.
+// oldest chooses the SSTables to compact from a group of overlapping sets. It takes all of them, unless there are too many for one task.
+// In that case it takes the oldest ones, in a number that lets the output reach a higher level. Source:
+// UnifiedCompactionStrategy.Bucket.constructPick.
 func (s *unified) oldest(level, overlap int, sets [][]*Table) []*Table {
 	var all []*Table
 	in := map[string][]int{} // the sets that contain each SSTable
@@ -303,7 +305,7 @@ func (s *unified) sharded(v *Inventory, kind Kind, tables []*Table) *Task {
 	return t
 }
 
-// Major returns a task for each group of SSTables that overlap no others.
+// Major divides the available SSTables into groups that do not overlap each other, and returns one task for each group.
 func (s *unified) Major(v *Inventory, _ bool) []*Task {
 	var out []*Task
 	var group []*Table
