@@ -1,6 +1,7 @@
-// Package disks spreads SSTables over several data directories, and shows them as one. The engine only uses paths in the
-// first directory, which also holds every folder and all other files. The others repeat the folders of tables as needed.
-// An SSTable may be in any of them, so an operator can move SSTables while the node is stopped.
+// Package disks spreads SSTables over several data directories, and presents these directories to the storage engine as one. The engine
+// uses only paths in the first directory. That directory holds every folder, and all files other than SSTables. The other directories get
+// a copy of a table's folder when they need it. An SSTable may be in any of the directories, so an operator can move SSTables while the
+// node is stopped.
 package disks
 
 import (
@@ -34,7 +35,8 @@ type Set struct {
 	chosen map[string]int // the directories of the latest new SSTables
 }
 
-// maxRemembered limits the maps of a Set. Forgetting an entry only costs a sync, or separates the files of an SSTable.
+// maxRemembered limits the entries in the maps Set.made and Set.chosen. Forgetting an entry is harmless. At worst it causes an extra sync,
+// or puts the files of one SSTable into different directories.
 const maxRemembered = 1024
 
 // New returns the set of at least one directory.
@@ -89,7 +91,8 @@ func (s *Set) Places(name string) []string {
 	return []string{name}
 }
 
-// IsFolder reports whether name is the folder of a table, in any spelling, and in any directory if fsys is a Set.
+// IsFolder reports whether the path name refers to the same folder as tableDir, however the path is spelled. If fsys is a Set, the table's
+// folders in all data directories count.
 func IsFolder(fsys vfs.FS, tableDir, name string) bool {
 	s, ok := fsys.(*Set)
 	if !ok {
@@ -98,7 +101,8 @@ func IsFolder(fsys vfs.FS, tableDir, name string) bool {
 	return slices.ContainsFunc(s.Places(tableDir), func(place string) bool { return vfs.Same(s.FS, place, name) })
 }
 
-// Logical returns the name in the first directory for a real path.
+// Logical converts a real path to the name by which the engine knows the file, which is the corresponding path in the first data
+// directory.
 func (s *Set) Logical(name string) string {
 	if i := s.Of(name); i > 0 {
 		if rel, _ := Within(s.dirs[i], name); len(s.Places(path.Join(s.dirs[0], rel))) > 1 {
@@ -108,7 +112,7 @@ func (s *Set) Logical(name string) string {
 	return name
 }
 
-// Real returns the path at which a file is, or its name if it is missing.
+// Real returns the real path of a file, in whichever data directory holds it. If the file is missing, Real returns name unchanged.
 func (s *Set) Real(name string) string {
 	if at, err := s.find(name); err == nil {
 		return at
@@ -191,7 +195,7 @@ func (s *Set) List(dir string) (names []string, err error) {
 	return slices.Compact(names), err
 }
 
-// prepare returns the real path for a new name in directory i, and durably creates its folder there.
+// prepare returns the real path that a new file will have in the i-th data directory. It durably creates the file's folder there.
 func (s *Set) prepare(i int, name string) (string, error) {
 	if i <= 0 || len(s.Places(name)) == 1 {
 		return name, nil
