@@ -15,7 +15,8 @@ import (
 // Windows.
 type anyCase struct{ vfs.FS }
 
-// spelt returns a name as the real disk has it. The elements that do not exist yet stay as they are.
+// spelt returns a path with the upper and lower case that it has on the real disk. Elements of the path that do not exist yet are left
+// unchanged.
 func spelt(name string) string {
 	name = path.Clean(name)
 	if _, err := os.Lstat(name); err == nil || path.Dir(name) == name {

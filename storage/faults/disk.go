@@ -31,7 +31,8 @@ type disk struct {
 	m *Machine
 }
 
-// take takes room from a full disk, or gives it back if bytes is negative.
+// take subtracts bytes from the space that is left on a simulated full disk, and fails if there is too little. A negative number gives
+// space back. If the disk is not in the condition Full, take does nothing.
 func (m *Machine) take(bytes int64) error {
 	if m.condition != Full {
 		return nil
@@ -43,7 +44,7 @@ func (m *Machine) take(bytes int64) error {
 	return nil
 }
 
-// takeInode takes what a new file or folder needs, or gives it back if count is -1.
+// takeInode uses up the inode and the disk block of a new file or folder if count is 1, and gives them back if count is -1.
 func (m *Machine) takeInode(count int) error {
 	if m.condition == NoInodes {
 		if count > m.inodes {
@@ -63,7 +64,8 @@ func usage(info fs.FileInfo, err error) (bytes int64, names int) {
 	return st.Blocks * 512, int(st.Nlink)
 }
 
-// unlink runs an operation that takes a name from its file, and gives the room back if that was the last name.
+// unlink calls do, which removes one name of a file. If that was the file's last name, unlink gives its space and its inode back to the
+// simulated disk.
 func (m *Machine) unlink(name string, do func() error) error {
 	bytes, names := usage(os.Stat(name))
 	if err := do(); err != nil || names != 1 {
@@ -194,7 +196,7 @@ func (d *disk) Space(dir string) (free, total int64, err error) {
 	return free, total, err
 }
 
-// touch gives a changed file the time of the wall clock, as the kernel of such a machine would.
+// touch sets the modification time of a changed file from the simulated wall clock, as the kernel would on a machine whose clock is wrong.
 func (m *Machine) touch(name string) {
 	if m.ahead.Load() != 0 {
 		_ = os.Chtimes(name, m.Wall(), m.Wall()) // an open file may have lost its name

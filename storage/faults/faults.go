@@ -21,17 +21,18 @@ type Condition string
 // These are the conditions that a simulated disk can be in.
 const (
 	Sound Condition = ""
-	// Full leaves no free block at first. Deleting and shortening files makes room.
+	// Full means that the disk starts without a free block. Deleting or shortening files frees blocks again.
 	Full Condition = "full"
-	// NoInodes leaves no inode for a new file or folder at first. Deleting those gives their inodes back.
+	// NoInodes means that the disk starts without a free inode. Deleting a file or folder frees its inode.
 	NoInodes Condition = "no inodes"
-	// FailingWrites fails all changes with EIO, and FailingSyncs only syncs. What a failed sync should have written
-	// stays readable, but no later sync saves it from a power cut.
+	// FailingWrites makes every change of the disk fail with EIO. FailingSyncs makes only syncs fail. The data of a failed sync stay
+	// readable, but a power cut can lose them even after a later sync has succeeded.
 	FailingWrites Condition = "failing writes"
 	FailingSyncs  Condition = "failing syncs"
 )
 
-// FileSystem says what the file system lacks. It is taken from the first order alone.
+// FileSystem describes the limitations of the simulated file system: it may ignore the case of names, or lack hard links. Only the first
+// Order can set them.
 type FileSystem struct{ IgnoresCase, NoLinks bool }
 
 // Order is a command from the parent process. It describes the faults that the simulated machine has from now on.
@@ -53,7 +54,7 @@ type Order struct {
 
 // Answer says that an order is in force.
 type Answer struct {
-	// Left has the files that a power cut changes, by name. A nil value is a file that is gone.
+	// Left holds, by name, the content of each file that the power cut has changed. A nil value means that the file is gone.
 	Left map[string]*Remains
 }
 

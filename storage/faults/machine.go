@@ -89,7 +89,8 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 	return a, err
 }
 
-// Wall reads the wall clock. The result has no monotonic reading, which would hide the steps.
+// Wall returns the time of the simulated wall clock. The result has no monotonic reading, because comparisons would use that reading and
+// miss the jumps of the clock.
 func (m *Machine) Wall() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
 
 // has reports whether the disk is in a condition for a file.
@@ -97,7 +98,8 @@ func (m *Machine) has(c Condition, name string) bool {
 	return m.condition == c && strings.Contains(path.Base(name), m.only)
 }
 
-// change runs an operation that writes to the disk, when the disk takes it.
+// change runs do, an operation that writes to the disk, under the simulated faults. It waits while the disk is stalled, and for ever once
+// the power is cut. If writes are failing, it returns EIO without calling do.
 func (m *Machine) change(op, name string, do func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

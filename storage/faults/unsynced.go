@@ -26,7 +26,8 @@ type unsynced struct {
 	folders map[string][][]renaming
 }
 
-// renaming says which file a name had before a change, or nil for none.
+// renaming records one change of a name in a folder, so that a power cut can undo it. The field was holds the file to which the name
+// referred before, or nil if the name did not exist.
 type renaming struct {
 	name string
 	was  *inode
@@ -34,17 +35,17 @@ type renaming struct {
 
 // inode is a file that this process has used.
 type inode struct {
-	// real keeps the content after the last name is gone. The garbage collector closes it.
+	// real is an open descriptor of the file, which keeps the content readable after the file is deleted. The garbage collector closes it.
 	real   *os.File
 	synced int64 // the size at the last sync
 	dirty  bool
-	// sectors has the sectors that the disk may lack, by number.
+	// sectors holds the previous content of each sector that has changed since the last sync, by sector number.
 	sectors map[int64]*oldSector
 }
 
 type oldSector struct {
 	content [sector]byte
-	// dropped says that a failed sync has given up the new content. Only another write makes the kernel try again.
+	// dropped says that a sync of this sector has failed. As in Linux, later syncs then skip the sector until it is written again.
 	dropped bool
 }
 
@@ -157,7 +158,8 @@ func (n *inode) sync() error {
 	return nil
 }
 
-// cut returns the files that a power cut changes. In each folder the changes of names up to a random one survive.
+// cut simulates a power cut, and returns what remains of each file that it changes. In each folder, the unsynced changes of names survive
+// up to a random point, and the later ones are undone.
 func (u *unsynced) cut(r *rand.Rand) (map[string]*Remains, error) {
 	changed := maps.Clone(u.files)
 	maps.DeleteFunc(changed, func(_ string, n *inode) bool { return !n.dirty })
