@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// A node cannot refuse a DROP that its cluster has decided. If the automatic snapshot fails, the files are renamed
-// instead of deleted, which needs neither room nor an inode. Under the new names nothing reads or removes them, not even
+// A node cannot refuse a DROP that its cluster has decided, even if the automatic snapshot fails. In that case the node keeps the table's
+// files by renaming them, which needs neither disk space nor an inode. Nothing reads or removes the files under their new names, not even
 // a new table with the same id.
 
 // KeepSSTables renames the files of some SSTables of a folder, so that they outlast the removal of their table.

@@ -89,7 +89,8 @@ func (f *Folder) nextGeneration() uint64 {
 	return n.highest
 }
 
-// noteGeneration keeps new SSTables from taking the number of one that a start has found in the folder.
+// noteGeneration reserves the generation number of an SSTable that was found in the folder at startup, so that no new SSTable gets that
+// number.
 func (f *Folder) noteGeneration(generation uint64) {
 	if f.root.Manifest.ReserveUpTo(f.ID, generation); f.OfIndex {
 		n := &f.root.indexNumber
@@ -146,9 +147,9 @@ func (f *Folder) RemoveUnused(list []manifest.Written) (err error) {
 // damagedDir, in the folder of a table, has the SSTables that were set aside. The engine never reads or removes them.
 const damagedDir = "damaged"
 
-// SetAside keeps a damaged SSTable for the operator by hard-linking its files into damagedDir. The links take no room until the SSTable is
-// deleted. The text in the parameter follows is added to the log message. A damaged SSTable of an index is only logged, because the index
-// is built again.
+// SetAside keeps a damaged SSTable for the operator, by hard-linking its files into the subfolder "damaged". The links take no space until
+// the SSTable is deleted. SetAside logs the damage, and appends its string argument to the message. A damaged SSTable of an index is
+// logged but not kept, because the index is built again.
 func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 	if f.OfIndex {
 		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))

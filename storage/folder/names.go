@@ -69,8 +69,8 @@ type Listed struct {
 	Dir             string
 }
 
-// List returns the table folders in a data directory, <keyspace>/<table>-<id>. One of Cassandra before 2.1 has no id in
-// its name, and gets the zero id.
+// List returns the table folders in a data directory, which are named <keyspace>/<table>-<id>. A folder from before Cassandra 2.1 has no
+// id in its name, and is returned with the zero id.
 func List(fsys vfs.FS, root string) ([]Listed, error) {
 	var out []Listed
 	err := eachKeyspaceEntry(fsys, path.Clean(root), func(ks, name, dir string) error {
@@ -126,7 +126,8 @@ func IsDir(fsys vfs.FS, name string) bool {
 	return err == nil && info.Dir
 }
 
-// FindSSTables returns the SSTables of a folder, without those that a transaction log marks as void.
+// FindSSTables returns the SSTables of a folder. It leaves out the SSTables that a transaction log of Cassandra marks as unfinished or
+// replaced.
 func FindSSTables(fsys vfs.FS, dir string) ([]sstable.Descriptor, error) {
 	void, err := sstable.Void(fsys, dir)
 	if err != nil {

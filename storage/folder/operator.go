@@ -18,10 +18,10 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Operators restore a snapshot by copying files into a table's folder, either while the node runs (Refresh) or before
-// it starts (adopt). The manifest lists the engine's own SSTables, including those about to be written or removed; all
-// others belong to the operator. They are imported under new generation numbers, because theirs may collide with other
-// tables.
+// Operators restore a snapshot by copying files into a table's folder, either while the node runs (nodetool refresh) or before it starts.
+// The manifest lists all of the engine's own SSTables, including those that are about to be written or removed. So any other SSTable in
+// the folder comes from the operator. Such an SSTable is imported under a new generation number, because its own number may already have
+// been used for another SSTable.
 
 // RestoredMark is an empty file that an operator creates in a table's folder to confirm that missing SSTables were
 // removed on purpose.
@@ -47,7 +47,8 @@ func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
 	}), err
 }
 
-// CheckNames returns an error if the folder has an SSTable that UnknownSSTables cannot see.
+// CheckNames returns an error if the folder has a Data.db file whose name is not in a known format. UnknownSSTables would silently skip
+// such an SSTable.
 func (f *Folder) CheckNames() error {
 	if err := sstable.CheckNames(f.root.FS, f.Dir); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -55,12 +56,12 @@ func (f *Folder) CheckNames() error {
 	return nil
 }
 
-// HasReplacedFiles reports whether an operator has replaced the files of live SSTables, as Recover will record in Touched. It changes
-// nothing.
+// HasReplacedFiles reports whether an operator has replaced the files of live SSTables. Recover later stores the same answer in the field
+// Touched. Unlike Recover, HasReplacedFiles changes nothing.
 func (f *Folder) HasReplacedFiles() bool { return f.isTouched(f.root.Manifest.Entry(f.ID).Live) }
 
-// isTouched reports whether an operator has replaced live SSTables with others of the same names. Then indexes and caches
-// of the old ones are void. A false positive costs little.
+// isTouched reports whether an operator has replaced live SSTables with other SSTables of the same names. If so, the indexes and saved
+// caches of the old SSTables are invalid. A false positive costs little.
 func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
 	return f.hasNewer(live) || len(f.overwritten(live)) > 0
 }
@@ -86,7 +87,7 @@ func (f *Folder) digestOf(d sstable.Descriptor) int64 {
 	return 1<<32 | int64(crc32.ChecksumIEEE(digest))
 }
 
-// Enlist extends an edit by a new live SSTable, with its digest.
+// Enlist appends an operation to the manifest edit ed that makes an SSTable live. The operation includes the SSTable's digest.
 func (f *Folder) Enlist(ed manifest.Edit, w manifest.Written) manifest.Edit {
 	w.Digest = f.digestOf(w.Descriptor)
 	return ed.Add(f.ID, w)
@@ -106,7 +107,7 @@ func (f *Folder) hasNewer(live map[sstable.Descriptor]manifest.Written) bool {
 	return newer.Load()
 }
 
-// Retire extends an edit by the removal of an SSTable, whose files are deleted later.
+// Retire appends an operation to the manifest edit ed that takes an SSTable out of the live set. The SSTable's files are deleted later.
 func (f *Folder) Retire(ed manifest.Edit, d sstable.Descriptor) manifest.Edit {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	if err != nil {
@@ -115,7 +116,7 @@ func (f *Folder) Retire(ed manifest.Edit, d sstable.Descriptor) manifest.Edit {
 	return ed.Retire(f.ID, d, info.ModTime.UnixNano())
 }
 
-// RetireAll extends an edit by the removal of all live SSTables, whose files are deleted later.
+// RetireAll appends operations to the manifest edit ed that take all SSTables out of the live set. Their files are deleted later.
 func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 	for d := range f.root.Manifest.Entry(f.ID).Live {
 		ed = f.Retire(ed, d)
@@ -123,15 +124,17 @@ func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 	return ed
 }
 
-// isBroughtBack reports whether an operator has put an SSTable into the folder under the name of an SSTable that the manifest lists as
-// removed. The operator's file is newer than the last write of the manifest. After a step of the clock, the removed file may look newer
-// too. The parameter retired, the file's modification time when it was removed, tells the two apart.
+// isBroughtBack is called for an SSTable that the manifest lists as removed. It reports whether an operator has since put another SSTable
+// into the folder under the same name. It recognises the operator's file by a modification time after the last write of the manifest. If
+// the clock has jumped, the removed file can have such a time too. So the file's time must also differ from the parameter retired, which
+// is the removed file's modification time.
 func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
 }
 
-// isForeign reports whether an SSTable, whose name the manifest lists as begun, is one that another node has written.
+// isForeign reports whether an SSTable's statistics lack this node's host id. It is called for SSTables that the manifest lists as
+// unfinished, to recognise one that an operator has copied from another node under the same name.
 func (f *Folder) isForeign(d sstable.Descriptor) bool {
 	if f.root.HostID == nil {
 		return false

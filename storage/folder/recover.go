@@ -51,8 +51,8 @@ func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[ssta
 	return live, err
 }
 
-// CheckEdits returns an error if the folder looks as if the manifest had lost the edit of a compaction: a live SSTable is
-// missing, and an unfinished one is complete. advice goes into the error.
+// CheckEdits returns an error if the manifest seems to have lost the edit that completed a compaction. The sign of that loss is that a
+// live SSTable is missing from the folder, while an SSTable listed as unfinished is complete. The text advice is included in the error.
 func (f *Folder) CheckEdits(advice string) error {
 	t := f.root.Manifest.Entry(f.ID)
 	live, begun := slices.Collect(maps.Keys(t.Live)), slices.Collect(maps.Keys(t.Begun))

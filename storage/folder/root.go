@@ -33,8 +33,8 @@ type Root struct {
 	version    *format.Folder     // set by Open
 	ended      time.Time          // last write of the manifest before Open
 	uses       uses
-	// indexNumber is the highest generation number among the SSTables of all indexes. Indexes with different ids can share
-	// a folder, so none takes a number that another has had.
+	// indexNumber is the highest generation number among the SSTables of all indexes. All indexes draw from this one counter, because a
+	// new index can take over the folder of a dropped index, and must not reuse its file names.
 	indexNumber struct {
 		sync.Mutex
 		highest uint64
@@ -56,8 +56,8 @@ func (r *Root) Open(version *format.Folder) (err error) {
 	return err
 }
 
-// KnowsOwnSSTables reports whether the manifest lists the node's own SSTables at this start. It does not after the
-// manifest was deleted, or after a restore of the whole node.
+// KnowsOwnSSTables reports whether the manifest that was found at startup lists the node's own SSTables. It returns false if the manifest
+// had been deleted, or if the whole node was restored from a backup.
 func (r *Root) KnowsOwnSSTables() bool { return !r.Restored && !r.ended.IsZero() }
 
 // KeepsLateExpiry reports whether new SSTables keep expiry times after 2038. Once true, it stays so in every mode.
@@ -81,9 +81,9 @@ func (r *Root) Commit(ed manifest.Edit) {
 	}
 }
 
-// Conclusions returns the manifest edit that the next startup would make because some files are newer than the manifest. An offline tool
-// must include these changes in its own first edit. The tool's edit makes the manifest newer than the files, so the next startup could no
-// longer notice them.
+// Conclusions returns the manifest edit that the next startup would make for the files that an operator has replaced. A startup recognises
+// such files by their being newer than the manifest. An offline tool must include this edit in its own first edit. That edit makes the
+// manifest newer than the files, so the next startup would no longer notice them.
 func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	touched := false
 	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
@@ -154,9 +154,9 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 	return r.Manifest.Commit(ed)
 }
 
-// SkipGenerations makes a restored node number its next SSTables from the seconds since 2020, so that they get numbers that the node has
-// never used. Backups made after the restored one hold other files under the numbers that would come next. A differential backup would
-// mistake those files for the new SSTables.
+// SkipGenerations makes a restored node skip ahead in its SSTable generation numbers, to the number of seconds since 2020. Otherwise the
+// node would reuse numbers that it had already used after the restored backup was made. Later backups may hold other files under those
+// numbers, and a differential backup would mistake these files for the new SSTables.
 func (r *Root) SkipGenerations(tables map[schema.UUID]bool, now time.Time) error {
 	if !r.Restored {
 		return nil

@@ -7,8 +7,9 @@ import (
 	"sync"
 )
 
-// A path does not say who owns a folder: a new index takes the folder of a dropped one of the same name, and a keyspace's
-// folder outlives its tables. So whoever writes into a folder says so first, and only a folder without users is removed.
+// The owner of a folder cannot be derived from its path. A new index takes over the folder of a dropped index of the same name, and a
+// keyspace's folder outlives its tables. So code that writes into a folder first registers with Root.Use, and a folder is removed only if
+// it has no registered user.
 
 // uses counts the users of each folder and of the folders below it. Its keys are in lower case, because some file systems
 // ignore case.
