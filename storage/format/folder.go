@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file that identifies the owner of a folder. It has a line with the format version and, in folders outside
-// the data folder, one with the node's id. A seal follows:
+// Name is the name of the file that identifies the owner of a folder. Its first line has the format version. In folders outside the data
+// folder, a second line has the node's id. A checksum line (vfs.Seal) follows these two lines:
 //
 //	helenus format 1
 //	node 5b6962dd-3f90-4c93-8f61-eabfa4a803e2
@@ -73,7 +73,8 @@ func (m *Mark) Write(fsys vfs.FS, dir string) error {
 
 // Carrier is an open file that stores its format version.
 type Carrier interface {
-	// Carry durably marks the following content as version v or earlier. It does nothing if v is lower than before.
+	// Carry durably records in the file that its later content may use format versions up to v. It does nothing if the file already has a
+	// higher version.
 	Carry(v Version) error
 }
 
