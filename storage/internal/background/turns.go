@@ -5,13 +5,13 @@ import (
 	"sync"
 )
 
-// Turns lets the work on each key run one at a time. The zero value is ready, and it is safe for concurrent use.
+// Turns is a set of locks, one for each key. The zero value is ready for use, and it is safe for concurrent use.
 type Turns[K comparable] struct {
 	mu    sync.Mutex // guards taken
 	taken map[K]chan struct{}
 }
 
-// Take waits until no other caller has the turn of a key, or until ctx ends. After success the caller must call end once.
+// Take waits until it gets the lock for a key, or until ctx ends. After a success, the caller must call end once to release the lock.
 func (t *Turns[K]) Take(ctx context.Context, key K) (end func(), err error) {
 	t.mu.Lock()
 	for ended := t.taken[key]; ended != nil; ended = t.taken[key] {
