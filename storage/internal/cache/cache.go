@@ -33,7 +33,7 @@ const (
 	minShard = 1 << 20
 	// Keys get 1/keyShare of the budget.
 	keyShare = 8
-	// Pages always keep 1/leastPages of their budget, however much memory Hold has reserved.
+	// However much memory Hold has reserved, cached pages may still use 1/leastPages of their budget.
 	leastPages = 4
 	// When Hold changes the room for pages, it does so in steps of 1/holdSteps of their budget.
 	holdSteps = 256
@@ -75,7 +75,7 @@ func (c *Cache) Hold(bytes int64) {
 	defer c.holding.Unlock()
 	c.held += bytes
 	limit := max(c.pages-c.held, c.pages/leastPages) / int64(len(c.shards))
-	// Thousands of small changes must not each take the locks of all shards.
+	// Change the shards' limit only in coarse steps. Each change takes the locks of all shards, and there can be thousands of small calls.
 	if step := c.pages / int64(len(c.shards)) / holdSteps; c.held != 0 {
 		if limit >= c.bound && limit < c.bound+2*step {
 			return
@@ -157,7 +157,7 @@ func (c *Cache) Forget(file uint64) {
 	}
 }
 
-// Clear drops all pages; ClearKeys drops all keys.
+// Clear drops all cached pages. It keeps the cached keys, which ClearKeys drops.
 func (c *Cache) Clear() {
 	if c == nil {
 		return

@@ -11,14 +11,15 @@ import (
 // Entry is the position of a key in an SSTable. The reader defines what the numbers mean.
 type Entry struct{ Position, Index, Size int64 }
 
-// ways is the number of keys in a set. A key's hash determines its set.
+// ways is the associativity of the key cache. A key's hash selects one set of slots, and each set has this many slots.
 const ways = 8
 
 // keySet is a set of keys. The tags come first, on a cache line of their own. A tag of 0 marks a free slot.
 type keySet struct {
 	tags [ways]uint64
 	keys [ways]keyEntry
-	// used has a bit for each slot that was used since hand passed it (CLOCK eviction).
+	// used and hand implement CLOCK eviction. hand is the next slot to consider for eviction. used has a bit for each slot that was read
+	// since the hand last passed it.
 	used uint8
 	hand uint8
 }
@@ -180,8 +181,9 @@ func (c *Cache) PutKey(file uint64, h1, h2 int64, e Entry) {
 	}
 }
 
-// EachKey calls f with the keys of the given files until it returns false. files maps the low half of each file's
-// number to the number. The lowest bit of h1 is lost, but Key and PutKey ignore it.
+// EachKey calls f with the cached keys of the given files, until f returns false. The cache stores only the low 32 bits of a file's
+// number, so the map files must map those bits to the full number. The lowest bit of h1 is not preserved, which is harmless because Key
+// and PutKey ignore that bit.
 func (c *Cache) EachKey(files map[uint32]uint64, f func(file uint64, h1, h2 int64, e Entry) bool) {
 	if c == nil {
 		return

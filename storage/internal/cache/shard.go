@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 )
 
-// shard is a part of the pages, with S3-FIFO eviction. New pages enter a small queue. At its end, pages that were read
-// again move to the main queue, and the others are evicted. Evicted pages are remembered for a while, and if such a
-// page returns it goes to the main queue directly. So one scan of a large file does not evict pages that are read
+// shard holds a share of the cached pages, and evicts them by the algorithm S3-FIFO. A new page enters a small queue. When it reaches the
+// end of that queue, it moves to the main queue if it was read again, and is evicted otherwise. Evicted pages are remembered for a while,
+// and such a page goes directly to the main queue if it is added again. So one scan of a large file does not evict the pages that are read
 // often.
 type shard struct {
 	mu    sync.RWMutex // guards the rest but the atomic counters
@@ -17,7 +17,8 @@ type shard struct {
 	small queue
 	main  queue
 	limit int64
-	// ghosts remembers pages evicted from the small queue. It is indexed by hash, and turn numbers the evictions.
+	// ghosts remembers the pages that were recently evicted from the small queue. It is indexed by a page's hash. turn is a counter that
+	// gives each eviction a number.
 	ghosts []ghost
 	turn   uint32
 	// These counters change under the read lock.
@@ -51,11 +52,12 @@ const (
 	maxUses = 3
 	// The small queue may use 1/smallShare of a shard.
 	smallShare = 10
-	// overhead is the memory that a page uses besides its content: slot, index, ghost.
+	// overhead is the memory, in bytes, that a cached page uses besides its content. It covers the page's slot, its index entry, and the
+	// record of its eviction.
 	overhead = 160
-	// There is one ghost for every ghostPage bytes of the shard.
+	// A shard remembers one evicted page (a ghost) for every ghostPage bytes of its size.
 	ghostPage = 8 << 10
-	// A full shard admits one in 1<<admitBits of the missed pages that it has not evicted lately.
+	// A full shard admits only a sample of new pages: one in 1<<admitBits. Pages that it has evicted recently are always admitted.
 	admitBits = 5
 )
 
@@ -164,7 +166,7 @@ func (s *shard) take() int32 {
 	return int32(len(s.slots) - 1)
 }
 
-// grow allocates more slots. The counters are copied under the exclusive lock.
+// grow allocates more slots. The caller holds the exclusive lock, so no reader changes the use counters while they are copied.
 func (s *shard) grow() {
 	more := make([]slot, len(s.slots), max(16, 2*cap(s.slots)))
 	for i := range s.slots {
