@@ -97,7 +97,8 @@ func (x *Index) Bytes() int64 { return x.entries.Bytes() }
 // Add adds an entry unless it exists. It copies its arguments.
 func (x *Index) Add(value []byte, e Entry) { x.entries.Add(value, e) }
 
-// Remove removes an entry. The row must not have the value any more, and must not get it before Remove returns.
+// Remove removes an entry. The caller must ensure that the row no longer has the value, and that no write gives it the value before Remove
+// returns.
 func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(value, e) }
 
 // Page appends up to limit of a value's entries to dst, in order. It starts after the given entry, or at that entry if inclusive is set.
@@ -126,8 +127,9 @@ type Entry struct {
 	Clustering []byte
 }
 
-// Layout of an entry in the arena: lengths of value, key, the token's rest and clustering, 4 bytes each; the token's
-// prefix, 8 bytes; value; key; rest; clustering.
+// entryHeader is the size of an entry's header in the arena. The header holds four lengths of 4 bytes each, and then the token's prefix in
+// 8 bytes. The four lengths belong to the fields that follow the header: the value, the partition key, the rest of the token, and the
+// clustering.
 const entryHeader = 24
 
 // entrySize returns the size of the entry at the start of b.
