@@ -17,7 +17,7 @@ type indexJob struct {
 	how       updating
 	info      compaction.Info
 	completed atomic.Int64
-	// truncations and indexes count the table's truncations and indexes when the job began.
+	// truncations is how often the table had been truncated when the job began. indexes is the number of indexes that it had then.
 	truncations int64
 	indexes     int
 }
@@ -86,7 +86,7 @@ func (ix *Indexer) Running() (list []compaction.Info) {
 type updating struct {
 	graphs bool // also build the graphs
 	anew   bool // keep nothing of the file
-	// stop, unless nil, ends the work with its error.
+	// stop, unless nil, is polled during the work. If it returns an error, the work ends with that error.
 	stop func() error
 }
 
