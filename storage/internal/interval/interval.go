@@ -1,5 +1,5 @@
-// Package interval finds, among many intervals, those that overlap a given one. The storage engine uses it to find
-// SSTables by their tokens, so that a request costs what it touches. Main type: Index.
+// Package interval finds, among many intervals, those that overlap a given one. The storage engine uses it to find SSTables by their
+// tokens, so that a request need not look at every SSTable of a table. Main type: Index.
 //
 // Source: org.apache.cassandra.utils.IntervalTree.
 package interval
@@ -10,8 +10,9 @@ import (
 	"sort"
 )
 
-// Span is the numbers from First to Last, both included. For SSTables they are token prefixes (token.Token.Prefix).
-// Different keys can share a prefix, so the caller still compares the keys of what an Index finds.
+// Span is the interval of numbers from First to Last, both included. For an SSTable, these numbers are token prefixes
+// (token.Token.Prefix). Different keys can share a prefix, so the caller must still compare its key with the key range of each SSTable
+// that an Index finds.
 type Span struct{ First, Last uint64 }
 
 // Index is an immutable interval tree over a list of spans, which it names by their positions in that list. It is
@@ -43,7 +44,8 @@ func New(n int, span func(position int) Span) Index {
 	return Index{nodes}
 }
 
-// setReach fills in the reach of all nodes of a subtree, and returns the reach of its root.
+// setReach sets the field reach in every node of a subtree, to the greatest Last of that node and its descendants. It returns the value
+// for the root.
 func setReach(tree []node) uint64 {
 	if len(tree) == 0 {
 		return 0
