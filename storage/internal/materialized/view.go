@@ -54,7 +54,8 @@ type Change struct {
 	Before, After *row.Row
 	// Deleted is the newest deletion that covers the row after the write: of the row, its partition or a range.
 	Deleted row.Deletion
-	// Now decides which data has expired, in Unix seconds. Local is the time of the markers that remove view rows.
+	// Now decides which data has expired, in Unix seconds. Local is the local deletion time for the expired row markers by which rows are
+	// removed from the view.
 	Now, Local int64
 }
 
@@ -86,7 +87,8 @@ func (v *View) keyLength(key []byte, r *row.Row, e entry) (n int) {
 	return n
 }
 
-// keyValue returns the value of a column of the view's primary key, for a base row in the partition key.
+// keyValue returns the value of one column of the view's primary key. It takes the value from the base row r, whose partition key is the
+// parameter key.
 func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) []byte {
 	switch of := v.base.ByID[column.ID]; of.Kind {
 	case schema.PartitionKey:
@@ -157,7 +159,7 @@ func (v *View) entry(r *row.Row, now int64) entry {
 	return entry{}
 }
 
-// begin starts view row e in the builder.
+// begin starts a mutation of the view in the builder, and opens the view row that corresponds to the base row r.
 func (v *View) begin(b *request.Builder, c *Change, r *row.Row, e entry) {
 	parts := make([][]byte, len(v.table.PartitionKey))
 	for i, column := range v.table.PartitionKey {
@@ -227,9 +229,9 @@ func holds(r *row.Row, c *row.Cell) bool {
 	return false
 }
 
-// marker returns the row marker of the view row. With an extra key column it lives as long as that column's value.
-// Otherwise it is the marker of the base row, but if the view lacks some base columns, live cells in those also keep
-// the view row alive.
+// marker returns the row marker of the view row. If the view's primary key has a column that the base table's primary key lacks, the
+// marker lives as long as that column's value. Otherwise it is the marker of the base row. In that case, live cells of base columns that
+// the view does not select also keep the view row alive.
 func (v *View) marker(r *row.Row, e entry, now int64) row.Liveness {
 	if v.extra != nil {
 		return livenessOf(e.cell)
