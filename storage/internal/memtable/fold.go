@@ -5,14 +5,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// view is what a reader needs of a partition besides the addresses of its rows. It stays valid without the lock.
+// view holds what a reader needs, besides a row's address, to decode the rows of a partition: the arena's memory and the partition's
+// deletions. It stays valid after the shard's lock is released.
 type view struct {
 	chunks slab.Chunks
 	del    row.Deletion
 	ranges *row.Ranges
 }
 
-// view returns the view of a partition whose addresses refer to chunks.
+// view returns the data that a reader needs to decode the rows of the partition p. The partition's addresses must refer to the given
+// chunks of the arena.
 func (s *shard) view(p *partition, chunks slab.Chunks) view {
 	v := view{chunks: chunks, del: readDeletion(chunks, p.del)}
 	if p.ranges != 0 {
@@ -21,7 +23,7 @@ func (s *shard) view(p *partition, chunks slab.Chunks) view {
 	return v
 }
 
-// cover returns the newest of the partition and range deletions over a row.
+// cover returns the newest deletion that covers a row. That is either the partition deletion or a range deletion.
 func (v *view) cover(r *row.Row, static bool) row.Deletion {
 	if static || v.ranges == nil {
 		return v.del
@@ -47,8 +49,8 @@ func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
 	return f.fold(it.layout, &it.view, chain{newest: ref, static: static}, it.read.Picker)
 }
 
-// pay charges the memory for the decoded cells of a row, except for the cells that a picker charges itself. Their values are not charged,
-// because they stay in the arena.
+// pay charges the read's memory account for decoding the cells of a row. It leaves out the cells that the read's Picker charges itself.
+// The values of cells are not charged, because they stay in the memtable's arena.
 func (it *Iterator) pay(ref slab.Ref, static bool) error {
 	cells, copies := 0, 0
 	for ref != 0 {
@@ -98,7 +100,8 @@ func (f *folder) fold(l *row.Layout, v *view, c chain, picker *row.Picker) *row.
 		b = v.chunks.At(ref)
 		decode(l, b, c.static, picker, next)
 		row.MergeUnder(spare, next, out, l, cover)
-		// The merged row uses next's clustering slice, so the following version must be decoded into another one.
+		// The merged row now shares the slice next.Clustering. Give next another slice, so that decoding the following version does not
+		// overwrite the shared one.
 		next.Clustering, out.Clustering = out.Clustering, next.Clustering
 		out, spare = spare, out
 	}

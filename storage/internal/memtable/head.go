@@ -6,8 +6,9 @@ import (
 )
 
 // A table that is used as a queue deletes the first rows of a partition again and again, and reads the rows that follow. To keep such
-// reads fast, a partition with range deletions has a head, which is a result of clusteringPrefix. All rows with lower prefixes are
-// completely deleted, and readers skip them. The last deleted row is not skipped, so that the deletion still counts as a tombstone.
+// reads fast, a partition with range deletions records a head, which is a number as returned by clusteringPrefix. All rows whose prefix is
+// below the head are completely deleted, and readers skip them. The last deleted row is not skipped, so that the deletion still counts as
+// a tombstone.
 
 // mostChecked limits the rows whose timestamps advanceHead checks for one deletion. The next deletion continues from there.
 const mostChecked = 1024

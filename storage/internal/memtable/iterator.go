@@ -49,7 +49,7 @@ type Iterator struct {
 	limit int
 	// more says that another page may follow.
 	more bool
-	// behind is the clustering of the row after which this page began.
+	// behind is the clustering of the last row before the current page, or nil if the page starts at the beginning of the partition.
 	behind [][]byte
 	// slice is the index, in reading order, of the slice in which the page ended.
 	slice int
@@ -165,7 +165,7 @@ func (it *Iterator) resumeIn(key []byte) [][]byte {
 	return nil
 }
 
-// loadLocked makes p the current partition and notes its first page of rows.
+// loadLocked makes p the current partition, and collects the addresses of its first page of rows.
 func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
 	it.shard = s
 	it.tok, it.key = readKey(s.arena.Chunks(), p.key)
@@ -174,7 +174,8 @@ func (it *Iterator) loadLocked(s *shard, p *partition, resume [][]byte) {
 	it.pageLocked(p)
 }
 
-// pageLocked notes a page of rows, and the parts of the partition that may have changed since the last page.
+// pageLocked collects the addresses of the next page of rows. It also reloads the partition's deletions and static row, which may have
+// changed since the last page.
 func (it *Iterator) pageLocked(p *partition) {
 	s := it.shard
 	if it.view, it.static = s.view(p, s.arena.Chunks()), p.static; it.read.Picker.SkipsStatic() {
@@ -201,7 +202,8 @@ func (it *Iterator) slices() []row.Slice {
 	return it.read.Slices
 }
 
-// sliceLocked notes the rows of a slice until the page is full. It reports whether it reached the end of the slice.
+// sliceLocked adds the addresses of the rows in a slice to the page, until the page is full. It reports whether it reached the end of the
+// slice.
 func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 	s, t := it.shard, it.layout.Table
 	start, end := row.StartCut(sl.Start), row.EndCut(sl.End)
@@ -221,8 +223,10 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 	return it.noteLocked(p, pos, end, 1)
 }
 
-// noteLocked adds rows to the page, starting at pos and moving in a direction, 1 or -1. It reports whether the page had room for all rows
-// up to the cut until. Where the prefixes decide the order it does not read the rows, which are rarely in the processor's cache.
+// noteLocked adds the addresses of rows to the page. It starts at pos, moves forward if direction is 1 or backward if it is -1, and stops
+// at the position until. It returns false if the page became full before that position.
+//
+// Rows are rarely in the processor's cache, so it reads a row only if the row's clustering prefix does not decide the comparison.
 func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direction int) bool {
 	pool, prefix, head := &it.shard.pool, prefixOf(it.layout, until.Values), it.shard.head(p)
 	for pos.Valid() && pool.Entry(pos).Prefix >= head {
@@ -248,7 +252,7 @@ func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direct
 	return true
 }
 
-// seekLocked returns the position of the first row after a cut.
+// seekLocked returns the tree position of the first row that comes after the position c.
 func (it *Iterator) seekLocked(p *partition, c row.Cut) slab.Pos {
 	pool := &it.shard.pool
 	if len(c.Values) == 0 {
@@ -321,7 +325,7 @@ func (it *Iterator) hide(r *row.Row, d row.Deletion) {
 	}
 }
 
-// nextPage notes the next page of rows in the current partition and reports whether there is one.
+// nextPage collects the addresses of the next page of rows in the current partition, and reports whether there is such a page.
 func (it *Iterator) nextPage() bool {
 	if it.failed() {
 		it.more = false

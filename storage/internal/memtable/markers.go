@@ -5,8 +5,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// markers finds the markers of range tombstones within slices one by one, so that a read only pays for those that it
-// passes. If a range continues from one slice into an adjacent one, no marker comes between them.
+// markers yields the range tombstone markers that lie within a read's slices. It finds them one by one, so that a read spends no time on
+// markers that it never reaches. If a range tombstone continues from one slice into an adjacent one, there is no marker between the two
+// slices.
 type markers struct {
 	table    *schema.Table
 	slices   []row.Slice
@@ -14,14 +15,14 @@ type markers struct {
 	// under is the enclosing deletion. Range tombstones that do not supersede it are left out.
 	under  row.Deletion
 	ranges *row.Ranges
-	// slice is the index, in reading order, of the slice in which the search continues. If the flag inside is set, the search continues at
-	// the position in the field at. Otherwise it continues at the start of that slice. open is the deletion that the last marker found has
-	// opened.
+	// These fields say where the search for markers continues. slice is the index of the current slice, in reading order. If inside is
+	// set, the search continues at the position in the field at, and otherwise at the start of the slice. open is the deletion that the
+	// last marker found has opened.
 	slice  int
 	inside bool
 	at     row.Cut
 	open   row.Deletion
-	// found holds the markers that were found and not taken.
+	// found holds the markers that the search has found, but that the reader has not consumed yet.
 	found []row.Marker
 	room  [1]row.Marker
 }

@@ -22,8 +22,8 @@ func clusteringPrefix(t *schema.Table, first []byte) uint64 {
 	return p
 }
 
-// prefixDecides reports whether only clusterings equal to this complete one can have its prefix, so that a search need
-// not read rows.
+// prefixDecides reports whether the result of clusteringPrefix identifies this complete clustering uniquely. If it does, a search can
+// compare prefixes alone and need not read any row.
 func prefixDecides(t *schema.Table, clustering [][]byte) bool {
 	if len(t.Clustering) == 0 {
 		return true

@@ -8,13 +8,14 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Page sizes for partitions.
+// A range scan collects partitions in batches. The first batch has firstParts partitions, and later batches grow up to maxParts.
 const (
 	firstParts = 4
 	maxParts   = 64
 )
 
-// partsPage is the position in a range of partitions: a page of partition numbers from one shard.
+// partsPage is the state of a scan through a range of partitions. It holds the current batch (page) of partition numbers, which all come
+// from one shard.
 type partsPage struct {
 	from    request.KeyBound // start of the next page
 	shard   int
@@ -59,7 +60,7 @@ func (it *Iterator) nextInRange() bool {
 	return true
 }
 
-// nextParts notes the next page of partitions and reports whether it has any.
+// nextParts collects the next batch of partitions for a range scan, and reports whether there are any.
 func (it *Iterator) nextParts() bool {
 	pg := &it.parts
 	if pg.i > 0 {
@@ -86,7 +87,7 @@ func (it *Iterator) nextParts() bool {
 	return false
 }
 
-// partsLocked notes up to limit partitions of a shard, from the start of the next page.
+// partsLocked adds up to limit partitions of the shard s to the scan's batch, starting where the previous batch ended.
 func (it *Iterator) partsLocked(s *shard, limit int) {
 	pg := &it.parts
 	pos := s.pool.First(&s.index)
@@ -109,9 +110,9 @@ func (it *Iterator) partsLocked(s *shard, limit int) {
 	}
 }
 
-// touchLocked reads one byte from each cache line at the start of the given partitions. Partitions are in memory in the
-// order they were written, not in token order, so reading them one by one would wait for memory at each of four steps.
-// Here the processor loads many partitions in parallel. The result only prevents the compiler from removing the reads.
+// touchLocked loads the start of the given partitions into the processor's cache, by reading one byte from each cache line. Partitions lie
+// in memory in the order in which they were written, not in token order. A scan that read them one by one would wait for four cache misses
+// in each. Here the misses of many partitions overlap. The result only prevents the compiler from removing the reads.
 //
 //go:noinline
 func (s *shard) touchLocked(arena slab.Chunks, numbers []uint32) (sum byte) {

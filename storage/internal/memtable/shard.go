@@ -22,13 +22,14 @@ const (
 
 // shard holds the partitions of a token range.
 //
-// Its arena holds the partitions' keys (keyRecord), deletions (timestamp and local time, 8 bytes each) and versions of
-// rows (version). All except deletions are immutable.
+// Its arena holds three kinds of records: partition keys, partition deletions, and versions of rows. A deletion is a timestamp and a local
+// time of 8 bytes each. Deletions are updated in place, while the other records are immutable.
 type shard struct {
 	mu    sync.RWMutex // guards the rest
 	arena slab.Arena
 	pool  slab.Pool
-	// index holds the partition numbers, ordered by token and key. Each Mark is the address of the key.
+	// index is a tree of the partition numbers, ordered by token and key. The field Mark of each entry holds the address of the
+	// partition's key.
 	index slab.Tree
 	parts [][]partition // in blocks of blockParts
 	count uint32        // number of partitions
@@ -49,14 +50,16 @@ type shard struct {
 	buf    []byte
 }
 
-// partition is the head of a partition. It has no pointers.
+// partition holds the addresses of a partition's key, deletions and rows. It contains no Go pointers, so the garbage collector need not
+// scan it.
 type partition struct {
 	key     slab.Ref
 	static  slab.Ref // newest version of the static row
 	statics uint32   // versions of the static row since their last merge
 	del     slab.Ref // deletion
 	ranges  uint32   // index in shard.ranges, plus one
-	// rows holds the newest version of each row. Its Mark counts the versions since their last merge.
+	// rows is a tree with the address of each row's newest version. The field Mark of an entry counts the row's versions since they were
+	// last merged.
 	rows slab.Tree
 	// latest is the greatest timestamp that was written to the partition. It is kept per partition, because the clocks of clients disagree
 	// too often for one maximum per shard to be useful.
@@ -71,8 +74,8 @@ func (s *shard) bytes() int64 {
 
 func (s *shard) part(n uint32) *partition { return &s.parts[n/blockParts][n%blockParts] }
 
-// Layout of a keyRecord: token prefix, 8 bytes; length of the key and of the rest of the token, 4 bytes each; key;
-// rest.
+// keyHeader is the size of the header of a partition key in the arena. The header holds the token's prefix (8 bytes), the length of the
+// key (4 bytes), and the length of the rest of the token (4 bytes). The key and the rest of the token follow.
 const keyHeader = 16
 
 func (s *shard) putKey(tok token.Token, key []byte) slab.Ref {
@@ -111,8 +114,8 @@ func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
 // anyKey is a comparison that treats all keys as equal. With it a search goes by the token prefix alone, which partitions seldom share.
 func anyKey(uint32) int { return 0 }
 
-// holds reports whether an entry of the shard's index belongs to the given partition key. It loads the partition and its key side by side,
-// because neither is likely to be in the processor's cache.
+// holds reports whether an entry of the shard's index belongs to the given partition key. It also reads a field of the partition, so that
+// the cache misses for the partition and for its key overlap. Neither is likely to be in the processor's cache.
 func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
 	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0
 }
@@ -199,7 +202,8 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 			body := row.Reader{B: c.Encoded}
 			s.values = body.Values(s.values[:0], len(l.Table.Clustering))
 			prefix := prefixOf(l, s.values)
-			// A row whose prefix is not above the earlier ones may occur twice in the mutation, so it does not count as newest.
+			// The mutation may write the same row twice, and then the second version need not be the newer one. A repeat is ruled out only
+			// if the row's prefix is above the prefixes of all earlier rows in the mutation.
 			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed))
 			passed = max(passed, prefix)
 		case c.Static:
@@ -239,14 +243,15 @@ func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byt
 	e.Ref, e.Mark = uint32(ref), length
 }
 
-// replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged. That is so if the
-// new version has every column that any row has, and if there never was a deletion. A deletion would have to be kept to hide data in
-// SSTables. The parameter body is the part of the encoded row that follows the clustering.
+// replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged. That requires the
+// new version to have every column that was ever written to the shard. It also requires that the shard has never had a deletion, because a
+// deletion must be kept to hide data in SSTables. The parameter body is the part of the encoded row that follows the clustering.
 func (s *shard) replaces(l *row.Layout, versions *slab.Entry, encoded []byte, body row.Reader, clustering [][]byte) bool {
 	if !l.Plain || s.stats.MinLocal != row.NoLocal || !body.HasAll(s.stats.Columns) {
 		return false
 	}
-	// Equal clusterings can differ in their bytes, and the first one written must be kept.
+	// Two clusterings can compare as equal and still differ in their bytes, and a row must keep the bytes that were written first. So
+	// replace the row only if the bytes are known to be the same.
 	if prefixDecides(l.Table, clustering) {
 		return true
 	}

@@ -8,12 +8,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Source returns the partitions of a range as stored: with range tombstone markers, other tombstones and expired data,
-// but without deleted data and cells of dropped columns. Deleted counter cells are included, because a later increment
-// continues from them. Empty rows are left out, but not empty partitions.
+// Source returns the partitions of a range as they are stored. The result includes range tombstone markers, other tombstones and expired
+// data. It leaves out deleted data and cells of dropped columns. Deleted counter cells are included, because a later increment continues
+// from them. Empty rows are left out, but empty partitions are not.
 //
-// Concurrent writes are allowed. Each page of a partition's rows is consistent as of one moment, and data deleted since
-// the last page is marked as deleted from the next one on. From a frozen table it returns everything that was written.
+// Concurrent writes are allowed. The source reads a partition's rows in pages, and each page is consistent as of one moment. A deletion
+// that arrives during the read takes effect with the next page. If the memtable takes no more writes, the source returns everything that
+// was written to it.
 func (m *Table) Source(r request.KeyRange) row.Source { return m.SourceIn(r, nil, nil) }
 
 // SourceIn returns the partitions of a range as Source does, but restricted to slices within each partition, as in Lookup. The memory of

@@ -27,8 +27,8 @@ type Table struct {
 	shift  uint // right shift that turns a token prefix into a shard number
 }
 
-// A shard takes a few KiB as soon as it has a row. So a table gets more than fewShards shards only if it is expected to fill each with
-// bytesPerShard. Otherwise the memory of many small tables would grow with the number of processors.
+// A memtable gets more than fewShards shards only if each shard is expected to hold at least bytesPerShard bytes. A shard takes a few KiB
+// as soon as it has a row, so the memory of many small tables would otherwise grow with the number of processors.
 const fewShards, bytesPerShard = 16, 256 << 10
 
 // New returns an empty table for little data.

@@ -21,16 +21,18 @@ const (
 // index of its cells (landmarks).
 const smallVersion = 512
 
-// putVersion adds a version to the chain of a row, whose newest version is at prev (0 if none). length counts the versions since the last
-// merge, including the result of that merge. It returns the new newest version and the new length. It reads and merges older versions only
-// once length reaches maxChain, because they are rarely in the processor's cache.
+// putVersion writes a new version of a row, and links it to the previous version at the address prev, which is 0 for a new row. length is
+// the number of versions since the last merge, including the result of that merge. putVersion returns the address of the newest version
+// and the updated length.
+//
+// It merges the versions only once length reaches maxChain, because older versions are rarely in the processor's cache.
 func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length uint32, encoded []byte, static bool) (slab.Ref, uint32) {
 	ref := s.writeVersion(l, prev, encoded, static)
 	if length < maxChain {
 		return ref, length + 1
 	}
-	// A merge stops before a version that is four times as large as the newer ones together. So a byte of a growing row is
-	// copied a logarithmic number of times, and the chain has a logarithmic length.
+	// Leave out of the merge any older version that is more than four times as large as all newer ones together. As a result, each byte of
+	// a growing row is copied only a logarithmic number of times, and the row keeps a logarithmic number of versions.
 	v, rest, size := s.view(p, s.arena.Chunks()), ref, 0
 	for n := uint32(0); rest != 0; n++ {
 		b := s.arena.At(rest)
@@ -44,8 +46,8 @@ func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length ui
 	return s.mergeVersions(l, v, chain{ref, rest, static}), 1
 }
 
-// outdates reports whether the versions in a chain delete the middle cell of the next older version, c.end. Most of that older version is
-// then likely to be deleted too, and merging it saves readers from skipping over it.
+// outdates guesses whether the row versions in c have deleted most of the next older version, which is at the address c.end. It tests only
+// the middle cell of that older version. A mostly deleted version is worth merging, because readers would otherwise have to skip over it.
 func (s *shard) outdates(l *row.Layout, v *view, c chain) bool {
 	b := v.chunks.At(c.end)
 	landmarks := versionLandmarks(b)
