@@ -4,7 +4,7 @@ package prefetch
 
 import "unsafe"
 
-// lines asks for n cache lines from p on, at least one. It cannot fault.
+// lines prefetches n cache lines, starting at the address p. n must be at least 1. An invalid address causes no fault.
 //
 //go:noescape
 func lines(p unsafe.Pointer, n int)
