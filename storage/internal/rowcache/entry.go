@@ -1,10 +1,10 @@
-// Package rowcache encodes the content that a store's SSTables have of a partition, completely or only its first rows.
-// An Entry is one partition as bytes, kept in a cache of pages. It does not include memtables, so writes do not
-// invalidate it.
+// Package rowcache encodes and reads the entries of the row cache. An Entry holds the merged data that a table's SSTables have of one
+// partition: either all rows, or only the first ones. It is a byte slice, so the page cache can store it. It does not include data from
+// memtables, so writes do not invalidate it.
 //
 // # Entry
 //
-// Integers are uvarints unless a size is given; those are little-endian.
+// Integers with a given size are little-endian. All other integers are uvarints.
 //
 //	set      8 bytes: identifies the set of SSTables for which the entry is known to be valid
 //	rows     4 bytes: number of rows
@@ -185,7 +185,7 @@ func (e Entry) Key() []byte {
 	return r.Bytes()
 }
 
-// Of reports whether the entry belongs to a key.
+// Of reports whether the entry caches the partition with the given key.
 func (e Entry) Of(key []byte) bool { return bytes.Equal(e.Key(), key) }
 
 // Tables returns the numbers of the SSTables that were read for the partition.

@@ -17,7 +17,8 @@ type Partition struct {
 	t        *schema.Table
 	h        head
 	reversed bool
-	// spans lists the selected rows in reading order. next is the index in the first span of the next row.
+	// spans lists the ranges of selected rows that are left, in reading order. next is the number of the next row, which lies in the first
+	// of these ranges.
 	spans   []span
 	next    int
 	marks   []row.Marker // in reading order
@@ -67,7 +68,7 @@ func (p *Partition) Open(t *schema.Table, e Entry, tok token.Token, slices []row
 	return &p.Partition
 }
 
-// turn reverses spans and markers.
+// turn reverses the order of the selected rows and of the markers, for a read in reverse order.
 func (p *Partition) turn() {
 	for i, j := 0, len(p.spans)-1; i < j; i, j = i+1, j-1 {
 		p.spans[i], p.spans[j] = p.spans[j], p.spans[i]
