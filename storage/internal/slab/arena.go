@@ -9,8 +9,8 @@ package slab
 // Ref is the address of bytes in an Arena: a chunk number and an offset in granules. 0 means none.
 type Ref uint32
 
-// A chunk has at most chunkSize bytes unless it holds a single larger object. Offsets count granules of eight bytes.
-// With 15 bits for the chunk number, an arena can hold 16 to 32 GiB.
+// A chunk has at most chunkSize bytes, unless it holds a single larger object. An address gives the offset within a chunk in units of
+// eight bytes (granules). That leaves 15 bits for the chunk number, so an arena can hold 16 to 32 GiB.
 const (
 	granule    = 8
 	chunkBits  = 17

@@ -10,15 +10,16 @@ import (
 // Entry is an element of a tree: a prefix that decides most comparisons, and user data.
 type Entry struct {
 	Prefix uint64
-	// Ref is set by the user. In an inner node it is the Ref of the lowest entry below.
+	// Ref is the caller's value, such as the address of a row. In an inner node, it is a copy of the Ref of the lowest entry in the
+	// child's subtree.
 	Ref uint32
-	// Mark is also for the user. It starts as 0 and does not affect the order. In an inner node it holds the run of the child, and in a
-	// node's header it holds the run of the next leaf.
+	// Mark is a second value for the caller. It starts as 0 and does not affect the order. The tree uses the field itself in two places:
+	// in an inner node for the address of the child, and in a leaf's header for the address of the next leaf.
 	Mark uint32
 }
 
-// Tree is a sorted set of entries: a B+tree whose nodes are runs of entries in a Pool. The zero value is empty. A small
-// tree is a single run of 1, 2, 4 ... entries without a header. With more than fanout entries it has nodes.
+// Tree is a sorted set of entries. It is a B+tree, and each of its nodes is an array of entries (a run) in a Pool. The zero value is
+// empty. A tree with at most fanout entries has no nodes. It is a single run without a header, whose capacity is a power of two.
 type Tree struct {
 	root   uint32
 	count  uint32
@@ -41,7 +42,7 @@ const (
 	maxHeight = 8
 )
 
-// Pool stores the runs of many trees.
+// Pool allocates the memory for the nodes of many trees.
 type Pool struct {
 	blocks [][]Entry
 	used   int // used entries of the last block
@@ -301,7 +302,8 @@ func (p *Pool) releaseNode(at uint32, height uint8) {
 	p.release(at, classes-1)
 }
 
-// Refresh brings the inner nodes up to date after the user has changed Refs and the old ones have become invalid.
+// Refresh updates the inner nodes of a tree, which hold copies of some entries' Refs. Call it after changing the Refs of entries, if the
+// old values are no longer valid.
 func (p *Pool) Refresh(t *Tree) {
 	if t.height > 1 {
 		p.refresh(t.root, t.height)
