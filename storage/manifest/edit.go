@@ -17,8 +17,8 @@ type Written struct {
 	Digest int64
 }
 
-// The operations of an edit, each a kind byte and its fields. Integers of fixed size are little-endian; a descriptor is
-// text with a uvarint length.
+// These are the operations of a manifest edit. Each is encoded as one byte for its kind, followed by its fields. Integers of fixed size
+// are little-endian. A descriptor is encoded as text, after its length as a uvarint.
 const (
 	opTruncated  byte = iota + 1 // table, 16 bytes; sequence, 8
 	opFlushed                    // table; sequence, 8
@@ -46,8 +46,8 @@ func (e Edit) Flushed(table schema.UUID, seq uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opFlushed), table[:]...), seq)
 }
 
-// These pseudo-levels let an opAdd pass a number to the operation that follows it. The number is in the field of the repair time. A new
-// kind of operation would be cleaner, but older versions could not read it.
+// These special levels mark an opAdd that adds no SSTable. It only carries a number for the next operation, in its field for the repair
+// time. A new kind of operation would be cleaner, but older versions could not read it.
 const (
 	retiring  = -1 // the time of the data file, for an opRemove
 	digesting = -2 // the digest, for an opAdd
@@ -88,7 +88,7 @@ func (e Edit) Generation(table schema.UUID, n uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opGeneration), table[:]...), n)
 }
 
-// Built says whether the hidden table of an index has all its entries.
+// Built records whether a secondary index is complete. The parameter table is the id of the hidden table that stores the index.
 func (e Edit) Built(table schema.UUID, built bool) Edit {
 	e = append(append(e, opBuilt), table[:]...)
 	if built {

@@ -19,9 +19,9 @@ import (
 // Name is the name of the manifest in the engine's folder.
 const Name = "manifest.journal"
 
-// Manifest records what must be durable besides the log and the SSTables: which SSTables are live, and up to which log
-// record each table is flushed or truncated. It is a journal of edits; after a crash each edit holds in full or not at
-// all. If writing the file fails, memory is ahead of it, and the next edit or Sync rewrites the whole file.
+// Manifest records which SSTables are live, and up to which commit log record each table is flushed or truncated. Its file is a journal of
+// edits, and a crash keeps or loses each edit as a whole. If a write of the file fails, the edit is still in effect in memory, and the
+// next edit or Sync rewrites the whole file.
 //
 // Source: it corresponds to org.apache.cassandra.db.lifecycle.LogTransaction and the commit log intervals.
 type Manifest struct {
@@ -134,9 +134,8 @@ func (m *Manifest) replace() error {
 	return m.folder.Join(j)
 }
 
-// Forget records that an SSTable which is no longer live, or never was, has no files any more. This becomes durable
-// with the next commit, which may be an empty one. Until then, the next start would delete files that a user has put
-// there under the same name.
+// Forget records that the files of a removed or unfinished SSTable have been deleted. The record becomes durable with the next commit,
+// even an empty one. If the node crashes before that, the next start deletes any files that a user has put there under the SSTable's name.
 func (m *Manifest) Forget(id schema.UUID, d sstable.Descriptor) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -190,8 +189,9 @@ func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	return m.state.truncation, m.journal != nil
 }
 
-// Lacks reports whether the manifest has lost the record of a truncation. A truncation whose commit log records are all released never
-// counts as lost, because the entry of a dropped table is removed at that point.
+// Lacks reports whether the manifest has lost the record of the truncation t. It returns false if the commit log has been released up to
+// the truncation. From then on the record may be missing for a good reason, because the manifest removes the entry of a dropped table at
+// that point.
 func (m *Manifest) Lacks(t Truncation) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -215,7 +215,8 @@ func (m *Manifest) Tables() []schema.UUID {
 	return slices.Collect(maps.Keys(m.state.tables))
 }
 
-// Log returns the sequence number that the commit log is known to have reached, and the one up to which it is released.
+// Log returns two sequence numbers of the commit log. The log is known to be durable up to reached, and its records up to released may
+// have been deleted.
 func (m *Manifest) Log() (reached, released uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -22,7 +22,8 @@ import (
 // run journal.
 const RunName = "run.journal"
 
-// A record has the generation, the epoch, one of these kinds, and ids of tables.
+// These are the kinds of records in the run journal. A record consists of the schema's generation, its epoch, the kind, and a list of
+// table ids.
 const (
 	// runWhole lists all tables.
 	runWhole = iota
@@ -81,7 +82,8 @@ func (r *Run) encode(before *Run) []byte {
 	case r.Flushed:
 		b = append(b, runFlushed)
 	case before == nil || r.Tables.Len() <= shortRun,
-		// A record of the kind runChanged would make older releases conclude that the removed tables were dropped.
+		// The new schema is not a successor of the previous one, so list all tables. A list of changes would name the tables that the new
+		// schema lacks, and older releases would conclude that they were dropped.
 		r.Generation != before.Generation || r.Epoch < before.Epoch:
 		b = append(b, runWhole)
 	default:
@@ -121,9 +123,9 @@ func (t Truncation) encode() []byte {
 	return binary.LittleEndian.AppendUint64(append([]byte{0, 0, runTruncation}, t.Table[:]...), t.Seq)
 }
 
-// encodeTruncation encodes a truncation as a record of the kind runChanged. The record has the table's id twice, and then twice the
-// sequence number padded to an id. Each repetition cancels out, so older releases see no change. A record of a new kind would make them
-// forget the tables.
+// encodeTruncation encodes a truncation so that older releases ignore it. A record of a new kind would make them forget the tables. So the
+// truncation is disguised as a record of the kind runChanged, in which each listed id toggles a table. The record lists the table's id
+// twice, and then the sequence number twice, padded to the size of an id. Each pair cancels out, so older releases see no change.
 func (r *Run) encodeTruncation(t Truncation) []byte {
 	var seq schema.UUID
 	binary.LittleEndian.PutUint64(seq[:], t.Seq)

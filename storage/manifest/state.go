@@ -23,7 +23,7 @@ type state struct {
 	truncation Truncation
 }
 
-// Truncation names the edit that has voided a table's log records up to a sequence number.
+// Truncation identifies a truncation of a table. It has discarded the table's commit log records up to the sequence number Seq.
 type Truncation struct {
 	Table schema.UUID
 	Seq   uint64
@@ -32,7 +32,8 @@ type Truncation struct {
 // Entry is the manifest's entry for one table of the schema.
 type Entry struct {
 	Live map[sstable.Descriptor]Written
-	// Dead lists SSTables that are no longer live but may still have files, with the time that Edit.Retire gave, or 0.
+	// Dead lists the SSTables that are no longer live but may still have files. The value is the modification time of the SSTable's data
+	// file in Unix nanoseconds, or 0 if none was recorded.
 	Dead map[sstable.Descriptor]int64
 	// Begun lists the SSTables whose writing has begun, but that have not become live.
 	Begun map[sstable.Descriptor]bool

@@ -18,7 +18,8 @@ import (
 // checksum line.
 const ttlFileName = "longest-ttl.json"
 
-// TTLs keeps the longest TTL of each table, because flushes and compactions drop the overwritten values that would show it.
+// TTLs durably records the longest TTL that each table's values have ever had. That TTL cannot be derived from the SSTables, because
+// flushes and compactions drop overwritten values.
 type TTLs struct {
 	fs   vfs.FS
 	name string
@@ -45,14 +46,15 @@ func (f *TTLs) Open(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// Lost reports whether Open has found that the record of a table is lost. The file is written before the first SSTable
-// with an expiring value.
+// Lost reports whether a table's longest TTL has been lost. The parameters say whether the table has SSTables, and whether they have
+// expiring values. A damaged file is a loss for every table with SSTables. A missing file is a loss only if there are expiring values,
+// because the file is written just before the first SSTable that has one.
 func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
 	return f.damaged && hasSSTables || f.missing && expiring
 }
 
-// Recover records an unlimited TTL for the tables in the list lost, whose records are gone. The parameter names lists those tables among
-// them that have expiring values, and is used in the warning.
+// Recover handles the tables in the list lost, whose longest TTL is no longer known. To be safe, it records an unlimited TTL for them. The
+// list names is for the warning in the log, and names the lost tables that have expiring values.
 func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
