@@ -5,9 +5,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Follow concatenates two runs of rows and markers. The iterator head ends at the given position, and the iterator that the function rest
-// returns begins there. Follow calls rest when head ends, or when head closes a range deletion exactly at the position. If the second
-// iterator opens the same deletion again, the two deletions are joined.
+// Follow joins two iterators over a partition's rows and markers. The first is head, which ends at the position at. The second is returned
+// by the function rest, and begins at that position. Follow calls rest only when head has ended, or has closed a range deletion exactly at
+// the position. If the second iterator opens the same deletion again, the result shows one uninterrupted deletion.
 func Follow(t *schema.Table, head row.Unfiltereds, at row.Cut, rest func() (row.Unfiltereds, error)) row.Unfiltereds {
 	return &followed{t: t, of: head, at: at, rest: rest}
 }

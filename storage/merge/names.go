@@ -148,14 +148,15 @@ func (n *Names) Reduce(newest int64) bool {
 		}
 	}
 	if len(n.slices) == 0 && !n.staticDone {
-		// Every lookup returns the static row, so any slice will do.
+		// Only the static row is still incomplete. Every lookup returns the static row, so any slice will do.
 		n.slices = append(n.slices, n.names[0].slice)
 		return true
 	}
 	return len(n.slices) > 0
 }
 
-// complete reports whether all data of a row is newer than a timestamp.
+// complete reports whether a requested row is final, so that no source whose timestamps are at most newest can change it. That is so if a
+// deletion covers such a source, or if the row's marker and requested cells are all newer.
 func (n *Names) complete(x *name, newest int64) bool {
 	if d := x.covered; !d.IsLive() && d.Deletes(newest) {
 		return true
@@ -211,7 +212,7 @@ func (n *Names) Add(p *row.Partition) error {
 		}
 		x, r := &n.names[i], u.Row
 		if i == last {
-			// The source is not read beyond the last row, so that this row need not be copied.
+			// This is the last row that is needed. Stop reading the source here, so that the row stays valid and need not be copied.
 			n.cover(i, open)
 			x.row = n.join(&x.bufs, x.row, r)
 			return nil
@@ -232,7 +233,7 @@ func (n *Names) last() int {
 	return i
 }
 
-// stands orders a requested row and a row or marker of a source.
+// stands compares the requested row x with a row or marker of a source. The result is negative if x comes first.
 func (n *Names) stands(x *name, u *row.Unfiltered) int {
 	if u.Row != nil {
 		return row.CompareClustering(n.l.Table, x.clustering, u.Row.Clustering)

@@ -16,10 +16,12 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Only what was deleted or has expired before
 	// it can be purged.
 	GCBefore int64
-	// HoldBelow delays the purge of tombstones whose timestamp is below it. Such a tombstone is kept until GCBefore has passed its
-	// timestamp too. A replica that has missed a purged tombstone can then recognise the deleted row as old by its timestamp, even if a
-	// fast clock wrote the row. For a table that other nodes have too, HoldBelow is the result of the function Timeless. If it is 0, no
-	// purge is delayed.
+	// HoldBelow delays the purge of tombstones whose write timestamp is below it. Such a tombstone is purged only when its write
+	// timestamp, and not just its deletion time, is before GCBefore. This guarantees that the deleted data have old timestamps, even if a
+	// fast clock wrote them. A replica that has missed the tombstone can then recognise these data as old.
+	//
+	// For a table that is replicated to other nodes, HoldBelow is the result of the function Timeless. If HoldBelow is 0, no purge is
+	// delayed.
 	HoldBelow int64
 	// Lapse lets expired data be purged even if it expired after GCBefore.
 	Lapse Lapse
@@ -39,9 +41,9 @@ type Purger struct {
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
 }
 
-// Timeless returns the lowest timestamp that is not treated as a time in a table. A timestamp after the year 2255 was chosen by a client
-// and does not come from a clock. With a gc_grace_seconds of 0 it returns 0: no timestamp is treated as a time, so that tombstones can be
-// purged at once.
+// Timeless returns the bound from which a table's write timestamps are not interpreted as points in time. The bound lies in the year 2255,
+// because a later timestamp cannot come from a clock and must have been chosen by a client. If gc_grace_seconds is 0, Timeless returns 0,
+// so that no timestamp delays the purge of a tombstone.
 func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
@@ -75,11 +77,12 @@ func LapseOf(t *schema.Table, now int64, longest int32) Lapse {
 	return Lapse{Before: now - int64(o.GCGraceSeconds), TTL: max(o.DefaultTTL, longest, 1)}
 }
 
-// Purge returns a source without the data that p purges. It also drops deleted data, including counter cells, because
-// that would reappear if only its tombstone was purged. Expired cells become tombstones with the time of their write,
-// and are then checked again, so data whose TTL is at least gc_grace_seconds is purged as soon as it expires. Empty
-// rows and partitions are dropped. At each boundary of range deletions both sides are checked separately. Rows may come
-// in either direction. Close closes the source.
+// Purge returns a source without the tombstones and expired data that p allows to be purged. It also drops deleted data, including counter
+// cells, because such data would reappear if only their tombstone were purged. Empty rows and partitions are dropped too.
+//
+// An expired cell becomes a tombstone whose deletion time is the time of the cell's write, and that tombstone is checked again. So data
+// whose TTL is at least gc_grace_seconds is purged as soon as it expires. Where one range deletion ends and another begins, each of the
+// two is checked separately. Rows may come in either direction. Closing the result closes src.
 func Purge(src row.Source, p Purger) row.Source {
 	return PurgeIn(nil, src, p)
 }

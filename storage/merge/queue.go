@@ -2,9 +2,9 @@ package merge
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// queue holds the next row or marker of each source, sorted. Reads and compactions have few sources, so a sorted list
-// is as good as a tree: the next item of a source often stays first, or finds its place with few comparisons, which are
-// the expensive part.
+// queue holds the next row or marker of each source, in sorted order. It is a plain list and not a heap, because reads and compactions
+// have few sources. Comparisons are the expensive part, and the list needs few of them: the next item of a source often belongs at or near
+// the front.
 type queue struct {
 	order unfilteredOrder
 	list  []queued

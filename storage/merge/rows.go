@@ -10,10 +10,10 @@ import (
 // The context is checked after every askContext rows of a partition.
 const askContext = 512
 
-// Rows returns the partitions of a source to a reader, including tombstones and expired data, but without deleted data
-// and cells of dropped columns (row.Layout.Hides). A range deletion appears as a deletion of each row that it covers
-// and that still has data; a partition deletion does not. Empty rows are dropped, but not empty partitions. The context
-// is checked at each partition, and periodically between rows. Close closes the source.
+// Rows converts a source into the iterator that a reader uses. The result includes tombstones and expired data. It leaves out deleted data
+// and cells of dropped columns (row.Layout.Hides). A range deletion appears as a row deletion on each row that it covers and that still
+// has data. A partition deletion is not repeated in the rows. Empty rows are dropped, but empty partitions are not. The context is checked
+// at each partition, and periodically between rows. Closing the result closes src.
 func Rows(ctx context.Context, l *row.Layout, src row.Source) row.Iterator {
 	return RowsIn(ctx, nil, l, src)
 }
