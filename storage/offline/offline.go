@@ -43,7 +43,8 @@ type Folder struct {
 	changed  bool // the manifest was edited
 }
 
-// Open opens the manifest in an engine's folder. The caller keeps the node from starting until Close.
+// Open opens the manifest in the data folder of a stopped node, for work on the table t. The caller must keep the node from starting until
+// it has called Close.
 func Open(fsys vfs.FS, root string, mode format.Mode, host schema.UUID, t *schema.Table) (*Folder, error) {
 	if _, err := fsys.Stat(path.Join(root, manifest.Name)); err != nil {
 		return nil, err
