@@ -81,13 +81,15 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 		m.Source, src = src, m
 	}
 	now := r.Now
-	// Cap the time. A coordinator with a fast clock would see values as expired too early, and read repair would store them as tombstones.
+	// Limit the read's time to the time that this node trusts. If the coordinator's clock is fast, values would otherwise count as expired
+	// too early, and read repair would store them as tombstones.
 	if horizon := rd.opts.Horizon; horizon != nil {
 		now = min(now, horizon().Unix())
 	}
 	purger := rd.opts.PurgeLimit.Purger(r.Table, now)
 	if r.ForRepair && st.Dir == "" {
-		// Nodes that run in memory cannot clean up the ranges that they lose, so they need every tombstone when they regain a range.
+		// Purge nothing in a repair if this node runs in memory. Such a node cannot delete the data of a range that it loses. If it
+		// regains the range, it needs every tombstone to get rid of its stale rows.
 		purger.GCBefore = 0
 	}
 	a.source = asked{src, ctx}

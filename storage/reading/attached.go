@@ -48,7 +48,8 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 	case it != nil:
 	case r.Keys != nil:
 		it = rd.bounded(rd.ReadStore(ctx, r, st), r)
-	// Apply no tombstone limits here, as in a read by index. A query must not fail depending on whether an index was chosen.
+	// This scan stands in for a read by index, which has no tombstone limits. Apply none here either, so that a query does not fail just
+	// because no index was chosen.
 	default:
 		it = rd.ReadStore(ctx, r, st)
 	}
@@ -106,14 +107,14 @@ func (a *attachedRead) noteDamage(s attached.Sources) {
 	}
 }
 
-// tooManyIndexes fails a read by the guardrail sai_sstable_indexes_per_query.
+// tooManyIndexes is the error of a read that exceeds the guardrail sai_sstable_indexes_per_query.
 type tooManyIndexes struct{ error }
 
 // Reason returns the failure reason that is sent to clients and other nodes.
 func (tooManyIndexes) Reason() cql.FailureReason { return cql.ReasonTooManyIndexes }
 
-// guard checks the number of SSTables that a search of a range consults against the guardrail sai_sstable_indexes_per_query. Source:
-// org.apache.cassandra.index.sai.plan.QueryController.
+// guard applies the guardrail sai_sstable_indexes_per_query to a search that consults the given number of SSTables. A read of specific
+// partitions is exempt. Source: org.apache.cassandra.index.sai.plan.QueryController.
 func (a *attachedRead) guard(sstables int) error {
 	o, r := &a.reader.opts, a.read
 	warn, fail := o.Guardrails.Indexes(sstables)

@@ -24,9 +24,9 @@ func (rd *Reader) readIndex(ctx context.Context, r *request.Read, st *table.Stor
 	terms := append([]request.Filter{term}, r.Filter...)
 	var it row.Iterator
 	if !ok || len(r.Keys) > 1 || !x.Built() {
-		// With several partition keys, read each partition without the index. A term that cannot be in the index
-		// matches nothing. An index that is being rebuilt after a start was usable before, so until it is ready scan
-		// all rows.
+		// Read without the index in three cases. The read names several partition keys. Or the searched value cannot be in the index, and
+		// so matches nothing. Or the index is being rebuilt after a start: it was usable before, so queries must keep working until it is
+		// ready.
 		it = rd.ReadStore(ctx, r, st)
 	} else {
 		r.Notes.Used(r.Index.Name)
@@ -78,15 +78,16 @@ func (s *classicRead) ofPartition() bool { return s.index.OfPartition() }
 
 func (s *classicRead) close() { s.clean() }
 
-// found notes an entry as stale unless its row, which may be nil, has the value.
+// found is called with an index entry and the row to which it points, or nil if there is no such row. It records the entry as stale if the
+// row does not have the searched value.
 func (s *classicRead) found(e index.Entry, r *row.Row) {
 	if s.index.Definition.Column.Kind != schema.PartitionKey && !s.index.Holds(r, s.read.Term) {
 		s.stale = append(s.stale, e)
 	}
 }
 
-// clean removes the stale entries after checking each again while no write can intervene. A write that restores the
-// value adds the row before the entry, so that entry is not lost.
+// clean removes the stale index entries that the read has found. It checks each entry again first, while writers are blocked. A concurrent
+// write that restores the value cannot lose its entry, because a write stores the row before it adds the entry.
 func (s *classicRead) clean() {
 	if len(s.stale) == 0 {
 		return
@@ -106,7 +107,8 @@ func (s *classicRead) clean() {
 
 // cleanEntry removes a stale entry unless its row has the value again.
 func (s *classicRead) cleanEntry(v *table.State, e index.Entry, clustering [][]byte) {
-	// Data outside the active memtable cannot change, unless the state has been replaced by now.
+	// First read the row without blocking writers. Data outside the active memtable cannot change while the table state v is current, so
+	// only that memtable has to be checked again below.
 	var old *row.Row
 	if !v.OnlyMemory() {
 		r := request.Read{Table: s.read.Table, Keys: [][]byte{e.Key}, Now: s.read.Now, Slices: []row.Slice{}}

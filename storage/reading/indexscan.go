@@ -48,7 +48,8 @@ type indexScan struct {
 	keys   [1][]byte
 	slices []row.Slice
 	memory row.Scratch
-	// group holds the index entries whose rows the iterator s.part reads, as far as they have not yet been compared with those rows.
+	// group holds the index entries for the rows that the iterator s.part is reading. An entry is removed once it has been compared with
+	// its row.
 	group []index.Entry
 }
 
@@ -112,7 +113,8 @@ func (s *indexScan) NextPartition() bool {
 	return false
 }
 
-// openNext opens the next entries of the current partition for which there is any data.
+// openNext starts to read the rows for the next index entries of the current partition. It skips entries that lead to no data, and returns
+// false if the partition has no entries left.
 func (s *indexScan) openNext() bool {
 	for e := s.peek(); e != nil && bytes.Equal(e.Key, s.key); e = s.peek() {
 		if s.open() {
@@ -179,8 +181,9 @@ func (s *indexScan) NextRow() *row.Row {
 	return nil
 }
 
-// check reports the entries of s.group up to the row r to s.classic, or all of them if r is nil. An entry that sorts before r is reported
-// as having no row.
+// check matches the pending entries of a classic index with the row r that was just read, so that stale entries can be removed. The entry
+// for r is reported together with r. The entries before it are reported as having no row. If r is nil, all pending entries are reported as
+// having no row.
 func (s *indexScan) check(r *row.Row) {
 	for s.classic != nil && len(s.group) > 0 {
 		e := s.group[0]

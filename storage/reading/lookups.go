@@ -129,7 +129,8 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	} else if s.err != nil {
 		return nil
 	}
-	// merge.Names copies all rows but the last, so use it only where it may save reading an SSTable.
+	// merge.Names can skip older SSTables once the requested rows are complete. But it has to copy all rows except the last, so use it
+	// only where it may save reading an SSTable.
 	if !s.whole && len(v.SSTables) > 0 && (len(slices) < 2 || len(v.SSTables) > 1) && (len(slices) > 0 || slices == nil && len(v.Layout.Table.Clustering) == 0) {
 		if s.names.Reset(v.Layout, slices, s.read.Columns, s.read.Now) {
 			return s.lookupNames(&s.names, tok, key)
@@ -144,8 +145,9 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	}
 	for i := range v.SSTables {
 		t := &v.SSTables[i]
-		// All further SSTables are older still, so the partition deletion covers all their data. Counter tables are read on anyway: a scan
-		// adds the shards of a deleted counter to a later increment, and a read by key must give the same total.
+		// Stop at the first SSTable that is older than the partition deletion, because the remaining SSTables are older still. A counter
+		// table must be read to the end. A scan adds the shards of a deleted counter to a later increment, and a read by key must give the
+		// same total.
 		if t.MaxTimestamp() < deleted && !s.read.Table.Counter {
 			break
 		}

@@ -25,7 +25,8 @@ type measurement struct {
 	live, tombstones, allLive, allTombstones int64
 }
 
-// measures counts a read, and reports whether to measure it. It also returns the histogram for the read's duration, or nil.
+// measures counts a read in the table's metrics, and reports whether its duration, rows and tombstones should be measured too. It also
+// returns the histogram for the duration, or nil.
 func (rd *Reader) measures(st *table.Store, r *request.Read) (*latency.Histogram, bool) {
 	if r.Tally != nil { // one piece of a split scan, which Split counts once
 		return nil, r.Tally.Measured

@@ -81,7 +81,8 @@ func (s *sliced) NextRow() *row.Row {
 	return nil
 }
 
-// ranges returns the partitions of a read's range after the one where it continues. It may include rows outside of the
+// ranges returns the partitions in a read's token range. If the read continues an earlier page, the result begins after the partition in
+// which that page ended, or with that partition if a reversed read ended inside it. The result may include rows outside of the read's
 // slices.
 func (rd *Reader) ranges(r *request.Read, v *table.State) row.Source {
 	rg := r.Range

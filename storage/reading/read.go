@@ -50,15 +50,16 @@ func New(tables *table.Set, indexer *indexing.Indexer, samplers *sampler.Set, o 
 // ErrIndexNotBuilt is returned by a read that needs an index which does not yet contain all older data.
 var ErrIndexNotBuilt = errors.New("the index is not built yet")
 
-// Read returns the stored data that r asks for, including tombstones and expired data (row.LiveFilter drops them), but
-// without what a tombstone deletes and without cells of dropped columns. It may return columns that r did not ask for.
-// If r has a filter or reads by index, rows are matched by their live data at r.Now, and only live data is returned;
-// each partition then has a matching row, unless all terms are on its key and static row. If r continues in the middle
-// of a partition, that partition is returned only if a live row follows. r must not change until the iterator is
+// Read returns the stored data that r asks for. The result includes tombstones and expired data, which row.LiveFilter can drop. It leaves
+// out deleted data and cells of dropped columns, and may include columns that r did not ask for. r must not change until the iterator is
 // closed.
 //
-// Each page of a partition's rows is consistent as of one moment, and a scan uses a bounded amount of memory. The
-// context is checked between pages.
+// If r has a filter or reads by index, rows are matched by their live data at r.Now, and only live data is returned. Each returned
+// partition then has a matching row, unless the filter restricts only the partition key and static columns. If r continues in the middle
+// of a partition, that partition is returned only if a live row follows.
+//
+// Each page of a partition's rows is consistent as of one moment, and a scan uses a bounded amount of memory. The context is checked
+// between pages.
 func (rd *Reader) Read(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
 	times, measured := rd.measures(st, r)
 	var begun time.Time
@@ -85,7 +86,7 @@ func (rd *Reader) Read(ctx context.Context, r *request.Read, st *table.Store) (r
 	return it, nil
 }
 
-// ReadStore reads without filters and indexes.
+// ReadStore returns the stored data that r asks for, from the table's current state. It ignores the filters and the index of r.
 func (rd *Reader) ReadStore(ctx context.Context, r *request.Read, st *table.Store) row.Iterator {
 	if r.Within != nil {
 		return newWithin(r, func(one *request.Read) row.Iterator { return rd.ReadStore(ctx, one, st) })

@@ -179,8 +179,8 @@ func (b *boundedRows) NextRow() *row.Row {
 	if x == nil {
 		return nil
 	}
-	// A range deletion appears as the same deletion on each row in the range, and so do rows deleted by one write.
-	// Count it once.
+	// Count consecutive rows with the same deletion as one tombstone. A range deletion appears that way on each row in its range, and so
+	// does a single write that deletes several rows.
 	same := !x.Deletion.IsLive() && x.Deletion == b.last && len(x.Cells) == 0
 	if b.last = x.Deletion; !same {
 		if n := b.row(x); n > 0 && !b.dead(n, b.Iterator.Key(), x.Clustering) {

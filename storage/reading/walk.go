@@ -32,7 +32,7 @@ type walk struct {
 func (w *walk) open() {
 	v := w.store.Acquire()
 	r := &request.Read{Table: v.Layout.Table, Range: w.rest, Now: w.now, BypassCache: true}
-	// The read keeps the old key's buffer, so NextPartition must not reuse it.
+	// The new read still refers to the start key. Drop the buffer, so that NextPartition does not overwrite that key.
 	w.rest.Start.Key = nil
 	w.holding = holding{w.reader.ReadState(w.ctx, r, w.store, v), v}
 }
