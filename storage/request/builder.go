@@ -9,10 +9,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Builder encodes the change of one partition. Reset begins a change. Static or Row opens a row, which the following
-// calls describe, until the next Static, Row, DeletePartition or DeleteRange. Mutation ends the change. Cells can be
-// added in any order; duplicates are reconciled, and increments of one counter are added up. Arguments are copied. A
-// Builder can be reused and pooled. For one goroutine.
+// Builder encodes a mutation of one partition. Call Reset to begin the mutation, and Mutation to end it. In between, Static or Row opens a
+// row, and calls such as Cell add to that row. The row stays open until the next call of Static, Row, DeletePartition or DeleteRange.
+//
+// Cells can be added in any order. Duplicates are reconciled, and increments of one counter are added up. Arguments are copied. A Builder
+// can be reused and pooled, and is for one goroutine.
 type Builder struct {
 	table   *schema.Table
 	key     []byte
@@ -20,7 +21,7 @@ type Builder struct {
 	out     []byte // the encoded changes so far
 	scratch []byte // paths and values of the open row
 	open    changeKind
-	// start is the offset in b.out at which the open row's length is stored. body is the offset at which the row's body begins.
+	// start is the offset in b.out at which the open row's length is stored.
 	start   int
 	row     row.Row
 	counter bool
@@ -38,7 +39,8 @@ func (b *Builder) Reset(t *schema.Table, key []byte, tok token.Token) {
 
 func (b *Builder) clearRow() {
 	b.row.Liveness, b.row.Deletion = row.NoLiveness, row.Live
-	// A pooled builder must not keep the values alive that Lend gave it.
+	// Clear the cells, because they may refer to the caller's values (see Lend). A pooled builder would keep those values from being
+	// freed.
 	clear(b.row.Cells)
 	b.row.Cells, b.row.Complex = b.row.Cells[:0], b.row.Complex[:0]
 }

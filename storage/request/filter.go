@@ -99,7 +99,7 @@ func (f *Filter) sort() {
 	}
 }
 
-// opposite returns the filter that a negation negates.
+// opposite is called on a filter with a negated operator, such as NOT IN. It returns a copy with the positive operator, such as IN.
 func (f *Filter) opposite() *Filter {
 	g := *f
 	g.Op -= OpNotIN - OpIN

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Notes collects messages for the client of a read, from the replica on the coordinator's own node. It serves one read
-// after another. It is safe for concurrent use.
+// Notes collects the warnings that a read produces for its client. Only the replica on the coordinator's own node adds to it. One Notes is
+// reused for consecutive reads, and is safe for concurrent use.
 type Notes struct {
 	mu    sync.Mutex // guards the rest
 	turn  int        // number of the current read
@@ -14,7 +14,7 @@ type Notes struct {
 	cost  Cost
 }
 
-// Cost is what a replica has done for a read by indexes.
+// Cost describes the work that a replica has done for a read that uses secondary indexes.
 type Cost struct {
 	// Indexes names the indexes that the replica has searched. Candidates counts the rows or partitions that it has read for them.
 	Indexes    []string
@@ -36,8 +36,8 @@ func (n *Notes) Open() Notebook {
 	return Notebook{n, n.turn}
 }
 
-// Add adds a note for the client. It does nothing once Take has been called, because a replica that nobody waited for may finish late. If
-// a read is repeated, its note is added only once.
+// Add adds a warning for the client. It ignores a text that was already added, as happens when a read is repeated. It also does nothing
+// once Take has been called, because a replica's read may still be running after the coordinator has answered.
 func (b Notebook) Add(text string) {
 	b.write(func(n *Notes) {
 		if !slices.Contains(n.texts, text) {

@@ -24,7 +24,8 @@ import (
 //	index   if readIndex: its name and the term, with their lengths
 //	parts   if readParts: MaxBytes; the count of Within, then two bounds for each
 //
-// Earlier versions refuse readParts. With readNearest the last filter is Nearest. Versions that ignore the flag read it as "has a vector".
+// Earlier versions refuse a read with the flag readParts. The flag readNearest says that the last filter encodes Read.Nearest. A version
+// that does not know this flag treats that filter as the condition that the row has a vector.
 const (
 	readReversed = 1 << iota
 	readKeys

@@ -100,10 +100,11 @@ type Read struct {
 	// neither field.
 	ForRepair bool
 	Only      RepairState
-	// Since, if positive, lets an answer leave out the SSTables whose timestamps are all lower. The reader then drops the older
-	// data that remain (answer.Answer.Since). AppendRead does not encode it.
+	// Since, if positive, is a timestamp below which the reader needs no data. The replica may skip SSTables whose timestamps are all
+	// lower. The reader must drop the older data that remain (answer.Answer.Since). Since is not sent to other nodes by AppendRead.
 	Since int64
-	// AsIs lets a replica answer although it has lost rows. AppendRead does not encode it.
+	// AsIs lets a replica answer even for a token range in which it has lost rows, which it would otherwise refuse. AppendRead does not
+	// encode it.
 	AsIs bool
 	// Scratch, unless nil, provides reusable memory for the read's iterators. AppendRead does not encode it, and Clone does not copy it.
 	Scratch *row.Scratch
@@ -125,7 +126,7 @@ type Nearest struct {
 // RepairState selects data by whether a repair has marked them as present on all replicas.
 type RepairState uint8
 
-// The selections. Memtables count as unrepaired.
+// These values select all data, only unrepaired data, or only repaired data. Data in memtables count as unrepaired.
 const (
 	AllData RepairState = iota
 	Unrepaired
@@ -154,8 +155,8 @@ func (r *Read) WantsStatic() bool {
 
 func isMultiCell(c *schema.Column) bool { return c.Type.IsMultiCell() }
 
-// Position is a position in the result of a read: the rows of Key up to and including Clustering are finished. If
-// Clustering is nil, the whole partition is.
+// Position says how far a paged read has come. The rows of the partition Key have been returned up to and including the row Clustering. If
+// Clustering is nil, the whole partition has been returned.
 type Position struct {
 	Key        []byte
 	Clustering [][]byte

@@ -16,7 +16,7 @@ type Split struct {
 // Tally counts what the pieces of a split scan have read, so that the tombstone limits apply to the scan as a whole.
 type Tally struct {
 	Live, Tombstones int64
-	// Key is the last partition, if there are tombstones.
+	// Key is the key of the last partition that was read. It is needed only for the warning, so it is set only if there are tombstones.
 	Key []byte
 	// Measured says that the pieces also count rows and tombstones for the table's metrics, in MeasuredLive and MeasuredTombstones. The
 	// metrics count by other rules than the tombstone limits.

@@ -6,7 +6,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// ErrModeChanged is returned, without any effect, when a table has got or lost its transactional mode since a statement was planned.
+// ErrModeChanged is returned if a table's transactional_mode was switched on or off after the statement was planned. The statement has had
+// no effect.
 var ErrModeChanged = &cql.Error{Code: cql.CodeOverloaded, Message: "The table's transactional_mode has just changed. Send the statement again"}
 
 // Partition names a partition.
@@ -15,8 +16,8 @@ type Partition struct {
 	Key   []byte
 }
 
-// Transaction reads some partitions and then writes some, as if in one moment. The code that runs it keeps no reference to its memory
-// afterwards.
+// Transaction describes an atomic operation that reads some partitions and then writes some. The code that runs a Transaction keeps no
+// reference to it after returning, so the caller may reuse its memory.
 type Transaction struct {
 	// Reads have one key each, and use no index. Several reads may name the same partition.
 	Reads []*Read
