@@ -1,10 +1,11 @@
-// Package reserve sets some room aside in a node's data folder. Making room takes room: a start, DROP and TRUNCATE all
-// write before they remove anything. FS gives the reserve up, piece by piece, when such a write finds the disk full.
+// Package reserve keeps some disk space in reserve in a node's data folder, so that a node can recover from a full disk. Freeing space
+// itself needs space: a start, DROP and TRUNCATE all write before they remove anything. When such a write finds the disk full, FS releases
+// a piece of the reserve for it.
 //
-// The room belongs to an empty file (vfs.File.Reserve), so a copy of the folder is no larger. A file system that cannot
-// allocate ahead has no reserve.
+// The space is preallocated to an empty file (vfs.File.Reserve), so it adds nothing to a copy of the folder. On a file system that cannot
+// preallocate, there is no reserve.
 //
-// Floor: above storage/vfs.
+// Of the other storage packages, this package may import only storage/vfs.
 package reserve
 
 import (
@@ -28,7 +29,7 @@ const (
 	// slack is the number of bytes that the reserve frees in addition to the size of a write. A file system allocates whole blocks, and
 	// needs some blocks for its own metadata.
 	slack = 32 << 10
-	// refillEvery is how often an incomplete reserve takes the room that has become free.
+	// refillEvery is the interval at which a reserve that was partly used tries to grow back to its full size.
 	refillEvery = 2 * time.Second
 )
 
@@ -145,7 +146,8 @@ func (r *FS) shareLocked(name string) Share {
 	return share
 }
 
-// give frees room for a write of some bytes to a file, and reports whether it did.
+// give releases enough of the reserve for a write of the given number of bytes to the named file. It returns false if it could not release
+// any space for that file.
 func (r *FS) give(name string, bytes int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -161,8 +163,8 @@ func (r *FS) give(name string, bytes int) bool {
 	if f.Truncate(0) != nil {
 		return false
 	}
-	// The reserve file may have held less space than assumed, or another writer has just taken some. Reserve the remaining space at once,
-	// because other writers would use it all.
+	// Allocate the part of the reserve that is to be kept again at once, before other writers use it up. That can fail if the reserve was
+	// smaller than assumed, or if another writer was faster. In that case, try again with less.
 	for keep > 0 && f.Reserve(keep) != nil {
 		_ = f.Truncate(0)               // at worst the write fails again
 		free, _, _ := r.FS.Space(r.dir) // 0 after an error
@@ -196,8 +198,8 @@ func (r *FS) Create(name string) (vfs.File, error) {
 	return &file{f, r, name}, nil
 }
 
-// Open implements vfs.FS. Only files at the top of the folder may use the reserve after Open, because the journals there are the only
-// files that grow after they were opened again.
+// Open implements vfs.FS. A file that is opened this way may use the reserve only if it lies directly in the data folder. The journals are
+// there, and no other files grow after they are reopened.
 func (r *FS) Open(name string) (vfs.File, error) {
 	f, err := r.FS.Open(name)
 	if err != nil || path.Dir(name) != r.dir {
