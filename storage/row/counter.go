@@ -7,11 +7,14 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A counter context is the value of a counter cell. It has an int16 number of header entries; an int16 for each global
-// shard (index + MinInt16) or local shard (index); and the shards, sorted by id, with 32 bytes each: 16 bytes id, int64
-// clock, int64 count. All integers are big-endian. Shards without a header entry are remote. A negative number of
-// entries occurs in data from nodes before 2.1: the local shards belong to the sending node, so they are remote here.
-// We only write global shards, and read the others to import old SSTables. Source:
+// A counter context is the value of a counter cell. It consists of a header and a list of shards, and all its integers are big-endian.
+// Each shard has 32 bytes: a 16-byte id, an int64 clock and an int64 count. The shards are sorted by id.
+//
+// The header is an int16 count, followed by that many int16 entries. An entry marks a shard as local if it is the shard's index, and as
+// global if it is the index plus MinInt16. Shards without an entry are remote. Data from nodes before Cassandra 2.1 can have a negative
+// count. It means that the local shards belong to the sending node, and so are remote here.
+//
+// Helenus writes only global shards. It reads the other kinds to import old SSTables. Source:
 // org.apache.cassandra.db.context.CounterContext.
 const (
 	shardSize  = 32
@@ -108,9 +111,9 @@ func AppendCounter(dst []byte, host schema.UUID, clock, count int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(count))
 }
 
-// ReconcileCounter merges two cells of one counter. A tombstone always wins, whatever the timestamps; of two, the later
-// one. Otherwise the shards are merged, and the greater timestamp is kept. If one value already has all shards it is
-// returned without a copy. Source: org.apache.cassandra.db.rows.Cells.resolveCounter.
+// ReconcileCounter merges two cells of one counter. A tombstone wins over a value, whatever the timestamps. Of two tombstones, the later
+// one wins. Two values have their shards merged, and keep the greater timestamp. If one value already has all shards, it is returned
+// without a copy. Source: org.apache.cassandra.db.rows.Cells.resolveCounter.
 func ReconcileCounter(a, b *Cell) Cell {
 	if at, bt := a.IsTombstone(), b.IsTombstone(); at && bt {
 		return *Reconcile(a, b)

@@ -2,15 +2,15 @@ package row
 
 import "github.com/helenusdb/helenus/cql/ram"
 
-// Meter charges the rows that the sources of one read hold to the read's memory account. Each source holds one row at a time, so it is
-// charged for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil Meter charges nothing. A
-// Meter is for one goroutine.
+// Meter charges a read's memory account for the rows that the read has decoded. Each source, such as an SSTable, holds one row at a time,
+// so it is charged only for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil Meter
+// charges nothing. A Meter is for one goroutine.
 type Meter struct {
 	Tab ram.Tab
 	// Copies is how often the cells of a row are copied after their source has decoded them.
 	Copies int
-	// Memtables is the number of bytes charged for the read's memtables. They share one amount, because a memtable's source lasts for only
-	// one key.
+	// Memtables is the number of bytes charged for all memtables of the read together. The amount is kept here and not in their sources,
+	// because a lookup creates a new memtable source for each key.
 	Memtables int
 }
 

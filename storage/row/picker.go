@@ -24,7 +24,8 @@ type Picker struct {
 	layout *Layout
 	// spans is sorted by column, and then by Span.From.
 	spans []Span
-	// witnesses names one cell of each source that has skipped cells. Widen reads these cells to find out whether the row exists.
+	// witnesses holds one sample cell from each source that has skipped cells. After Widen, a second read fetches these cells to find out
+	// whether the row exists.
 	witnesses []Span
 	statics   bool // the static row is needed
 	tab       ram.Tab
@@ -62,7 +63,8 @@ func (p *Picker) Of(id schema.ColumnID) []Span {
 	return p.spans[first:end]
 }
 
-// Place returns 0 for a cell inside a span, less for one before it, and more for one after it.
+// Place compares the cell c with the span s. The result is 0 if the cell is inside the span, negative if it comes before, and positive if
+// it comes after.
 func (p *Picker) Place(s *Span, c *Cell) int {
 	if c.Column != s.Column {
 		return cmp.Compare(c.Column, s.Column)
@@ -112,7 +114,8 @@ func (p *Picker) wants(c *Cell) bool {
 	return slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, c) == 0 })
 }
 
-// Decides reports whether the merged row, which may be nil, is enough to tell whether the stored row is live at now.
+// Decides reports whether the cells that were read are enough to know if the row is live at the time now. That is so if no source has
+// skipped a cell, or if the merged row r has a live marker or a live cell inside the spans. r may be nil.
 func (p *Picker) Decides(r *Row, now int64) bool {
 	return len(p.witnesses) == 0 ||
 		r != nil && (r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.IsLive(now) && p.wants(&c) }))

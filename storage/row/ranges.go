@@ -115,8 +115,9 @@ func RangesOf(t *schema.Table, markers []Marker) *Ranges {
 	return &Ranges{table: t, root: balanced(nodes, math.MaxUint32)}
 }
 
-// Add returns rs with an additional tombstone. Where tombstones overlap, the newest one counts. It keeps rt's values.
-// An empty slice changes nothing. Tombstones that it does not touch add only a logarithm to its cost.
+// Add returns a copy of rs with the additional tombstone rt, and retains rt's values. Where tombstones overlap, the newest one counts. A
+// tombstone with an empty slice changes nothing. The cost is logarithmic in the number of tombstones, plus the work for those that rt
+// overlaps.
 func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	if rt.IsEmpty(t) {
 		return rs

@@ -1,7 +1,7 @@
 package row
 
-// rangeNode is a treap of disjoint ranges; nil is the empty one. It is immutable, so a change copies one path and
-// readers keep their version without a lock.
+// rangeNode is a node of a treap (a randomly balanced search tree) of disjoint range deletions. The empty tree is nil. Nodes are
+// immutable, and a change copies the nodes on one path. So readers can keep using an old version of the tree without a lock.
 type rangeNode struct {
 	*rangeDeletion // shared, so that a copy of the node is small
 	left, right    *rangeNode
@@ -17,7 +17,7 @@ func scatter(n uint32) uint32 {
 	return n ^ n>>16
 }
 
-// balanced links sorted nodes to a tree.
+// balanced links a sorted list of nodes into a balanced tree, and returns its root.
 func balanced(list []rangeNode, priority uint32) *rangeNode {
 	if len(list) == 0 {
 		return nil
@@ -28,7 +28,7 @@ func balanced(list []rangeNode, priority uint32) *rangeNode {
 	return n
 }
 
-// with returns n with other subtrees.
+// with returns a copy of n that has the given subtrees, or n itself if it has them already.
 func (n *rangeNode) with(left, right *rangeNode) *rangeNode {
 	if left == n.left && right == n.right {
 		return n

@@ -137,8 +137,8 @@ func (r *Reader) CompareEncoded(t *schema.Table, values [][]byte) int {
 	return result
 }
 
-// HasAll reports whether the row body at the front of r has a marker and a cell in each of the columns. It does not
-// advance r. Only call it for rows with a Plain layout without deletions and expiring data.
+// HasAll reports whether the row body at the front of r has a row marker and a cell in each of the given columns. It does not advance r.
+// Call it only if Layout.Plain is set for the table, and the row has neither deletions nor expiring data.
 func (r Reader) HasAll(columns ColumnSet) bool {
 	if r.Byte() != bodyMarker || columns.Has(63) {
 		return false

@@ -2,13 +2,13 @@ package row
 
 import "bytes"
 
-// Reconcile returns the winner of two cells with the same column and path; neither is a counter. The greater timestamp
-// wins. On a tie, a cell that expires or is deleted wins over one that is neither, even before it expires; then a
-// tombstone wins over an expiring cell; then the later local time; then the smaller TTL; then the greater value by
-// unsigned bytes. The function is commutative and associative, so that replicas converge. It neither copies nor keeps
-// its arguments.
+// Reconcile returns the winner of two cells with the same column and path. Neither cell may be a counter. The greater timestamp wins.
 //
-// Source: org.apache.cassandra.db.rows.Cells.resolveRegular, 5.0.6.
+// On a tie, a tombstone wins over any other cell, and a cell with a TTL wins over a cell without one, even before it expires. If the cells
+// are still tied, the later deletion or expiry time decides, then the smaller TTL, and then the greater value, compared as unsigned bytes.
+//
+// The function is commutative and associative, so that replicas converge. It neither copies nor keeps its arguments. Source:
+// org.apache.cassandra.db.rows.Cells.resolveRegular, 5.0.6.
 func Reconcile(a, b *Cell) *Cell {
 	if a.Timestamp != b.Timestamp {
 		if a.Timestamp > b.Timestamp {
@@ -50,9 +50,9 @@ func Reconcile(a, b *Cell) *Cell {
 // ExpiredTTL is the TTL of a row marker that is expired from the start. Materialized views use it to remove rows.
 const ExpiredTTL = 1<<31 - 1
 
-// Supersedes reports whether row marker l wins over m: the greater timestamp; on a tie one with ExpiredTTL, then one
-// that expires, then the later expiry, then the smaller TTL. Source: org.apache.cassandra.db.LivenessInfo.supersedes,
-// 5.0.6.
+// Supersedes reports whether the row marker l wins over m. The greater timestamp wins. On a tie, a marker with ExpiredTTL wins over any
+// other, and a marker with a TTL wins over one without. Between two markers with a TTL, the later expiry decides, and then the smaller
+// TTL. Source: org.apache.cassandra.db.LivenessInfo.supersedes, 5.0.6.
 func (l Liveness) Supersedes(m Liveness) bool {
 	if l.Timestamp != m.Timestamp {
 		return l.Timestamp > m.Timestamp

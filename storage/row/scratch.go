@@ -2,8 +2,8 @@ package row
 
 import "slices"
 
-// Scratch holds the iterators of one read after another, so that a small read allocates nothing. It keeps one value of
-// each type. The zero value is ready, and nil keeps nothing. For one goroutine.
+// Scratch is reusable memory for the iterators of a read, so that a small read allocates nothing. It serves one read at a time, and keeps
+// one value of each type. The zero value is ready for use, and a nil Scratch keeps nothing. It is for one goroutine.
 type Scratch struct {
 	slots []interface{ reset() }
 	// cells is the buffer that Widen lends to a row. It is in use unless it is empty.
@@ -60,7 +60,7 @@ func (s *Scratch) Widen(r *Row, n int) {
 	}
 }
 
-// Room has space for the values of a small row.
+// Room holds small arrays for a row's clustering and cells, so that decoding a small row needs no allocation.
 type Room struct {
 	clustering [2][]byte
 	cells      [4]Cell

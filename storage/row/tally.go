@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Tally sums up live data. Equal data have equal tallies, whatever the order of the partitions, the ids of the columns
-// and the format of the files. Tombstones do not count.
+// Tally holds counts and a checksum of live data, by which two copies of a table can be compared. Equal data have equal tallies, whatever
+// the order of the partitions, the ids of the columns and the format of the files. Tombstones do not count.
 type Tally struct {
 	Partitions, Rows int64
 	// Sum is a checksum of keys, values, timestamps and expiry times. For a counter, it covers only the total and not the shards.
