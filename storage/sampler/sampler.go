@@ -134,7 +134,8 @@ func (t *top) add(k Kind, table *schema.Table, key []byte, value int64, capacity
 	}
 }
 
-// lowest returns the place of a new, empty sample, or of the lowest one if there is no room.
+// lowest returns the index at which to store a new sample. While there is room, it appends an empty sample. Otherwise it returns the index
+// of the sample with the lowest value.
 func (t *top) lowest(capacity int) (at int) {
 	if t.places == nil {
 		t.places = map[partition]int{}
