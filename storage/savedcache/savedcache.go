@@ -46,11 +46,14 @@ type Saver struct {
 	Rows   *table.RowCache // nil for none
 }
 
-// A saved cache is a file of blocks, each with the keys of one table: uint32 length | uint32 crc32c of the body | body.
-// Integers are little-endian. The body begins with the table's id, 16 bytes; in keys.cache the name of an SSTable with
-// its length follows. Then come the keys. In keys.cache each is the two halves of its hash, 8 bytes each, and the three
-// numbers of a cache.Entry as varints; in rows.cache it is the partition key with its length. Unreadable blocks are
-// skipped, which only makes the first reads slower.
+// A saved cache is a file of blocks, each with keys of one table. A block is: uint32 length | uint32 crc32c of the body | body. Integers
+// are little-endian. The body begins with the table's id, in 16 bytes.
+//
+// In rows.cache, the partition keys follow, each after its length. In keys.cache, the name of an SSTable follows, after its length, and
+// then the cached keys of that SSTable. Each key is stored as the two halves of its hash, 8 bytes each, and the three numbers of a
+// cache.Entry as varints.
+//
+// Loading stops at the first unreadable block, which only makes the first reads slower.
 const (
 	savedKeys  = "keys.cache"
 	savedRows  = "rows.cache"
@@ -68,7 +71,8 @@ type savedWriter struct {
 	err    error
 }
 
-// add appends an item to the block with a number. head writes the start of a new block.
+// add appends an item to the open block with the given number, by calling the function item. If that block is still empty, it first calls
+// the function head to write the block's beginning.
 func (w *savedWriter) add(number uint64, head func(b []byte) []byte, item func(b []byte) []byte) {
 	b := w.blocks[number]
 	if len(b) == 0 {
@@ -221,7 +225,8 @@ func (c *Saver) Run() {
 	}
 }
 
-// loadSaved calls take with the table id and the rest of each block in a saved cache, until it returns false.
+// loadSaved reads a saved cache block by block. For each block, it calls take with the table's id and a reader over the rest of the block.
+// It stops when take returns false.
 func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool) error {
 	f, err := c.Root.FS.Open(path.Join(c.savedDir(), name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -257,9 +262,9 @@ func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool)
 	return nil
 }
 
-// keyLoader loads the saved key cache, keys.cache. The file has a block for each of thousands of SSTables, so the loader keeps a map by
-// name of the SSTables of each table that it has met. It holds no references to these SSTables, because the keys of a closed SSTable are
-// never looked up.
+// keyLoader loads the saved key cache from the file keys.cache. That file may have blocks for thousands of SSTables, so the loader keeps a
+// map from name to SSTable for each table that it has seen. It takes no reference on these SSTables. If one is closed meanwhile, its
+// loaded keys are just never looked up.
 type keyLoader struct {
 	tables  *table.Set
 	readers map[schema.UUID]map[string]*sstable.Reader
