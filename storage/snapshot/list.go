@@ -197,7 +197,8 @@ func (sn *Keeper) measure(s *Snapshot, live string) error {
 	}
 	var m Manifest
 	if b, err = vfs.Unseal(b); err != nil || json.Unmarshal(b, &m) != nil {
-		// The SSTables may be the last copy of their rows, so the snapshot stays until somebody clears it.
+		// The manifest is damaged, so the snapshot's expiry time is unknown. Keep the snapshot until somebody clears it, because its
+		// SSTables may be the last copy of their rows.
 		name := path.Join(s.dir, snapshotManifest)
 		if _, told := sn.unreadable.LoadOrStore(name, true); !told {
 			sn.Root.Background.Log.Warn("The manifest of a snapshot is damaged, so the snapshot does not expire", slog.String("file", name))

@@ -123,8 +123,8 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 		}
 		v := st.Acquire()
 		def, files := v.Layout.Table, v.Hold()
-		// Skip a table that was dropped meanwhile. v may be the empty state that the drop has left, and the snapshot would show an empty
-		// table.
+		// Skip a table that was dropped meanwhile. Its state v may already have been emptied by the drop, and the snapshot would then
+		// wrongly show an empty table.
 		if v.Release(); sn.Tables.GetOrIndex(id) == st {
 			made = append(made, path.Join(folder.Dir(sn.Root.Dir, def), folder.SnapshotsDir, tag))
 			err = sn.takeFiles(ctx, tag, o, def, files)
@@ -183,7 +183,7 @@ func (sn *Keeper) takeFiles(ctx context.Context, tag string, o Options, t *schem
 	return vfs.SyncDirs(fsys, dir, path.Join(parent, folder.SnapshotsDir), parent, path.Dir(parent), sn.Root.Dir)
 }
 
-// makeSnapshot fills a folder, which the caller syncs.
+// makeSnapshot creates the folder dir and writes a table's snapshot into it. The caller must sync the folder.
 func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *schema.Table, files []*table.File) error {
 	fsys := sn.Root.FS
 	if err := fsys.MkdirAll(dir); err != nil {
