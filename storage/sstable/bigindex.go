@@ -227,7 +227,7 @@ type indexBlock struct {
 	open          row.Deletion // range deletion that is open at the end of the block
 }
 
-// open reads the head of the block index. From then on w belongs to p.
+// open reads the head of a partition's block index. p keeps using the window w afterwards, so the caller must not use w for anything else.
 func (p *promoted) open(x *bigIndex, v *Projection, w *window, e *cache.Entry) error {
 	*p = promoted{x: x, v: v, w: w, last: -1, block: p.block}
 	w.open(x.pages, 1)
@@ -243,7 +243,7 @@ func (p *promoted) open(x *bigIndex, v *Projection, w *window, e *cache.Entry) e
 	}
 	end := e.Index + e.Size
 	p.offsets = end - 4*int64(p.n)
-	// A block takes at least five bytes, and its offset four.
+	// Reject a count of blocks that cannot fit. Each block takes at least nine bytes: five for its entry and four for its offset.
 	if p.n <= 0 || int64(p.n)*9 > end-p.blocks || p.head <= 0 || p.head > x.r.data.length-e.Position {
 		return corrupt(x.name, e.Index, "%d blocks in %d bytes", p.n, e.Size)
 	}
@@ -328,7 +328,7 @@ func (p *promoted) at(i int) (block, error) {
 
 func (p *promoted) floor(cut row.Cut) (block, error) {
 	i, j := 0, p.n
-	// The slices of a read ascend, and often lie close together.
+	// Continue from the result of the last search if possible, because the slices of a read ascend, and often lie close together.
 	onward := p.found.end > 0 && p.v.compare(p.sought.Values, side(p.sought), cut.Values, side(cut)) <= 0
 	if onward {
 		i = p.found.number + 1

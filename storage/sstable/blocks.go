@@ -18,7 +18,8 @@ type block struct {
 	// open is the range deletion that is open at the start of the block.
 	open        row.Deletion
 	first, last bool
-	// number is the block's index in Index.db; leaf is its path in the trie of Rows.db.
+	// These fields identify the block in its index. In the big format, number is its position among the partition's blocks in Index.db. In
+	// the bti format, leaf is the path to its leaf in the trie of Rows.db.
 	number int
 	leaf   []byte
 }

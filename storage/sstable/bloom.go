@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// filterBuckets is the greatest number of bits per key in Cassandra's table of filters. Each filter gets excessBits
-// more than needed. Source: org.apache.cassandra.utils.BloomCalculations, FilterFactory.
+// filterBuckets is the greatest number of bits per key that Cassandra uses for a Bloom filter. excessBits is the number of spare bits that
+// it adds to each filter. Source: org.apache.cassandra.utils.BloomCalculations, FilterFactory.
 const (
 	filterBuckets = 20
 	excessBits    = 20
@@ -40,7 +40,7 @@ func bestHashes(buckets int) int {
 // one.
 func filterShape(chance float64) (buckets, hashes int) {
 	if chance >= filterRate(2, 1) {
-		// Cassandra swaps the two numbers here.
+		// This should be two bits and one hash, but Cassandra swaps the two numbers here. Do the same, so that the files are identical.
 		return 1, 2
 	}
 	for buckets = 2; buckets < filterBuckets; buckets++ {
@@ -81,7 +81,7 @@ func (b *filterBuilder) size(n int64) {
 	b.filter.setBits(make([]byte, words*8))
 }
 
-// filterBatch keys are added together, so that their cache misses overlap.
+// filterBatch is the number of keys that are added to a Bloom filter together, so that their cache misses overlap.
 const filterBatch = 1024
 
 // add adds a key by its hash.

@@ -18,8 +18,9 @@ import (
 // over too many SSTables do not cause thrashing.
 type Budget struct {
 	opts BudgetOptions
-	// clock is a logical clock that orders the uses and the misses of evictable metadata, such as Bloom filters. It advances only while
-	// the budget is too small for all metadata. At other times, reads therefore write to no shared memory.
+	// clock is a logical clock that records when evictable metadata, such as a Bloom filter, was last used or missed. It advances only
+	// while the budget is too small for all metadata. While everything fits, it stands still, so reads need not write to any shared
+	// memory.
 	clock atomic.Uint64
 	_     [64]byte
 
@@ -54,9 +55,9 @@ const (
 	// Evictable metadata, such as Bloom filters, may always use 1/leastRoom of the limit, even if the fixed memory of the SSTables takes
 	// more than the rest.
 	leastRoom = 8
-	// A piece of metadata (a part) that is not in memory may evict others after reads have missed it leastMisses times, plus once for each
-	// missBytes of its size. A disk delivers several times missBytes in the time of one small read, so loading the part then costs less
-	// than the misses did.
+	// When the budget is full, a piece of metadata is loaded only after reads have missed it often enough. The threshold is leastMisses,
+	// plus one miss for each missBytes of its size. Loading it then costs less than the misses did, because a disk delivers several times
+	// missBytes in the time of one small read.
 	leastMisses = 16
 	missBytes   = 16 << 10
 	// A search for metadata to evict examines leastSearch candidates, plus one for each searchBytes of memory that it must free.

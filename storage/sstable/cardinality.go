@@ -62,7 +62,8 @@ func (h *hyperLogLog) unite(encoded []byte) bool {
 	return true
 }
 
-// Up to an estimate of linearUpTo, counting empty registers is more accurate.
+// linearUpTo is the number of keys up to which the estimate is derived from the number of empty registers (linear counting). For few keys,
+// that is more accurate than the HyperLogLog formula.
 const linearUpTo = 6500
 
 // estimate returns the number of distinct keys according to the registers.

@@ -9,7 +9,8 @@ type Census struct {
 	// Offset and Size are in the uncompressed data.
 	Offset, Size int64
 	Rows, Cells  int64
-	// Tombstones are the deleted rows, range markers, deleted collections, deleted cells, expired rows and expired cells.
+	// Tombstones holds six counts, in this order: deleted rows, range markers, deleted collections, deleted cells, expired rows and
+	// expired cells.
 	Tombstones [6]int64
 }
 

@@ -17,10 +17,10 @@ import (
 
 // Checksums.db has the checksums that Cassandra's format lacks. Numbers are big-endian:
 //
-//	uint32  CRC-32C of Statistics.db, which tells the SSTable that the file was made for
+//	uint32  CRC-32C of Statistics.db, which identifies the SSTable that this file belongs to
 //	uint64  length of the uncompressed data
 //	        for each of summedComponents: its size as uint64, 0 if it is missing, and the CRC-32C of each indexPage of it
-//	uint32  CRC-32C of all before
+//	uint32  CRC-32C of all preceding bytes
 var summedComponents = [...]string{CompIndex, CompPartitions, CompRows, CompSummary, CompFilter, CompCompression, CompCRC}
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -57,7 +57,7 @@ func (s *checksums) of(component string) pageSums {
 	return pageSums{}
 }
 
-// checksumsOf returns checksums for one component with the content b. They stay in memory until the SSTable is closed.
+// checksumsOf computes the page checksums of one component from its content b. They stay in memory until the SSTable is closed.
 func (r *Reader) checksumsOf(component string, b []byte) *checksums {
 	s := &checksums{}
 	s.sizes[slices.Index(summedComponents[:], component)] = int64(len(b))
@@ -70,7 +70,7 @@ func (r *Reader) checksumsOf(component string, b []byte) *checksums {
 	return s
 }
 
-// selfChecked returns the last four bytes of a Checksums.db if they are the checksum of the rest.
+// selfChecked verifies the content b of a Checksums.db against the checksum in its last four bytes, and returns that checksum.
 func selfChecked(b []byte, name string) (uint32, error) {
 	end := len(b) - 4
 	if end < 0 || crc32.Checksum(b[:end], castagnoli) != binary.BigEndian.Uint32(b[end:]) {
@@ -133,7 +133,7 @@ func (s *checksums) parse() ([]byte, error) {
 	return *b, nil
 }
 
-// reread reads the whole file again, and checks that it is what Open has seen.
+// reread reads all of Checksums.db again, and checks that it is still the file that was there when the SSTable was opened.
 func (s *checksums) reread(n *numbers) (*[]byte, error) {
 	b, err := n.readAll()
 	if err != nil {
@@ -241,7 +241,7 @@ func AddChecksums(fsys vfs.FS, dir string, d Descriptor) error {
 	return vfs.WriteFile(fsys, name, b)
 }
 
-// checkedFS opens the components of one SSTable so that each read is compared with their checksums.
+// checkedFS is a file system for the components of one SSTable. It verifies each read against the checksums in Checksums.db.
 type checkedFS struct {
 	vfs.FS
 	*checksums
@@ -333,8 +333,8 @@ func (r *Reader) openChecked() error {
 	return err
 }
 
-// openUncompressed checks CRC.db, and does nothing more if it is intact. Otherwise it opens Data.db and computes the checksums of its
-// chunks again.
+// openUncompressed checks the CRC.db of an uncompressed SSTable. If that file is intact, it does nothing more. If it is damaged or
+// missing, openUncompressed opens Data.db and recomputes the checksums of the chunks.
 func (r *Reader) openUncompressed() error {
 	name := r.desc.File(CompCRC)
 	damage := readPieces(r.fs, r.dir, name, func([]byte) {})

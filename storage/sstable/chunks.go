@@ -104,7 +104,7 @@ func (df *dataFile) readCRC(f vfs.File, name string) error {
 	}
 	df.chunk = chunk
 	n := (size - 4) / 4
-	// Compactions write an additional empty chunk at the end.
+	// Allow one checksum more than there are chunks, because Cassandra's compactions write an additional empty chunk at the end.
 	if want := ceilDiv(df.length, chunk); (size-4)%4 != 0 || n != want && n != want+1 {
 		return corrupt(name, size, "%d bytes do not fit %d bytes of data in chunks of %d", size, df.length, chunk)
 	}

@@ -13,7 +13,7 @@ import (
 // org.apache.cassandra.db.ClusteringPrefix.Kind.
 type BoundKind uint8
 
-// The kinds. KindStatic does not occur in files.
+// These are the kinds of clustering prefixes, in Cassandra's order. KindStatic does not occur in files.
 const (
 	KindExclEnd BoundKind = iota
 	KindInclStart
@@ -151,8 +151,8 @@ func deletionOf(ts, local int64) row.Deletion {
 // clusteringOrder compares clusterings and bounds of a table.
 type clusteringOrder struct {
 	table *schema.Table
-	// ring holds a partitioner for each clustering value that is ordered by its token, as in index tables; nil if there
-	// is none.
+	// ring[i] is the partitioner for the i-th clustering column, if that column is ordered by the token of its value. That is the case for
+	// the base table's key in an index table. The slice is nil if no column is ordered by token.
 	ring []token.Partitioner
 }
 

@@ -46,8 +46,9 @@ func appendToken(dst []byte, p token.Partitioner, t token.Token) []byte {
 	return appendEscaped(dst, p.Append(nil, t))
 }
 
-// appendLocalKey appends a key that is ordered by its value, not its token. A composite key begins with an empty
-// component, which Cassandra reserves for a static marker. The byte at the end of each component is a component too.
+// appendLocalKey appends the byte-comparable form of a key that is ordered by its value and not by its token. As in Cassandra, a composite
+// key begins with an empty component, which is reserved for a static marker. The end-of-component byte after each value is encoded as a
+// component of its own.
 func appendLocalKey(dst []byte, local []*types.Type, key []byte) []byte {
 	if len(local) == 1 {
 		return appendValue(dst, local[0], key)
@@ -154,9 +155,9 @@ func appendFloat(dst, v []byte) []byte {
 	return dst
 }
 
-// appendEscaped appends a byte string so that it sorts before longer strings that start with it. In a run of zeros, the
-// first stays and each further one becomes FE. After the run follows FF if there are more bytes, otherwise one more FE.
-// A string that does not end in zeros gets a zero at its end.
+// appendEscaped appends the byte-comparable form of a byte string, in which a string sorts before all longer strings that start with it.
+// Zero bytes are escaped. In a run of zeros, the first zero stays and each further one becomes 0xFE. The run is followed by 0xFF if more
+// bytes follow, and otherwise by another 0xFE. A string that does not end in a zero is terminated with one.
 func appendEscaped(dst, v []byte) []byte {
 	zeros := false
 	for _, b := range v {
@@ -177,8 +178,8 @@ func appendEscaped(dst, v []byte) []byte {
 	return append(dst, 0)
 }
 
-// appendLong appends a number in 1 to 9 bytes: the sign, a one for each byte that follows, a zero, and the remaining
-// bits. All bits are inverted if it is negative.
+// appendLong appends the byte-comparable form of a number, in 1 to 9 bytes. The first bit is the sign. It is followed by a 1 bit for each
+// additional byte, a 0 bit, and the bits of the value. For a negative number, all bits are inverted.
 func appendLong(dst []byte, v int64) []byte {
 	mask := uint64(v >> 63)
 	u := uint64(v) ^ mask
@@ -289,8 +290,8 @@ func appendDecimal(dst, v []byte) []byte {
 	return append(dst, 0)
 }
 
-// complementDigits converts the base-100 digits of a fraction, each offset by 0x80, into the digits of its negative. In the result the
-// first digit is negative, and the following digits are added to it.
+// complementDigits negates, in place, a fraction that is given as base-100 digits, each offset by 0x80. In the result, only the first
+// digit is negative. For example, the digits 12, 34 become -13, 66.
 func complementDigits(digits []byte) {
 	borrow := byte(0)
 	for i := len(digits) - 1; i > 0; i-- {

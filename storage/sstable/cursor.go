@@ -22,8 +22,8 @@ type cursor struct {
 	err  error
 	// need is set together with err if b is too short. It is the length that b would have to have, as far as that is known.
 	need int
-	// quiet makes err the constant errShort if b is too short, which avoids an allocation. The caller then provides
-	// more bytes, or calls tooShort for the real error.
+	// quiet makes the cursor report missing bytes with the constant error errShort, which avoids an allocation. The caller must then
+	// either provide more bytes, or call tooShort for the detailed error.
 	quiet bool
 }
 
@@ -197,8 +197,8 @@ func (c *cursor) vbytes() []byte {
 	return c.take(int(n))
 }
 
-// utf reads a string written by Java's writeUTF. It treats it as UTF-8, because these files only use characters that
-// both encode alike.
+// utf reads a string that Java's writeUTF has written. Java's encoding differs from UTF-8 only for characters that SSTables do not use, so
+// the bytes are treated as UTF-8.
 func (c *cursor) utf() string { return string(c.sbytes()) }
 
 // appendUvint appends v as Cassandra's unsigned variable-length integer.

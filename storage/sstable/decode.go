@@ -42,7 +42,8 @@ type unfiltered struct {
 	position int64
 }
 
-// rowSizes holds the start and size of a row or marker, and the size that it stores of the previous item.
+// rowSizes holds the start offset and the size of a row or marker. previous is the size of the preceding row or marker, as stored in this
+// one's header.
 type rowSizes struct{ start, size, previous int64 }
 
 // decoder decodes the content of partitions. Each result is valid until the next call of the same method.
@@ -50,7 +51,7 @@ type decoder struct {
 	v    *Projection
 	head *Header
 	ver  Version
-	// clustering, present, row and u are reused.
+	// clustering, present, row and u are buffers that are reused for each row.
 	clustering [][]byte
 	present    []bool
 	row        row.Row
@@ -142,7 +143,8 @@ func (d *decoder) rest(c *cursor) {
 	d.unshadow()
 }
 
-// unshadow drops the shadowable deletion of an old materialized view, which is void if the row has a newer marker.
+// unshadow removes the row's deletion if it is shadowable and the row has a newer row marker, which cancels such a deletion. Only old
+// materialized views have shadowable deletions.
 func (d *decoder) unshadow() {
 	if d.ext&flagShadowable != 0 && d.row.Liveness.Timestamp > d.row.Deletion.Timestamp {
 		d.row.Deletion = row.Live
@@ -215,7 +217,7 @@ func (d *decoder) staticRow(c *cursor) *row.Row {
 	return &d.static
 }
 
-// times empties r, and decodes its marker and its deletion.
+// times empties the row r, and then decodes its row marker (timestamp and TTL) and its row deletion.
 func (d *decoder) times(c *cursor, flags byte, r *row.Row) {
 	r.Liveness, r.Deletion, r.Complex, r.Cells = row.NoLiveness, row.Live, r.Complex[:0], r.Cells[:0]
 	if flags&flagTimestamp != 0 {
@@ -230,7 +232,8 @@ func (d *decoder) times(c *cursor, flags byte, r *row.Row) {
 	}
 }
 
-// columnDeletion decodes what comes before the number of a multi-cell column's cells.
+// columnDeletion decodes the deletion of a multi-cell column, if the row stores one. In the file, it precedes the number of the column's
+// cells.
 func (d *decoder) columnDeletion(c *cursor, flags byte, r *row.Row, col *column) {
 	if flags&flagComplex != 0 {
 		if del := d.deletion(c); col.id != 0 && !del.IsLive() && del.Timestamp > col.droppedAt {
@@ -292,7 +295,8 @@ func (cs *columns) sort(r *row.Row) {
 // maxForeseen limits the number of cells for which memory is allocated in advance, because their stored count may be damaged.
 const maxForeseen = 1 << 20
 
-// With manyColumns or more columns, a subset is written as a list of numbers instead of bits.
+// If an SSTable has at least manyColumns columns, a row encodes which of them it has as a list of numbers. With fewer columns it uses a
+// bitmap.
 const manyColumns = 64
 
 // subset reads which of n columns a row has; nil means all. Source: org.apache.cassandra.db.Columns.Serializer.

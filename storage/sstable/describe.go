@@ -158,7 +158,8 @@ func javaDate(t time.Time) string {
 	const julianBefore = -12219292800 // 1582-10-15
 	year, month, day := t.Date()
 	if t.Unix() < julianBefore {
-		// Count days from 1 March of the first year of a four-year cycle, early enough that all numbers are positive.
+		// Convert to the Julian calendar. The days are counted from a 1 March at the start of a four-year cycle, which lies so far in the
+		// past that all numbers are positive.
 		const cycles = 80000
 		_, offset := t.Zone()
 		days := floorDiv(t.Unix()+int64(offset), 86400) + 719470 + cycles*1461

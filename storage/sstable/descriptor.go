@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// The components of an SSTable: the ends of its file names.
+// These are the components of an SSTable. Each constant is the suffix of the component's file name.
 const (
 	CompData        = "Data.db"
 	CompIndex       = "Index.db"
@@ -44,8 +44,8 @@ var (
 	btiVersions = []Version{"da"}
 )
 
-// checksums reports whether, in this version, Statistics.db has checksums and a pending repair session, and CompressionInfo.db has a
-// maximum compressed length.
+// checksums reports whether the version is na or later. In these versions, Statistics.db has checksums and names the pending repair
+// session, and CompressionInfo.db has a maximum compressed length.
 func (v Version) checksums() bool { return v[0] != 'm' }
 
 // hostID says that the statistics contain the id of the host that wrote the table.

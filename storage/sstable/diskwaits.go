@@ -10,8 +10,8 @@ import (
 const (
 	// slowLoad is the duration above which a page is assumed to have come from the disk, and not from the operating system's cache.
 	slowLoad = 60 * time.Microsecond
-	// A slow page load adds slowWeight to the score of DiskWaits, and a quick load subtracts 1. So the score rises if more than one load
-	// in nine is slow, and a thread that loses its processor now and then does not matter.
+	// DiskWaits keeps a score of how often page loads are slow. A slow load adds slowWeight, and a quick load subtracts 1. So the score
+	// rises only if more than one load in nine is slow, and a thread that is descheduled now and then has no effect.
 	slowWeight = 8
 	coldScore  = 8 * slowWeight
 	// coldTime is how long after the last slow page load reads are still expected to wait for the disk (see DiskWaits.Cold).
@@ -30,8 +30,9 @@ type DiskWaits struct {
 	until atomic.Pointer[time.Time]
 	loads chan struct{} // an element for each in progress
 
-	// While loads are in progress, a timer ticks once in stallTime. running counts the loads by whether they began after
-	// an even or an odd number of ticks.
+	// These fields detect stalled loads. While any load is in progress, a timer ticks once per stallTime. running counts the loads in
+	// progress in two groups: those begun after an even number of ticks, and those begun after an odd number. So each tick can see whether
+	// a load has lasted since before the previous tick.
 	onStall atomic.Pointer[func()]
 	ticking atomic.Bool
 	ticks   atomic.Uint32
@@ -55,7 +56,8 @@ func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
-		// Copying many pages from the memory of the operating system takes long too, up to a nanosecond for each byte.
+		// Do not count one nanosecond for each byte. A large read can take that long even if the operating system has all its pages
+		// cached.
 		defer d.note(time.Now().Add(time.Duration(len(p))))
 	}
 	return readFull(f, name, p, off)
@@ -92,8 +94,8 @@ func (d *DiskWaits) keepTicking() {
 // tick looks for loads that began before the previous tick.
 func (d *DiskWaits) tick() {
 	if d.running[(d.ticks.Load()+1)%2].Load() > 0 {
-		// A long stall is seen again at every second tick, so mark the files as cold only briefly. A thread that was merely descheduled
-		// must not leave them cold for long.
+		// A load has stalled, so make Cold report true, but only briefly. The load's thread may merely have been descheduled. If the stall
+		// goes on, every second tick sees it again and extends the time.
 		cold, until := d.Cold(), time.Now().Add(4*stallTime)
 		if old := d.until.Load(); old == nil || old.Before(until) {
 			d.until.CompareAndSwap(old, &until)

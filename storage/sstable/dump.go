@@ -53,7 +53,7 @@ type dumper struct {
 	o    DumpOptions
 	b    []byte
 	kind string
-	// quoted says, with Lines, that the output so far ends within a string.
+	// quoted is used only with the option Lines. It says that the output so far ends inside a JSON string.
 	quoted bool
 	err    error
 }

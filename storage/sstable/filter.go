@@ -20,7 +20,7 @@ const maxHashes = 64
 type filter struct {
 	hashes int
 	bits   []byte
-	// n is the number of bits. inverse is the greatest 64-bit number divided by n, see bit.
+	// n is the number of bits. inverse is the greatest 64-bit number divided by n, which lets the method bit avoid a division.
 	n, inverse uint64
 }
 
@@ -131,8 +131,8 @@ func (f *filter) prefetch(h1, h2 int64) {
 	}
 }
 
-// bit returns the bit for a sum of hashes, which is the absolute value of its remainder modulo n. Multiplying by the
-// inverse gives the quotient or one less, and is several times faster than a division.
+// bit returns the index of the filter bit for x, a sum of hashes. The index is the absolute value of x modulo n. A division would be slow,
+// so the quotient is computed by multiplying with f.inverse, and is corrected if it is one too small.
 func (f *filter) bit(x int64) uint64 {
 	u := uint64(max(x, -x)) // also correct for the lowest number, whose negative is itself
 	q, _ := bits.Mul64(u, f.inverse)

@@ -2,8 +2,9 @@ package sstable
 
 import "math/bits"
 
-// guide narrows a search among ascending token prefixes. Hashes are spread evenly, so their high bits show where to look. In a large
-// summary a search with the guide takes two cache misses, where a binary search takes six.
+// guide is a lookup table that narrows a search in a sorted list of token prefixes. Tokens are evenly spread hashes, so their high bits
+// select a small bucket of the list. In a large index summary, a search with the guide takes two cache misses, where a binary search takes
+// six.
 type guide struct {
 	lowest uint64
 	shift  int

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// The base values of the minimums in a header: 2015-09-22 00:00 UTC. Source:
+// An SSTable's header stores its minimum timestamp and deletion time as differences from this epoch, 2015-09-22 00:00 UTC. Source:
 // org.apache.cassandra.db.rows.EncodingStats.
 const (
 	epochSeconds = 1442880000
@@ -289,8 +289,8 @@ type partitioned struct {
 	local []*types.Type
 }
 
-// partitionedBy returns the key order for a partitioner's class name. An index table on map entries names the column's
-// type, although its keys are composites of a map key and a value.
+// partitionedBy returns the order of partition keys for a partitioner's class name. The SSTable of an index on map entries is a special
+// case. Its header gives the map's type as the key type, but its keys are really composites of a map key and a value.
 func partitionedBy(class string, key columnType) (partitioned, error) {
 	if !strings.HasSuffix(class, ".LocalPartitioner") {
 		p, err := token.ByClass(class)

@@ -13,8 +13,8 @@ import (
 // barWidth is the length of the longest bar in a printed histogram.
 const barWidth = 30
 
-// filled returns the non-empty buckets of an estimated histogram with their upper bounds; in a file, each bucket's
-// bound is stored with the next one. It leaves out the last bucket, which has no upper bound.
+// filled returns the non-empty buckets of a stored histogram, each with its own upper bound as Offset. In the file, that bound is stored
+// with the following bucket. The last bucket is left out, because it has no upper bound.
 func filled(buckets []Bucket) []Bucket {
 	var out []Bucket
 	for i := 0; i+1 < len(buckets); i++ {

@@ -69,8 +69,8 @@ func prefix(e uint32) uint32 {
 	return e >> 1
 }
 
-// merge moves the buffer into the set. It keeps the order of the original implementation, although readers do not need
-// it.
+// merge moves the buffered entries into the sorted set. It orders them exactly as Cassandra's library stream-lib does, although readers do
+// not depend on the order.
 func (h *hyperLogLog) merge() {
 	slices.SortFunc(h.buffer, func(a, b uint32) int { return int(prefix(a)) - int(prefix(b)) })
 	merged := make([]uint32, 0, len(h.set)+len(h.buffer))

@@ -2,7 +2,8 @@ package sstable
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// LateExpiry is the end of a warning about data that expires after 2038, on a node that writes only version nb.
+// LateExpiry is the text with which a warning about expiry times after 2038 ends. It is for a node that writes only SSTables of version
+// nb, which cannot hold such times.
 const LateExpiry = "expire after 2038-01-19. The format nb cannot hold that: they expire on that day once a compaction or a cleanup " +
 	"has written them again. To keep the dates, set storage_compatibility_mode: NONE on all nodes before the data move in"
 
@@ -22,7 +23,8 @@ func (r *Reader) ExpiresLate() bool {
 		return false
 	}
 	last := s.DropTimes[n-1].Second
-	// Add a margin, because a bin of a full histogram is a mean, and in Cassandra's files it may hide later times.
+	// The histogram is full, so its bins have been merged and each is a mean of several times. In Cassandra's files, the last bin may then
+	// hide later times, so add a margin.
 	if n >= dropBins {
 		last += 4 * (last - s.DropTimes[0].Second) / dropBins
 	}
@@ -33,11 +35,12 @@ func (r *Reader) ExpiresLate() bool {
 type Needs struct {
 	// Late says that some data may expire after row.LastExpiry, which needs version oa.
 	Late bool
-	// Signed says that a deletion may have a negative timestamp. See signedDeletion.
+	// Signed says that a deletion may have a negative timestamp, which only version nb stores in a way that Cassandra can read. See
+	// signedDeletion.
 	Signed bool
 }
 
-// NeedsOf returns the needs of a memtable's data.
+// NeedsOf returns the format features that the data of a memtable need, judging by their statistics.
 func NeedsOf(s row.Stats) Needs {
 	return Needs{Late: s.ExpiresLate, Signed: s.MinTimestamp < 0 && s.MinLocal != row.NoLocal}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Finder looks up keys one after another and reuses its memory. The zero value is ready. For one goroutine. It
-// remembers the last table without holding a reference.
+// Finder looks up keys in SSTables one after another, and reuses its memory for each lookup. The zero value is ready for use, and it is
+// for one goroutine. It keeps a pointer to the last SSTable that it has read, but does not keep that SSTable open.
 type Finder struct {
 	p      partition
 	w      window
@@ -41,11 +41,11 @@ func (f *Finder) Meter(m *row.Meter) {
 // Pick lets further lookups leave out the cells of large rows that p does not need. With nil, they return all cells again.
 func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 
-// Spare sets whether further lookups avoid adding pages and keys to the cache.
+// Spare sets whether later lookups leave the cache unchanged. If on is true, they add neither pages nor keys to it.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded reports whether the last lookup found nothing for a reason other than a false positive of the Bloom filter. That is so if the
-// key is outside of the table's key range, the filter excluded it, or the filter was not in memory.
+// Excluded is called after a lookup that found nothing. It returns false if the cause was a false positive of the Bloom filter. It returns
+// true if the key is outside of the SSTable's key range, if the filter excluded the key, or if the filter was not in memory.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
@@ -244,7 +244,7 @@ func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed 
 	return &f.p, nil
 }
 
-// firstRows is about the size of a small partition.
+// firstRows is the number of bytes that a lookup prefetches at the start of a partition. It is about the size of a small partition.
 const firstRows = 192
 
 // open reads the head of the partition at pos.

@@ -144,7 +144,8 @@ func (v *Projection) covered() (low, high row.Cut, ok bool) {
 	return row.Cut{Values: v.known(st.MinClustering)}, row.Cut{Values: v.known(st.MaxClustering), After: true}, true
 }
 
-// known cuts a prefix before its first null or empty value, because the statistics do not distinguish the two.
+// known returns the reliable part of a clustering prefix from the statistics. That part ends before the first null or empty value, because
+// the statistics do not distinguish null from empty.
 func (v *Projection) known(values [][]byte) [][]byte {
 	values = values[:min(len(values), len(v.values))]
 	if i := indexEmpty(values); i >= 0 {

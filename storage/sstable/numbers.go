@@ -54,7 +54,7 @@ func rest(f vfs.File) {
 	}
 }
 
-// numberBlock is the block of an array that a reader has used last. With it a scan reads each block once.
+// numberBlock holds the block of chunk offsets or checksums that a reader has used last, so that a scan reads each block only once.
 type numberBlock struct {
 	of     *numbers // nil for none
 	number int
@@ -64,7 +64,8 @@ type numberBlock struct {
 	sparing bool
 }
 
-// from returns the numbers from the i-th on: at least two, unless the i-th is the last. load reads the whole array.
+// from returns the bytes of the array, starting at the i-th number. They hold at least two numbers, unless the i-th number is the last
+// one. The function load is called if the whole array is to be loaded into memory.
 func (n *numbers) from(i int, held *numberBlock, load func(*numbers) (*[]byte, error)) ([]byte, error) {
 	r := n.r
 	if all := n.whole.value.Load(); all != nil {

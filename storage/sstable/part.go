@@ -41,7 +41,8 @@ type evictable interface {
 	drop()
 }
 
-// part is a piece of an SSTable's metadata that is in memory as far as the Budget allows. Its value is immutable.
+// part is a piece of an SSTable's metadata, such as its Bloom filter, that stays in memory only while the Budget has room for it. Its
+// value is immutable.
 type part[T any] struct {
 	// value is nil unless the metadata is in memory, either as evictable or as pinned.
 	value atomic.Pointer[T]
@@ -122,7 +123,8 @@ func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
 	return nil
 }
 
-// pin keeps a value until the SSTable is closed. It is for values that were rebuilt from a whole file.
+// pin keeps a value in memory until the SSTable is closed, so that it is never evicted. It is for metadata that was computed from a whole
+// file instead of being loaded.
 func (p *part[T]) pin(r *Reader, v *T, size int64) {
 	r.budget.withdraw(p)
 	p.value.Store(v)

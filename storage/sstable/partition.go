@@ -5,8 +5,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// partition reads a partition. For one goroutine. It is also the Rows of its row.Partition. Each row is valid until the
-// next call; the key and the static row as long as the partition.
+// partition reads one partition of an SSTable, and is for one goroutine. It also serves as the iterator in the field Rows of the embedded
+// row.Partition. Each row is valid until the next call. The key and the static row stay valid as long as the partition does.
 type partition struct {
 	row.Partition
 	// start is the partition's offset in the uncompressed data. rows is the offset of its first row or marker.

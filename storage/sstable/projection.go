@@ -64,7 +64,8 @@ func (r *Reader) Project(t *schema.Table) (*Projection, error) {
 	return v, nil
 }
 
-// match returns the part of a Projection that follows from the columns of the header and of t alone.
+// match builds a Projection by matching the columns in the SSTable's header with the columns of t. It leaves unset the fields that depend
+// on anything else.
 func (r *Reader) match(t *schema.Table) (*Projection, error) {
 	v := &Projection{r: r, clusteringOrder: clusteringOrder{table: t}}
 	if len(v.table.Clustering) != len(r.stats.Header.ClusteringTypes) {
@@ -122,8 +123,8 @@ func (v *Projection) columns(header []HeaderColumn, kind schema.ColumnKind) (col
 	return cs, nil
 }
 
-// takes reports whether values in a file can belong to a type: they have its length, or the type has no fixed one. A
-// column that was dropped and added again may have had another length.
+// takes reports whether the values of a column in a file can be read as the type t. They must have the same fixed length as t, unless t
+// accepts any length. The lengths can differ if the column was dropped and added again with another type.
 func takes(t *types.Type, v valueType) bool {
 	switch t.Kind {
 	case types.Blob, types.Varint, types.Custom:
@@ -135,7 +136,8 @@ func takes(t *types.Type, v valueType) bool {
 // Table returns the schema of the projection.
 func (v *Projection) Table() *schema.Table { return v.table }
 
-// side is the side of a cut, for compare.
+// side returns the side of a position as clusteringOrder.compare takes it: -1 if the position is before the rows that start with its
+// values, and 1 if it is after them.
 func side(c row.Cut) int {
 	if c.After {
 		return 1

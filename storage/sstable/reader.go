@@ -104,8 +104,8 @@ type OpenOptions struct {
 	// Budget bounds the table's memory; with nil all that reads need is loaded and kept. With a Budget, the Statistics
 	// lack their Cardinality and most empty buckets.
 	Budget *Budget
-	// OnDemand leaves it to reads to open the files, and to load the filter, the summary and the chunk offsets.
-	// It needs a Budget.
+	// OnDemand makes Open do as little as possible. The files are opened, and the filter, the summary and the chunk offsets are loaded,
+	// only when a read needs them. OnDemand requires a Budget.
 	OnDemand bool
 	// Handles limits the table's open file descriptors; nil has no limit. With a limit, files are opened again by name, so they must keep
 	// their names until the last reference is gone.
@@ -247,7 +247,8 @@ func (r *Reader) Unchanged() error {
 			return r.note(err)
 		}
 	}
-	// Do not return a missing-file error, because the caller would then go on without an optional component.
+	// Report a missing file as ErrReplaced. A caller would take a missing-file error to mean that an optional component is absent, and
+	// would go on reading.
 	if err == nil || isMissing(err) {
 		err = vfs.ErrReplaced
 	}
@@ -378,7 +379,8 @@ func (r *Reader) spoil(err error) {
 	}
 }
 
-// without records an error about an optional component and returns nil. It returns any other error.
+// without filters an error from reading an optional component. If the error reports corruption, it is recorded and the result is nil, so
+// that the SSTable is read without that component. Any other error is returned.
 func (r *Reader) without(err error) error {
 	if !errors.Is(err, ErrCorrupt) {
 		return err
@@ -413,7 +415,7 @@ func (r *Reader) Compression() *CompressionInfo { return r.data.info }
 // DataLength returns the length of the uncompressed data.
 func (r *Reader) DataLength() int64 { return r.data.length }
 
-// Self returns the projection of the table to its own header, without a schema.
+// Self returns a Projection that reads the SSTable with the columns of its own header, so that no schema is needed.
 func (r *Reader) Self() *Projection {
 	v, _ := r.Project(nil) // Open has tried that
 	return v

@@ -50,7 +50,8 @@ func (s *Salvage) Next() *row.Partition {
 			return nil
 		}
 		_ = s.s.v.r.note(s.s.err)
-		// If the position has advanced, the skipped partition was intact and the one after it is unreadable.
+		// Find the damaged partition. If the scan has got beyond the offset at, the partition there was intact, and the damage is in the
+		// one at the scan's position.
 		at = max(at, s.s.pos)
 		s.damaged[at] = true
 		next, ok := s.after(at)

@@ -44,8 +44,8 @@ func (x *bigIndex) openSummary() error {
 	return err
 }
 
-// openWhole opens a summary by reading all of Summary.db. That is the only way to check a file that may have no checksums. It computes
-// checksums for later reads of the file.
+// openWhole opens the index summary of an SSTable that may lack checksums for Summary.db. Such a file can be checked only by reading all
+// of it. openWhole also computes checksums, against which later reads of the file are verified.
 func (x *bigIndex) openWhole() error {
 	r, name := x.r, x.r.desc.File(CompSummary)
 	b, err := readSmall(r.fs, r.dir, name, maxSummary)
@@ -200,7 +200,8 @@ func (x *bigIndex) allSamples() (*samples, error) {
 	return s, err
 }
 
-// stretch is the part of Index.db from one sample to the next. It is empty if a key comes before all samples.
+// stretch is the part of Index.db between two neighbouring samples of the summary. The stretch for a key that comes before all samples is
+// empty.
 type stretch struct {
 	first    []byte // the key of the sample at pos
 	pos, end int64

@@ -202,8 +202,8 @@ func (x *bigIndex) seek(rg *Range) (pos int64, ok bool, err error) {
 // position in the data. If there is no such entry, the first result is the end of Index.db.
 func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 	if !rg.Start.Open {
-		// Find the last sample that is before the start, or the start itself. Without a key, the start may come before all
-		// partitions of its token.
+		// Find the last summary sample that is at or before the start of the range. A start without a key may lie before all partitions of
+		// its token, so search for that position.
 		k := sought{key: rg.Start.Key, tok: rg.Start.Token, beforeKeys: rg.Start.Key == nil}
 		s, err := x.stretchOf(&k, new([]byte), false)
 		if err != nil {
@@ -225,7 +225,8 @@ func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 	return x.size, 0, nil
 }
 
-// A token's path followed by behindToken sorts after all keys with the token.
+// behindToken is a byte that is appended to the byte-comparable form of a token. The resulting trie path sorts after all keys with that
+// token.
 const behindToken = 0xff
 
 // seek implements partitionIndex. The trie stores only as much of each key as is needed to tell it from the other keys. So if a leaf's

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// othersShare is the most memory that memtables, requests and the minimum cache take together. They stop growing at a memory limit of
-// twice othersShare. A quarter of the limit is always left for garbage.
+// othersShare is the most memory that memtables, requests and the minimum cache take together. They get half of the node's memory limit,
+// up to this amount. Another quarter of the limit is always left for garbage, and the SSTables get the rest.
 const othersShare = 8 << 30
 
 // ShareOf returns the part of a node's memory limit that is the Budget of its SSTables.
@@ -95,8 +95,8 @@ func (b *Budget) shortageLocked(now time.Time) (s Shortage) {
 	return s
 }
 
-// Warn logs the Shortage, if there is one. Reads log it by themselves. A start calls Warn, because the fixed costs of the SSTables may
-// exceed the budget before any read.
+// Warn logs a warning if the SSTables lack memory. Reads log that warning by themselves. Warn is for the startup, because the SSTables may
+// exceed the budget just by being open, before any read.
 func (b *Budget) Warn() {
 	if b != nil {
 		b.Stats().Shortage.log(b.opts.Log)

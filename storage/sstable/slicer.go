@@ -29,7 +29,8 @@ type slicer struct {
 	first, last int64
 	// items holds the positions of the current block's rows and markers that are still to be returned.
 	items []int64
-	// atStart and atEnd are the range deletions that are open at the two ends of the slice, until their markers are returned.
+	// atStart and atEnd are the range deletions that are open at the start and at the end of the slice. Each is kept only until the marker
+	// for it has been returned.
 	atStart, atEnd row.Deletion
 }
 
@@ -65,7 +66,7 @@ func (s *slicer) place(u *unfiltered, c row.Cut) int {
 // seek moves to the block where a slice begins, unless the current position is already there or beyond.
 func (s *slicer) seek(c row.Cut) {
 	if len(c.Values) == 0 && !c.After {
-		// This is the start of the partition, so nothing comes before.
+		// The slice begins at the start of the partition, so there is nothing to skip.
 		s.begun = true
 		return
 	}
@@ -104,7 +105,8 @@ func (s *slicer) forward() *unfiltered {
 		u := &s.p.d.u
 		switch {
 		case !s.inside && !s.ended && s.place(u, c.start) <= 0:
-			// A row before the slice, or a marker at or before its start.
+			// Skip a row that comes before the slice, or a marker at or before the slice's start. Remember which deletion the marker
+			// opens.
 			if s.ahead = false; u.Row == nil {
 				s.open = u.Marker.Opened
 			}

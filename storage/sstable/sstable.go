@@ -1,9 +1,9 @@
-// Package sstable reads Cassandra's SSTables in the versions ma to nb and oa of the big format and da of the bti
-// format, and writes nb and oa. It does not need a storage engine. Main types: Reader is an open table; Projection
-// reads it with the columns of a schema or of its own header; Writer writes a table.
+// Package sstable reads and writes Cassandra's SSTables. It reads the big format in the versions ma to nb and oa, and the bti format in
+// the version da. It writes nb and oa. It does not need a storage engine. Main types: Reader is an open SSTable. Projection reads it with
+// the columns of a schema, or with the columns of its own header. Writer writes an SSTable.
 //
-// Every length in a file is checked against the file's size before it is used, so damaged files cause neither panics
-// nor huge allocations, but a *CorruptError with file and offset. Source: org.apache.cassandra.io.sstable.
+// Every length in a file is checked against the file's size before it is used. So a damaged file causes neither a panic nor a huge
+// allocation, but a *CorruptError with file and offset. Source: org.apache.cassandra.io.sstable.
 package sstable
 
 import (

@@ -49,8 +49,8 @@ type Stats struct {
 	DropTimes                      []DropTime
 	Level                          int32
 	RepairedAt                     int64 // Unix milliseconds; 0 if not repaired
-	// MinClustering and MaxClustering are prefixes of the lowest and highest clustering or bound. In oa and da, Covered
-	// also has their kinds.
+	// MinClustering and MaxClustering are prefixes of the lowest and the highest clustering or bound. In the versions oa and da, the field
+	// Covered holds the same bounds together with their kinds.
 	MinClustering, MaxClustering [][]byte
 	Covered                      *Covered
 	LegacyCounters               bool
@@ -89,7 +89,7 @@ const (
 	statComponents
 )
 
-// parseStatistics decodes the components. The table at the start says where they are, in any order.
+// parseStatistics decodes Statistics.db. The file begins with a list of the offsets of its components, which may come in any order.
 func parseStatistics(b []byte, name string, v Version) (*Statistics, error) {
 	s := &Statistics{}
 	if err := s.parseFile(b, name, v); err != nil {

@@ -56,7 +56,8 @@ type dropTimes struct {
 	last, count int64           // the last time and its count, not in spool yet
 	spool       map[int64]int64 // counts by rounded time
 	bins        []DropTime
-	// lateApart keeps the times after row.LastExpiry in bins of their own, for Reader.ExpiresLate.
+	// lateApart keeps times after row.LastExpiry (in 2038) from being merged into a bin with earlier times. Reader.ExpiresLate relies on
+	// that to detect them.
 	lateApart bool
 }
 

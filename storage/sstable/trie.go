@@ -155,7 +155,7 @@ func (t *trie) link(n *node, pos int64) error {
 	return nil
 }
 
-// leaf is a payload with the bytes on the path to it.
+// leaf is the payload of a trie node, together with the path of bytes that leads from the root to that node.
 type leaf struct {
 	path []byte
 	bits byte
@@ -171,7 +171,7 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 	var path []byte
 	var visit func(pos int64) error
 	visit = func(pos int64) error {
-		// Each node has one parent, so there cannot be more visits than bytes.
+		// Guard against a damaged file. In a valid trie each node is visited once, so there cannot be more visits than the file has bytes.
 		if budget--; budget < 0 {
 			return corrupt(t.name, pos, "a node is reached from two others")
 		}
@@ -183,7 +183,7 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 			if err := fn(leaf{path, n.payload, pos + int64(n.end), n.b[n.end:]}); err != nil {
 				return err
 			}
-			// fn may have moved the window.
+			// Read the node again, because fn may have moved the window that held its bytes.
 			if n, err = t.node(pos); err != nil {
 				return err
 			}
@@ -222,8 +222,8 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 // spot says where to look for a leaf: in a single node or in its whole subtree.
 type spot struct {
 	pos int64
-	// depth is the number of bytes of the search path that lead to the node, and key is the byte that follows them. If the flag named
-	// itself is set, the spot means only the node's own payload, and not its subtree.
+	// depth is the number of bytes of the search path that lead to the node, and key is the next byte after them. The boolean field is
+	// true if only the node's own payload is meant, and false if its whole subtree is meant.
 	depth  int
 	key    byte
 	itself bool

@@ -139,7 +139,8 @@ func (x *tries) blocks(f *Finder, v *Projection, e *cache.Entry) (blockIndex, er
 	return &f.rows, nil
 }
 
-// resolve follows a leaf's value to the partition and its key.
+// resolve returns the position and the key of the partition to which a leaf of Partitions.db points. A value of 0 or more is an offset in
+// Rows.db. A negative value is the complement of the partition's position in the data.
 func (x *tries) resolve(w *window, value int64) (rowsEntry, error) {
 	if value >= 0 {
 		return x.readRows(w, value)
@@ -181,7 +182,7 @@ func (x *tries) readRows(w *window, at int64) (re rowsEntry, err error) {
 		return re, w.c.err
 	}
 	re.root += base
-	// A leaf of the trie takes at least two bytes.
+	// Reject impossible values. The count of blocks is limited because each leaf of the trie takes at least two bytes.
 	if re.position < 0 || re.position >= x.r.data.length || re.root < 0 || re.root >= at || count <= 0 || count > at/2 {
 		return re, corrupt(x.rows.name, at, "a trie with its root at %d and %d blocks for the partition at %d", re.root, count,
 			re.position)
@@ -202,7 +203,8 @@ type rowTrie struct {
 	path, found, next []byte
 }
 
-// rowBlock is a leaf: the start of a block, the lowest path of its content, and the range deletion that is open there.
+// rowBlock is a decoded leaf of a partition's row index. It holds the lowest path of a block's content, the offset at which the block
+// starts, and the range deletion that is open at that offset.
 type rowBlock struct {
 	path   []byte
 	offset int64
@@ -267,7 +269,8 @@ func (b *rowTrie) floor(cut row.Cut) (block, error) {
 	if err != nil || ok {
 		return k, err
 	}
-	// A position after the last leaf belongs to the block that this leaf ends.
+	// The search has found the last leaf, which only marks the end of the partition. The position then belongs to the block before that
+	// leaf.
 	return b.before(&k)
 }
 

@@ -82,8 +82,8 @@ type indexed struct {
 	path     []byte    // path in the trie
 	hash     int       // low byte of the key's hash, or -1 if the index does not store it
 	at       int64     // position of the entry, for error messages
-	// head and deletion are the length of the partition's head and the partition's deletion, as they are stored with its block index. head
-	// is 0 if they are not stored.
+	// The block index of a wide partition repeats two facts from the data. head is the length of the partition's header, and deletion is
+	// the partition deletion. head is 0 if the index does not store them.
 	head     int64
 	deletion row.Deletion
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// seen collects the statistics of the data while it is read. Source:
+// seen recomputes an SSTable's statistics while its data is being verified, so that they can be compared with Statistics.db. Source:
 // org.apache.cassandra.io.sstable.metadata.MetadataCollector.
 type seen struct {
 	partitions, rows, columns, cells int64

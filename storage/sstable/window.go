@@ -203,7 +203,7 @@ func (w *window) bytes(pos int64, n int) ([]byte, error) {
 			w.buf = nil
 			return nil, err
 		}
-		// Copy no more than needed, so that the following data can be returned from its page.
+		// Copy only the requested bytes. The next call can then return the data after them directly from the cached page.
 		w.own = append(w.own, b[:min(int64(len(b)), end-pos-int64(len(w.own)))]...)
 	}
 	w.buf, w.base, w.mine = w.own, pos, true

@@ -24,8 +24,9 @@ type fileColumn struct {
 	value     valueType
 	complex   bool
 	droppedAt int64
-	// row is the number of the row that the other fields describe. They hold the range of that row's cells in this column, and the index
-	// of the column's deletion plus one.
+	// The following fields locate this column's data in the row that is being written. They are valid only if the field row holds that
+	// row's number. first and last give the range of the column's cells. deletion is the index of the column's deletion plus one, or 0 if
+	// it has none.
 	row         uint32
 	first, last int32
 	deletion    int32

@@ -113,7 +113,8 @@ func (d *dataWriter) open(fs vfs.FS, dir string, desc Descriptor, how *compressi
 		return nil
 	}
 	d.head = how.appendHead(nil)
-	// The lengths are still unknown; they will be written before the offsets.
+	// Leave room in CompressionInfo.db for the header, the length of the data and the number of chunks. These are written at the end, when
+	// they are known.
 	d.side.off = int64(len(d.head)) + 12
 	return nil
 }

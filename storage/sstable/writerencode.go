@@ -68,8 +68,9 @@ func hides(r *row.Row, enclosing row.Deletion) bool {
 	return false
 }
 
-// visible returns r without its deleted data. Cassandra does not merge the data within a single SSTable, so a reader
-// would show it. Sources already leave it out, except for counters. The result is valid until the next call.
+// visible returns r without its deleted data. That data must not be written: Cassandra does not apply deletions within a single SSTable,
+// and so would show it. Most sources have already dropped it, but they keep deleted counter cells. The result is valid until the next
+// call.
 func (e *encoder) visible(r *row.Row, enclosing row.Deletion) *row.Row {
 	if !hides(r, enclosing) {
 		return r
@@ -101,7 +102,8 @@ func (e *encoder) deletion(dst []byte, d row.Deletion) []byte {
 	return e.local(e.timestamp(dst, d.Timestamp), d.Local)
 }
 
-// liveComplex appends an empty column deletion. It is needed if only another column in the row has one.
+// liveComplex appends a column deletion that deletes nothing. If one multi-cell column of a row has a deletion, the format requires one
+// for each of the others too.
 func (e *encoder) liveComplex(dst []byte) []byte {
 	return appendVint(e.timestamp(dst, row.NoTimestamp), uint64(int64(int32(math.MaxUint32-e.minLocal))))
 }

@@ -63,7 +63,7 @@ func (w *Writer) describe() error {
 		o.Static, o.Regular = t.Static, t.Regular
 	}
 	h := &w.stats.Header
-	// The rows must be relative to a time that the header of either version can hold.
+	// Cap the base of the deletion times at row.LastExpiry, so that the header can hold it in version nb as well as in oa.
 	h.MinTimestamp, h.MinLocal, h.MinTTL = o.Encoding.MinTimestamp, min(o.Encoding.MinLocal, row.LastExpiry), int64(o.Encoding.MinTTL)
 	h.KeyType = keyType(t)
 	key, err := parseColumnType(h.KeyType)

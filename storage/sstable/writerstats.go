@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// appendUTF appends a 16-bit length and a string, like Java's writeUTF for strings that both encode alike.
+// appendUTF appends a 16-bit length and a string. The result equals that of Java's writeUTF, except for the few characters that Java
+// encodes differently from UTF-8.
 func appendUTF(dst []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
 }
