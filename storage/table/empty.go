@@ -45,13 +45,14 @@ func (ts *Set) Empty(list []*Store, gone bool) error {
 	return err
 }
 
-// voidUpTo durably records that the stores have no data from log records up to seq, and no live SSTables. This also
-// holds for a later table with the same id.
+// voidUpTo durably records that the stores are empty: they have no live SSTables, and a replay must skip their commit log records up to
+// the sequence number seq. A later table with the same id skips those records too.
 func (ts *Set) voidUpTo(all []*Store, seq uint64) error {
 	if ts.manifest == nil {
 		return nil
 	}
-	// The recorded sequence number must not belong to a record that a crash can lose: the number would be used again.
+	// Sync the commit log up to seq first. If a crash lost the record seq, its number would be given to a new write, and a replay would
+	// skip that write as truncated.
 	if reached, _ := ts.manifest.Log(); seq > reached {
 		if err := ts.opts.SyncLog(); err != nil {
 			return err

@@ -133,7 +133,8 @@ func (ts *Set) Relabel(st *Store, tables []manifest.Written) error {
 	return nil
 }
 
-// checkLive checks that the next start would find the SSTables that a store reads. The caller holds st.publishing.
+// checkLive asserts that the manifest lists every SSTable that the store reads, so that the next start would find them all. It does
+// nothing unless invariants are enabled in the build. The caller holds st.publishing.
 func (ts *Set) checkLive(st *Store) {
 	if !invariant.Enabled {
 		return

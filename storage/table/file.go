@@ -30,13 +30,14 @@ type File struct {
 	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
-	// refs counts the sets of live SSTables that contain the file, plus the callers of Hold that have not released it.
+	// refs counts the references to the SSTable. Each version of the table's list of live SSTables holds one while it is in use, and so
+	// does each caller of Hold.
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.
 	drop atomic.Pointer[func(*File)]
-	// kept says that the files are renamed instead of deleted.
+	// kept says that the SSTable's files are to be renamed instead of deleted once the SSTable is no longer live.
 	kept atomic.Bool
-	// known caches what compaction needs to know about the table.
+	// known caches the description of this SSTable for the compaction strategies.
 	known atomic.Pointer[compaction.Table]
 	// filterFalse and filterTrue count the Bloom filter's false and true positives.
 	filterFalse, filterTrue atomic.Int64

@@ -119,8 +119,8 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 	files, written := m.files, m.written
 	st.publishing.Unlock()
 	if !written {
-		// The manifest is about to say that the log is not needed for these records. Sync the log first, so that none
-		// of them can be lost.
+		// The manifest is about to record that the commit log is no longer needed for this memtable. Sync the log first, so that a crash
+		// cannot lose records whose sequence numbers the manifest counts as flushed.
 		err := errors.Join(ts.opts.SyncLog(), ts.saveTTL(st))
 		if err == nil {
 			files, err = ts.writeMemories(st, m)
@@ -297,7 +297,8 @@ func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()
 	views := lists.Append(nil, list(), (*Store).Current)
-	// A memtable that is clean now holds nothing up to seq: later writes have higher sequence numbers.
+	// The memtables can be examined without the lock. A write that comes later has a sequence number above seq, so it cannot change the
+	// result.
 	ts.gate.Unlock()
 	for _, v := range views {
 		for _, m := range append(slices.Clip(v.Frozen), v.Mem) {

@@ -32,15 +32,15 @@ type indexEntries struct {
 	builders sync.Pool // pools *request.Builder
 }
 
-// Columns of the hidden table: the indexed value; the partition's token (in two parts) and key; and, for an index of
-// rows, the row's clustering.
+// These are the columns of the hidden table that stores an index. The partition key is the indexed value. The clustering columns are the
+// base partition's token, in two parts, and its key. In an index of rows, the base row's clustering follows.
 const (
 	columnValue schema.ColumnID = iota + 1
 	columnToken
 	columnTokenRest
 	columnKey
 	columnClustering
-	// entryColumns is the number of clustering columns before the row's own.
+	// entryColumns is the number of the hidden table's clustering columns that precede the base row's clustering.
 	entryColumns = int(columnClustering - columnToken)
 )
 

@@ -9,7 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/memtable"
 )
 
-// Memtable is a memtable and the range of the log that it covers.
+// Memtable wraps a memtable.Table with its storage-attached indexes, the range of commit log records that it holds, and the state of its
+// flush.
 type Memtable struct {
 	*memtable.Table
 	Attached attached.Memtable
@@ -27,8 +28,9 @@ type Memtable struct {
 	attempt atomic.Pointer[attempt]
 	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
 	ofIndexes []indexMemtable
-	// files holds the SSTables that were written from the memtable and its index memtables, with nil where nothing was written. The list
-	// is valid while the flag written is true, which lasts until the manifest lists the SSTables. Store.publishing guards both fields.
+	// files holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its memtable had
+	// nothing to write. The flag written says that the list is valid, which it is until the manifest lists these SSTables.
+	// Store.publishing guards both fields.
 	files   []*File
 	written bool
 }

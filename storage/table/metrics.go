@@ -25,7 +25,7 @@ type Metrics struct {
 	// readTime, scanTime and writeTime hold the durations, in nanoseconds, of a sample of the reads, scans and writes. tablesPerRead holds
 	// the number of SSTables for every partition lookup.
 	readTime, scanTime, writeTime, tablesPerRead latency.Histogram
-	// liveRows and tombstones sample what reads scanned.
+	// liveRows and tombstones hold the mean and the maximum number of live rows and of tombstones that recent sampled reads have scanned.
 	liveRows, tombstones recent
 	scanned              atomic.Pointer[scanCounts]
 }
@@ -61,7 +61,7 @@ type Figures struct {
 	IndexMemory                                int64
 	// Resident is the memory that SSTables use.
 	Resident sstable.Resident
-	// LiveScanned and TombstoneScanned are the rows and tombstones that each read of the last minutes scanned.
+	// LiveScanned and TombstoneScanned summarise how many live rows and how many tombstones a read has scanned in the last few minutes.
 	LiveScanned, TombstoneScanned Recent
 }
 

@@ -66,7 +66,7 @@ func (ts *Set) DeleteObsolete() bool {
 	for _, f := range files {
 		byFolder[f.dir] = append(byFolder[f.dir], f)
 	}
-	// Reverse order handles the folder of an index before the folder of its table.
+	// Go through the folders in reverse order, so that the subfolder of an index comes before the folder of its table.
 	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(byFolder))) {
 		if err != nil || o.deleteIn(dir, byFolder[dir]) != nil {
 			left = append(left, byFolder[dir]...)

@@ -31,7 +31,8 @@ func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Stor
 	return indexes
 }
 
-// indexedAfter returns the value of Set.indexed after a change of the tables.
+// indexedAfter updates the map indexed for a schema change, and returns the result. The map leads from the id of each index's hidden table
+// to the store of its base table.
 func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Stores {
 	next := indexed
 	for was, is := range after.Diff(before) {
@@ -45,8 +46,8 @@ func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Sto
 	return &next
 }
 
-// redefined returns a function that changes the state v to a new definition of its table. Until that function is applied, the SSTables and
-// indexes of the store must not change, but its memtables may.
+// redefined prepares the switch of the table state v to the new definition t, and returns a function that carries it out. Until that
+// function is called, the store's SSTables and indexes must not change. Its memtables may.
 func redefined(v *State, t *schema.Table, indexes []*index.Index) func(*State) {
 	tables := make([]SSTable, len(v.SSTables))
 	for i := range v.SSTables {

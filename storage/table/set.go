@@ -32,7 +32,7 @@ var (
 	ErrNotLive      = errors.New("the SSTable is not live")
 )
 
-// Options configure a Set. In memory only Root, TTLs, Partitioner and Events are needed.
+// Options configure a Set. An engine that keeps its data only in memory needs just Root, TTLs, Partitioner and Events.
 type Options struct {
 	Root        *folder.Root
 	TTLs        *manifest.TTLs

@@ -13,8 +13,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// State is everything that a store holds at one moment. It is replaced, never changed. If it has SSTables, its
-// users are counted so that their files can be deleted; otherwise the garbage collector suffices.
+// State is the content of a table at one moment: its memtables, SSTables and indexes. A State is immutable, and each change replaces it
+// with a new one. A State with SSTables counts its users, so that the files can be deleted after the last one. A State without SSTables
+// needs no count, because the garbage collector frees it.
 type State struct {
 	// Mem is the active memtable, which takes the writes.
 	Mem *Memtable

@@ -102,8 +102,9 @@ func (st *Store) Listed() bool { return !st.unlisted.Load() }
 // SetListed sets the result of Listed.
 func (st *Store) SetListed(listed bool) { st.unlisted.Store(!listed) }
 
-// Adopt calls f, which makes imported or streamed SSTables live and indexes them. Only one such call runs at a time. If f succeeds, the
-// classic indexes that are built by then are recorded as built again.
+// Adopt calls f, which must make imported or streamed SSTables live and index their rows. Only one such call runs at a time. Adding the
+// SSTables marks the classic indexes as not built in the manifest. If f succeeds, Adopt records the indexes that are complete as built
+// again.
 func (st *Store) Adopt(ctx context.Context, f func() error) error {
 	st.adopting.Lock()
 	defer st.adopting.Unlock()

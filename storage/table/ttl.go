@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// ttlRecord describes the TTLs of all values that a table has ever had, including overwritten ones. An expired value may hide an older
-// value on another replica. So it may be purged without a repair only when no such older value can still be alive.
+// ttlRecord tracks the longest TTL of all values that a table has ever had, including overwritten ones. That TTL decides when an expired
+// value may be purged without a repair. The expired value may still hide an older value on another replica, so it must stay until every
+// such older value has expired too.
 type ttlRecord struct {
 	longest  atomic.Int32 // row.Forever once a value had no TTL
 	expiring atomic.Bool  // a value had a TTL
