@@ -134,8 +134,8 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 		}
 		list = append(list, w)
 	}
-	// Until the SSTables are live, the table may get a view or its first row. In that case the loop repeats, and sends the imported rows
-	// through the write path to update the views.
+	// If the table has materialized views and existing rows, the imported rows must go through the write path to update the views. That
+	// condition can become true while the import runs, because a view is created or a first row is written. The loop then repeats.
 	for {
 		truncations, rewritten := st.Truncations(), tr.needsRewrite(st.Schema())
 		if rewritten {

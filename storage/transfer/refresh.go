@@ -13,7 +13,8 @@ import (
 type Adoption struct {
 	// Taken lists the tables that adopted SSTables, once for each SSTable.
 	Taken []*schema.Table
-	// ToRefresh lists the tables whose new SSTables wait for Refresh, because they change views that other nodes may hold.
+	// ToRefresh lists the tables whose new SSTables were not adopted, because they would change materialized views that other nodes may
+	// hold. The caller must import them later with Refresh.
 	ToRefresh []*schema.Table
 	// Left lists why SSTables could not be adopted. They stay where they are.
 	Left []error

@@ -93,7 +93,8 @@ func (s *Staging) inTurn(ctx context.Context, step func() error) error {
 	return s.unlessDropped(step())
 }
 
-// unlessDropped passes on the result of a step. If the table was dropped meanwhile, it removes what the step has written.
+// unlessDropped returns err, the result of a step, if the table still exists. If the table was dropped during the step, it removes the
+// staged files and returns ErrDiscarded.
 func (s *Staging) unlessDropped(err error) error {
 	tr := s.service
 	if tr.tables.Get(s.store.ID) == s.store {

@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Host is what transfers need of their engine.
+// Host holds the functions and settings of the storage engine that imports and streams need.
 type Host struct {
 	Apply   func([]request.Mutation) (commitlog.Commit, error)
 	SyncLog func() error
@@ -109,9 +109,9 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 	})
 }
 
-// indexTables adds rows to the classic indexes. It covers every live SSTable that is not in the set older, which holds the SSTables from
-// before the import. If a compaction has already replaced a new SSTable, its output is not in that set either, so the rows are still
-// indexed.
+// indexTables adds the rows of newly imported SSTables to the table's classic indexes. It indexes every live SSTable that is not in the
+// set older, which holds the SSTables from before the import. That also covers a new SSTable that a compaction has already replaced,
+// because the compaction's output is not in the set either.
 func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()
 	indexes, def := v.Indexes, v.Layout.Table
