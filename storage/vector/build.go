@@ -31,7 +31,7 @@ func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
 	if g.Quantizer, g.Codes = quantize(s); g.Codes == nil && s.Metric == DotProduct {
-		// Without codes, the dot product cannot be turned into a distance (see Quantizer.lift), so no graph can be built.
+		// Build no graph. A graph needs distances, and only the quantizer can turn a dot product into a distance (see Quantizer.lift).
 		return nil, step(n)
 	}
 	if s.Source != nil {
@@ -94,8 +94,8 @@ func (b *builder) chainTwins() (firsts []uint32) {
 
 const (
 	leastWidth = 48
-	// Calibration searches for calibrationProbes vectors. It accepts a beam width if these searches together miss at most
-	// calibrationMisses of their ten nearest neighbors.
+	// To choose the beam width, a build makes calibrationProbes test searches, each for the ten nearest neighbors of a vector. It accepts
+	// a width if all these searches together miss at most calibrationMisses neighbors.
 	calibrationProbes, calibrationMisses = 100, 20
 )
 

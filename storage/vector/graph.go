@@ -10,8 +10,10 @@ import (
 )
 
 // Graph is a hierarchical navigable small world graph (HNSW, by Malkov and Yashunin) over a Set. Every 16th vector of a level is also on
-// the next level, so no table of levels is needed, and vector 0 is the entry point. If the Set has a Source, the Source holds the arrays,
-// and Codes, Links and Twins are nil. Otherwise a Graph is safe for concurrent use.
+// the next higher level. So a vector's levels follow from its position and need not be stored, and vector 0 is the entry point.
+//
+// If the Set has a Source, the arrays are read from that Source, and the fields Codes, Links and Twins are nil. A Graph whose Set has no
+// Source is safe for concurrent use.
 type Graph struct {
 	Set *Set
 	// Quantizer and Codes are nil if the graph compares the vectors themselves.
@@ -19,7 +21,8 @@ type Graph struct {
 	Codes     []int8
 	// Links has Degree neighbors for each vector, level by level. A shorter list ends with the constant none.
 	Links []uint32
-	// Twins chains the vectors that the graph cannot tell apart. Only the first of them has links. 0 ends a chain.
+	// Twins links the vectors that the graph cannot tell apart into chains. Twins[i] is the next vector in the chain of vector i, or 0 at
+	// its end. Only the first vector of a chain has links in the graph.
 	Twins []uint32
 	// Width is the beam width (the number of candidates kept) with which a search finds nearly all of the ten nearest vectors. The more
 	// evenly the vectors fill their space, the larger it is.
@@ -123,7 +126,8 @@ func (w *walker) item(a Array, at uint32) []byte {
 
 func (w *walker) codeOf(at uint32) []int8 { return w.Codes[int(at)*w.codeSize:][:w.codeSize] }
 
-// pointOf returns a vector of the set.
+// pointOf returns the vector at a position of the set in the form that the graph compares: its quantized code, or its floats if the graph
+// has no codes.
 func (w *walker) pointOf(at uint32) point {
 	if w.Codes != nil {
 		return point{code: w.codeOf(at)}
@@ -131,8 +135,9 @@ func (w *walker) pointOf(at uint32) point {
 	return point{floats: w.Set.At(at)}
 }
 
-// query converts a query vector into a point. The point gets no quantized code if the query is far from all vectors of the set. That is
-// also the case for DotProduct if the lengths of the set's vectors differ widely.
+// query converts a query vector into the form that the graph compares. That is normally a quantized code, but in two cases the floats are
+// used. The first is that the query lies far from all vectors of the set. The second is that the metric is DotProduct and the lengths of
+// the set's vectors differ widely.
 func (w *walker) query(v []float32) point {
 	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.codeSize-1]*z.Scale < 4) {
 		w.lifted, w.code = slices.Grow(w.lifted[:0], w.codeSize)[:w.codeSize], slices.Grow(w.code[:0], w.codeSize)[:w.codeSize]
@@ -175,7 +180,7 @@ func (w *walker) distance(p *point, at uint32) float32 {
 	return w.between(p.floats, w.Set.At(at))
 }
 
-// between returns the distance of two vectors without codes.
+// between returns the distance between two vectors that are given as floats, not as quantized codes.
 func (w *walker) between(a, b []float32) (d float32) {
 	if w.Set.Metric == Euclidean {
 		d = best.Distance(a, b)
@@ -241,7 +246,8 @@ func (w *walker) visit(at uint32) {
 	}
 }
 
-// admit puts x into the beam and returns its place.
+// admit inserts x into the beam, the sorted list of the nearest vectors so far, and returns its index there. If the beam already has width
+// vectors, the farthest one is dropped.
 func (w *walker) admit(x near, width int) int {
 	low, high := 0, len(w.beam)
 	for low < high {

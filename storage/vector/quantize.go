@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Quantizer turns a vector into one byte for each element. Whatever the metric, the nearer vector has the lower
-// Euclidean distance between the codes. Its fields are stored with the codes.
+// Quantizer compresses a vector into a code with one byte for each element. For every metric, more similar vectors get codes with a
+// smaller Euclidean distance. The Quantizer's fields are stored together with the codes.
 type Quantizer struct {
 	// Center is subtracted from a vector, and the result is multiplied by Scale. Center has one element for each byte of a code.
 	Center []float32
 	Scale  float32
-	// Longest is the greatest length of a vector, for DotProduct.
+	// Longest is the length of the longest vector in the set. It is used only for the metric DotProduct.
 	Longest float32
 }
 
@@ -70,8 +70,8 @@ func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
 	return lost <= kept/50
 }
 
-// train derives a Quantizer from a sample of a set. It lets the few largest elements be clipped, because covering them would make all
-// codes coarse.
+// train derives a Quantizer from a sample of a set's vectors. The scale that it chooses clips the few largest elements, because a scale
+// that covered them would make all codes coarse.
 func train(s *Set) *Quantizer {
 	n, size := s.Len(), s.CodeSize()
 	z := &Quantizer{Center: make([]float32, size), Scale: 1}

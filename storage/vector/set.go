@@ -50,7 +50,8 @@ type Set struct {
 	Source Source
 }
 
-// shift is the logarithm of PerChunk. A chunk has less than 2 MiB, unless one vector has more.
+// shift returns the base-2 logarithm of the number of vectors in a chunk. That number keeps a chunk below 2 MiB, unless a single vector is
+// larger.
 func (s *Set) shift() int { return max(19-bits.Len(uint(s.Dim)), 0) }
 
 // PerChunk returns the number of vectors in a full chunk.
@@ -128,7 +129,7 @@ func (s *Set) score(query []float32, list []uint32, top *Top) {
 	}
 }
 
-// Hit is a vector, by its place in a Set, and its score.
+// Hit is a result of a search: the position of a vector in its Set, and the vector's score.
 type Hit struct {
 	At    uint32
 	Score float32

@@ -9,8 +9,8 @@ import (
 // Array names one of the arrays of a Set and its Graph.
 type Array int
 
-// These are the arrays. Their items are, in this order, a vector, a quantized code, a list of Degree links, and the position of an equal
-// vector (see Graph.Twins).
+// These are the arrays that a Source provides. An item of VectorArray is a vector, and an item of CodeArray is a quantized code. An item
+// of LinkArray is a list of Degree links. An item of TwinArray is the position of an equal vector (see Graph.Twins).
 const (
 	VectorArray Array = iota
 	CodeArray
@@ -21,8 +21,8 @@ const (
 // Batch is the largest number of items that a Source is asked for at once. One step of a graph search needs that many.
 const Batch = Degree
 
-// Source reads the arrays of a Set and its Graph where they are not in memory. It is for one goroutine. A result is valid
-// until the next call. A Source that cannot read panics, and its owner recovers.
+// Source reads the arrays of a Set and its Graph when they are not in memory, for example from a file. It is for one goroutine. A result
+// is valid until the next call. If a read fails, the Source panics, and the code that created it must recover.
 type Source interface {
 	// Len returns the number of vectors.
 	Len() int
