@@ -4,7 +4,8 @@ package vfs
 
 import "syscall"
 
-// descriptorLimit returns the number of files that the process may have open. Go has raised it to the hard limit.
+// descriptorLimit returns the number of files that the process may have open. The Go runtime has already raised the soft limit to the hard
+// limit.
 func descriptorLimit() int {
 	const usual, most = 1024, 1 << 20
 	var limit syscall.Rlimit

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// clutter is what version control, desktops and file servers put into any folder.
+// clutter lists the names of files that version control, desktops and file servers may put into any folder.
 var clutter = []string{
 	".gitkeep", ".keep", ".gitignore", ".placeholder", ".DS_Store", ".localized", ".fseventsd", ".Spotlight-V100", ".TemporaryItems", ".directory",
 	"Thumbs.db", "desktop.ini", "$RECYCLE.BIN", "System Volume Information", ".snapshot", ".snapshots", ".zfs", "@eaDir",

@@ -85,9 +85,9 @@ func (m *Mem) usedLocked() int64 {
 	return n
 }
 
-// CrashClone returns a file system as a power cut could leave it: with everything that was synced and a random part of
-// the rest. In each folder, the changes of names up to a random one survive, and in each file random sectors of the
-// unsynced writes.
+// CrashClone returns a copy of the file system as a power cut could leave it. The copy has everything that was synced, and a random part
+// of the rest. In each folder, the unsynced changes of names survive up to a random point. In each file, a random selection of the
+// unsynced sectors survives.
 func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()

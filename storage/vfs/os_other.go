@@ -11,7 +11,7 @@ import (
 // IsFull reports whether an error means that the disk or the user's quota is full.
 func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// IsBroken reports whether an error means that the disk, its file system or the way to it has failed.
+// IsBroken reports whether an error means that the disk, its file system or the connection to the disk has failed.
 func IsBroken(err error) bool {
 	const damagedFileSystem = syscall.Errno(117) // EUCLEAN of Linux
 	return isAny(err, syscall.EIO, syscall.EROFS, syscall.ENXIO, syscall.ENODEV, syscall.ESTALE, damagedFileSystem)

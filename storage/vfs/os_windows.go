@@ -19,7 +19,7 @@ func IsFull(err error) bool {
 	return isAny(err, windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED, syscall.ENOSPC)
 }
 
-// IsBroken reports whether an error means that the disk, its file system or the way to it has failed.
+// IsBroken reports whether an error means that the disk, its file system or the connection to the disk has failed.
 func IsBroken(err error) bool {
 	return isAny(err, windows.ERROR_CRC, windows.ERROR_IO_DEVICE, windows.ERROR_READ_FAULT, windows.ERROR_WRITE_FAULT, windows.ERROR_GEN_FAILURE,
 		windows.ERROR_SECTOR_NOT_FOUND, windows.ERROR_WRITE_PROTECT, windows.ERROR_NOT_READY, windows.ERROR_DEV_NOT_EXIST, windows.ERROR_NO_SUCH_DEVICE,
@@ -55,8 +55,8 @@ func openFile(name string, flag int) (*os.File, error) {
 	return createFile(name, access, shareAll, disposition, windows.FILE_ATTRIBUTE_NORMAL)
 }
 
-// rename renames a file, and can replace a file that is open. MoveFileEx refuses that, so it falls back on os.Root, which asks for POSIX
-// semantics.
+// rename renames a file, even if it replaces a file that is open. os.Rename uses MoveFileEx, which refuses to replace an open file. In
+// that case rename tries again through os.Root, which asks Windows for POSIX semantics.
 func rename(from, to string) error {
 	err := os.Rename(from, to)
 	if !errors.Is(err, fs.ErrPermission) || filepath.Dir(from) != filepath.Dir(to) {

@@ -3,7 +3,7 @@ package vfs
 // Watched is an FS that reports the errors of operations on files and folders, after they have happened.
 type Watched struct {
 	FS
-	// Failed must be safe for concurrent use.
+	// Failed is called with each operation that has failed, and its error. It must be safe for concurrent use.
 	Failed func(op Op, name string, err error)
 }
 
