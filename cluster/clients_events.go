@@ -171,8 +171,8 @@ func (h *eventNotifier) look() {
 
 // reached handles a peer that just became reachable or unreachable.
 func (h *eventNotifier) reached(peer netip.AddrPort, up bool) {
-	// A peer's gossip state can arrive before the event that the peer is up. The record that the peer has answered is kept in that case,
-	// or clients would hear that the peer is down.
+	// A peer's gossip state can arrive before the event that the peer is up. In that case the peer still counts as having sent its state.
+	// Otherwise clients would be told that the peer is down.
 	before := h.asked[peer]
 	answered := new(up && before != nil && *before)
 	h.asked[peer] = answered

@@ -31,7 +31,8 @@ type clockService struct {
 	*core
 	repairs *repairService
 	watch   atomic.Pointer[clockWatch] // nil until the node is in its cluster
-	// logged holds the topics of the current warnings, which have been logged already. Only the watch's goroutine uses it.
+	// logged holds the topics of the clock warnings that still apply and have already been logged. Only the goroutine that compares the
+	// clocks uses this field.
 	logged []string
 }
 

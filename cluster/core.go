@@ -115,9 +115,9 @@ func (n *core) TimeUUID() schema.UUID { return n.uuids.Next() }
 // Timestamp implements exec.Writer.
 func (n *core) Timestamp(now int64) int64 { return n.clock.TimestampAt(now) }
 
-// FlushLog waits until all writes so far would survive a kill of the process. Every message to a client or peer waits for
-// it, so nobody sees a write, Paxos promise or counter value that a restart would lose. An error means that the commit
-// log has failed and nothing may be sent.
+// FlushLog waits until all writes so far would survive a kill of the process. Every message to a client or a peer is held back until then.
+// So nobody sees a write, a Paxos promise or a counter value that a restart would lose. An error means that the commit log has failed and
+// nothing may be sent.
 func (n *core) FlushLog() error {
 	if e := n.opened.Load(); e != nil {
 		return e.FlushLog()

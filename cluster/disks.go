@@ -58,8 +58,8 @@ type dataDisks struct {
 	reserve *reserve.FS
 	// lost is signalled when a data directory is given up, because SSTables may have gone with it. Its capacity is 1.
 	lost chan struct{}
-	// halts receives at most two values: one Halt without Die and one with Die. The flags stopped and dying record that the first and the
-	// second value were sent.
+	// halts receives at most two values. The flag stopped records that a Halt without Die was sent, and the flag dying records that a Halt
+	// with Die was sent.
 	halts   chan Halt
 	stopped atomic.Bool
 	dying   atomic.Bool
@@ -125,8 +125,9 @@ func standingShare(name string) reserve.Share {
 	return reserve.None
 }
 
-// lendReserve opens the reserved disk space to the node's own records, and to the snapshots and last flushes of the given tables, until
-// the caller calls end. A start, a TRUNCATE and a DROP need that space on a full disk.
+// lendReserve lets some files use the disk space that the node keeps in reserve, until the caller calls end. These files are the node's
+// own records, and the snapshots and last flushes of the given tables. A start, a TRUNCATE and a DROP need that space when the disk is
+// full.
 func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 	folders := make(map[string]bool, len(tables))
 	for _, id := range tables {

@@ -151,8 +151,8 @@ func (mb *membership) checkReplicasRemain(force bool) error {
 	return nil
 }
 
-// beginStep proposes a step of a move that an operator has asked for to the metadata log. It first waits for the moves and cleanups that
-// conflict with the step.
+// beginStep proposes one step of a ring change to the metadata log, on behalf of an operator. It first waits for the moves and cleanups
+// that conflict with the step.
 func (mb *membership) beginStep(ctx context.Context, step *metadata.MoveStep) error {
 	if err := mb.meta.CanMove(mb.livePeers()); err != nil {
 		return admin.Failed("%v", err)

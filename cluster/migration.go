@@ -99,7 +99,8 @@ func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source
 	return p.n.coord.Stored(ctx, placement, rd, cql.All)
 }
 
-// Empty truncates a table that the migration's record lists as Emptying. All nodes must already know that record.
+// Empty truncates a table on all nodes. The migration's record in the metadata log must list the table as Emptying, and all nodes must
+// already know that record.
 func (p MigrationPort) Empty(t *schema.Table) error {
 	tr, before := &truncator{p.n}, p.n.metadata()
 	if err := tr.truncateAll(t, p.n.coord.Timeouts().Truncate); err != nil || !tr.movedSince(before) {
@@ -108,7 +109,7 @@ func (p MigrationPort) Empty(t *schema.Table) error {
 	return errors.New("the ring has changed during a truncation")
 }
 
-// Leaves reports whether this node has left its cluster, or has got so far in leaving that this cannot be cancelled.
+// Leaves reports whether this node has left its cluster, or is leaving it and can no longer turn back.
 func (p MigrationPort) Leaves() bool { return p.n.retiring.Load() || p.n.expelled.Load() }
 
 // CheckBatchLog returns an error if this node has kept a batch for longer than age, and so may still replay it.

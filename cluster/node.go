@@ -1,9 +1,9 @@
-// Package cluster implements a Node. The type core holds the metadata log, the storage engine and the coordinator. The other parts of a
-// node, such as repair and gossip, own the remaining state, and the names of their files begin with the name of the part. A node
-// implements the Writer that planner/exec calls.
+// Package cluster implements one node of a cluster, the type Node. The type core holds what all parts of a node share: the metadata log,
+// the storage engine and the coordinator. Each other part, such as repair or gossip, owns its own state, and has files whose names begin
+// with the name of the part. A node implements the interface Writer, through which planner/exec carries out statements.
 //
-// Floor: above storage and the packages below cluster; it never sees parser or session. Source:
-// org.apache.cassandra.service.CassandraDaemon, StorageService.
+// The package builds on the storage engine and on most packages in the folder cluster. It must not import parser or planner/session.
+// Source: org.apache.cassandra.service.CassandraDaemon, StorageService.
 package cluster
 
 import (

@@ -22,8 +22,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
-// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock, and still decide which tombstones the replica leaves
-// out of its answer. All replicas then leave out the same tombstones, and their digests are equal.
+// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. Within this limit, the replica uses the coordinator's
+// time to decide which old tombstones it leaves out of its answer. All replicas then leave out the same tombstones, so their digests are
+// equal.
 const clocksDiffer = 2 * time.Second
 
 // openEngine opens the node's data in four phases: it replays the storage engine, connects the replica and the coordinator to it,
@@ -202,7 +203,8 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 	return stats, err
 }
 
-// watchLosses prepares an engine's options for damage and for expiry.
+// watchLosses sets the engine's callbacks for a damaged SSTable, for a lost commit log, and for dropping expired Paxos state in
+// compactions. If a data directory was lost, it also marks all data as possibly incomplete.
 func (n *Node) watchLosses(o *storage.Options) error {
 	if o.Damaged == nil { // else disk_failure_policy stops the node
 		o.Damaged = n.Refills.salvager.damaged

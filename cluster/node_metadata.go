@@ -87,8 +87,9 @@ func (n *Node) OnSchemaEvent(f func(schema.Event)) {
 	n.listeners = append(n.listeners, f)
 }
 
-// catchUp waits for the metadata changes that were made while this node was down. It runs after peers see the node as up, and before
-// clients do. Later schema changes wait for this node, so a client finds every acknowledged change on it.
+// catchUp waits for the metadata changes that were made while this node was down. It runs after the peers see the node as up, and before
+// the node serves clients. Once the node counts as up, new schema changes wait for it. So a client finds every acknowledged change on this
+// node.
 func (n *Node) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()

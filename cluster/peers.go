@@ -22,7 +22,8 @@ import (
 
 // PeerOptions configure how a node communicates with other nodes.
 type PeerOptions struct {
-	// Listener accepts peers at Options.Internode, or at the address that it maps to. The node closes it.
+	// Listener accepts the connections of peers. It listens at Options.Internode, or at the local address to which Options.Internode is
+	// mapped. The node closes the listener.
 	Listener net.Listener
 	// Dial connects to peers. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)

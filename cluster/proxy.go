@@ -88,7 +88,8 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 		k = casReads
 	}
 	var t timing
-	// A read with a Tally is one part of a split scan, and Split times the whole scan.
+	// A read with a Tally is one part of a scan that the method Split has divided. Its latency is not recorded here, because Split times
+	// the whole scan.
 	if rd.Tally == nil {
 		t = px.times.time(k, rd.Table, !px.HasPeers())
 	}
@@ -159,7 +160,7 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 				return err
 			}
 		}
-		// A counter batch may also contain deletions of other partitions.
+		// A part of a counter batch may consist only of deletions. Such a part is sent as an ordinary write.
 		if part := ms[start:end]; slices.ContainsFunc(part, func(m request.Mutation) bool { return m.Counter }) {
 			err = c.WriteCounter(p, part, cl)
 		} else {

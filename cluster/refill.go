@@ -64,10 +64,11 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 	return rf.engine.Snapshots().Take(ctx, tag, rf.snapshotOptions(rf.opts.Snapshots.AutoTTL), t.ID)
 }
 
-// rejoin brings a node up to date that was started from an older copy of its folder. It repeats the truncations, drops and cleanups that
-// have happened since the copy was made.
+// rejoin updates a node after it was started from an older copy of its folder. It repeats the truncations, drops and cleanups that have
+// happened since the copy was made.
 func (rf *refillService) rejoin(ctx context.Context) error {
-	// The copy may be from a time when the node was alone. The node must then not conclude that no other node has its rows.
+	// A node without peers has nothing to catch up with. But the copy of the folder may date from a time when the node was still alone. So
+	// the node cannot be sure that it has no peers until it has fetched the current metadata.
 	if relearning := rf.meta.Relearning(); len(rf.meta.State().Topology.Nodes()) <= 1 {
 		if relearning {
 			return errors.New("it has yet to learn which other nodes there are")

@@ -85,7 +85,7 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	if !s.HasPeers() {
 		return nil
 	}
-	// If held is set, the range stays marked as incomplete even when no other replica has its rows. It is not set for a lost disk, because
+	// Gap.Held keeps a lost range marked as incomplete even if no other replica has its rows. That is not wanted after the loss of a disk:
 	// an operator who lets the node give up disks wants the node to keep serving.
 	held := !l.DiskLost && t.Keyspace != "system"
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
@@ -106,5 +106,5 @@ func (s *salvager) replicated(t *schema.Table) bool {
 	return s.HasPeers() && (t.Keyspace == "system" || len(s.alone(t)) == 0)
 }
 
-// giveUp lets reads go on without the lost rows of a table that no other node has.
+// giveUp accepts the loss of a table's rows in the ranges that no other node has, so that reads of those ranges work again.
 func (s *salvager) giveUp(t *schema.Table) error { return s.gaps.GiveUp(t.ID, s.alone(t)) }

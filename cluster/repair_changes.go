@@ -32,7 +32,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 		if t == nil || len(note.Ranges) != 1 {
 			continue
 		}
-		// stale is half of the shortest time between two scheduled repairs of the table.
+		// The call of Begin below may flush a memtable that is older than stale. That age is half of the shortest time between two
+		// scheduled repairs of the table.
 		stale := time.Duration(graceOf(t)) * time.Second / 8
 		if last, ok := rs.engine.Arrivals().Begin(ctx, id, note.Ranges[0], note.ID, stale); ok {
 			out[id] = last
@@ -64,7 +65,7 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 }
 
 // changedSince returns the lowest timestamp of the data in which the replicas of a table can differ, or 0 if all data must be compared.
-// The last comparison of all data must have begun between the two given times. Otherwise a new one is due, and the result is 0.
+// One reason for comparing all data is that the last full comparison did not begin between the times due and now.
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {
@@ -74,8 +75,8 @@ func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 		}
 		since = min(since, b.Oldest)
 	}
-	// For counter tables and strict views, comparing only the new cells is not enough. A counter's value includes its older shards, and a
-	// row of a strict view is visible only with its row marker, which may be older.
+	// For two kinds of tables, comparing only the new cells is not enough. A counter's value also includes its older shards. In some
+	// materialized views (see IsStrict), a row is visible only together with its row marker, which may be older than its cells.
 	if since != arrivals.Nothing && (t.Counter || t.IsStrict()) {
 		return 0
 	}

@@ -55,7 +55,7 @@ type repairNote struct {
 	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
 
-	// prepared is when this replica had flushed for an incremental repair, by its monotonic clock.
+	// prepared is the time at which this replica flushed its memtables for an incremental repair, by its monotonic clock.
 	prepared time.Time
 }
 
@@ -127,8 +127,10 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 }
 
 // markCovered marks SSTables as repaired if full repairs have covered all their data. It does so only in a table that already has repaired
-// SSTables. Repaired and unrepaired SSTables are compacted separately, so without this step, new tombstones would never meet the data that
-// they hide once incremental repairs stop.
+// SSTables.
+//
+// The step matters when an operator stops running incremental repairs. Repaired and unrepaired SSTables are compacted separately, so new
+// tombstones would never be compacted with the repaired data that they hide.
 func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error {
 	split, p := false, rs.state.Load().placements.Of(t.Keyspace)
 	if err := rs.eachLive(t, func(f *table.File) { split = split || f.RepairedAt() != 0 }); err != nil || !split || p == nil {
@@ -146,8 +148,8 @@ func (rs *repairService) monotonic(at time.Time) time.Time {
 	return now.Add(min(at.Add(off).Sub(now), 0))
 }
 
-// lowerRepairs corrects the records of repairs whose time is still in the future on some node. Such records would allow the purge of later
-// tombstones, which no repair has seen.
+// lowerRepairs corrects the records of repairs that are dated later than the slowest clock in the cluster. Such a record would allow the
+// purge of tombstones that were written after the repair, and that no repair has seen.
 func (rs *repairService) lowerRepairs() {
 	lowest, known := rs.clock.Lowest()
 	if !known || !rs.loaded.Load() {

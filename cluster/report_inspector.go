@@ -23,12 +23,12 @@ type Inspector struct {
 	above   Inspected
 }
 
-// Inspected holds the facts about a node that only the server which runs the node knows.
+// Inspected holds facts about a node that the Node itself does not know. The server that runs the node supplies them.
 type Inspected struct {
 	Version     string
 	InMemory    bool
 	MemoryLimit int64 // bytes
-	// Guards fills in Logins, Permissions and OpenPort.
+	// Guards fills in the facts Logins, Permissions and OpenPort, which say how access to the node is protected.
 	Guards func(*checkup.Facts)
 	// Spelling returns the canonical form of a setting's value. For an empty value it returns the setting's default.
 	Spelling func(name, value string) string

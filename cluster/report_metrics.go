@@ -58,7 +58,7 @@ func diskMetrics(n *core) (all []metrics.Disk) {
 	return all
 }
 
-// nodeMetrics adds the figures of the node as a whole. This is the only place that names them.
+// nodeMetrics adds the metrics of the node as a whole. The names of these metrics are defined only here.
 func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	var hints int64
 	rep.hints.onHints(func(k *hint.Keeper) { hints, _ = k.Counts() })
@@ -181,7 +181,7 @@ func (rep *reporter) tableMetrics(now time.Time) []metrics.Table {
 	})
 	out, files := make([]metrics.Table, 0, len(tables)), make(map[fileSet]*metrics.Files, len(tables))
 	for _, t := range tables {
-		// The error is ignored, because the call of Live fails too if the table was dropped.
+		// If the table was dropped, the call of Live below fails too. So this error can be ignored.
 		stats, _ := rep.engine.TableStats(t.ID)
 		live, err := rep.engine.Live(t.ID)
 		if err != nil {

@@ -74,7 +74,7 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 		body := binary.BigEndian.AppendUint64(append([]byte{s}, t.ID[:]...), uint64(at))
 		return all(messaging.TruncateStep, body, func() error { return tr.truncationStep(body, view.epoch) })
 	}
-	// An earlier version does not know the steps, and truncates without them.
+	// A node that runs an earlier version does not know the steps before and after the truncation. It truncates without those steps.
 	begun := step(truncationBegins)
 	err := all(messaging.Truncate, t.ID[:], func() error { return tr.truncate(t.ID) })
 	last := truncationCompleted

@@ -48,8 +48,11 @@ func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (i
 	return ids
 }
 
-// without returns a copy of schema s that lacks some tables and their views, and has the given epoch. Callers pass the node's previous
-// epoch. After a crash, the next start then detects again that these tables were recreated, and finishes dropping the earlier ones.
+// without returns a copy of the schema s from which some tables and their views are removed. It serves to drop tables that were created
+// again with the same id.
+//
+// The copy has the given epoch, for which callers pass the node's previous epoch. If the node crashes, its next start then detects again
+// that the tables were recreated, and finishes dropping the earlier ones.
 func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Snapshot {
 	var changes []schema.Change
 	removed := map[schema.UUID]bool{}
@@ -113,8 +116,8 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 		if d.Generation > last.Generation || d.Generation == last.Generation && d.Epoch > last.Epoch {
 			tr.noteDrops([]tableevents.Drop{d})
 		}
-		// Within the same generation of the metadata log no truncation is needed, because the engine has started without the earlier
-		// table.
+		// The table must be truncated only if the metadata log was begun anew since the last run, which gives the log a later generation.
+		// Otherwise the engine has already started without the dropped table.
 		if d.Generation > last.Generation {
 			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table, nil)))
 		}

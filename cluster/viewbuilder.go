@@ -39,7 +39,8 @@ type viewBuilder struct {
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
-	// seen is the set of views for which the maps above were last updated. It is nil before the first schema.
+	// seen is the set of views in the last schema that the builder has processed. It is nil before the first schema, and after forgetViews
+	// has reset a view.
 	seen *persistent.Map[schema.UUID, *schema.Table]
 }
 
@@ -97,8 +98,8 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
-// forgetViews resets the build state of each view that reuses the id of an earlier view, and that was created after the given epoch of the
-// schema. Call it before the engine gets the schema of s, because after that no start would notice that the id was reused.
+// forgetViews marks a view as not built if it has the id of an earlier view, and was created after the given epoch of the schema. Call it
+// before the engine gets the schema of s. After that point, a restart would no longer notice that the id was reused.
 func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {
 	if len(s.Reused) == 0 {
 		return
