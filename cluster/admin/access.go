@@ -1,6 +1,7 @@
 package admin
 
-// These verbs concern logins, CIDR filtering and TLS. The node does not implement them, so their handlers come from Options.Extra.
+// These admin operations (verbs) concern logins, CIDR filtering and TLS. The node does not implement them, so their handlers come from
+// Options.Extra.
 var (
 	ListCIDRGroupsVerb                    = declare[CIDRGroup, CIDRList]("listcidrgroups", 0)
 	GetCIDRGroupsOfIPVerb                 = declare[AddressArguments, CIDRList]("getcidrgroupsofip", 0)

@@ -6,7 +6,8 @@
 //
 // gate.go decides who may call verbs, and console.go decides who may use the web console.
 //
-// Floor: above cql/schema. Source: org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
+// Within this module, the package may import only cql, cql/audit, cql/schema, storage/cdc, and small utilities such as cql/lists. Source:
+// org.apache.cassandra.tools.NodeProbe, service.StorageServiceMBean.
 package admin
 
 import (
@@ -40,7 +41,8 @@ const (
 	idleTime    = time.Minute
 )
 
-// verbTime is the longest time that a verb may run, unless the verb is declared with the trait lasting or detached.
+// verbTime is the longest time that an admin operation (a verb) may run. The limit does not apply to verbs that are declared as
+// long-running, with the trait lasting or detached.
 const verbTime = time.Minute
 
 // The kinds of errors.
@@ -268,7 +270,8 @@ func (s *Server) Call(ctx context.Context, verb *Spec, arguments any) error {
 	return err
 }
 
-// inTime runs a verb with the deadline verbTime. A verb that is declared as lasting or detached gets no deadline.
+// inTime runs an admin operation (a verb) with the time limit verbTime. A verb that is declared as long-running, with the trait lasting or
+// detached, gets no limit.
 func (v Handler) inTime(ctx context.Context, body []byte) (any, error) {
 	if v.traits&(detached|lasting) != 0 {
 		return v.call(ctx, body)

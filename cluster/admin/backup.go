@@ -32,7 +32,7 @@ type Archiver interface {
 	Stage(f StagedFile, size int64, r io.Reader) error
 }
 
-// The verbs of an Archiver.
+// These are the admin operations (verbs) that call the methods of the interface Archiver.
 var (
 	LayoutVerb           = query("layout", 0, reading(Archiver.Layout))
 	SnapshotSSTablesVerb = query("snapshotsstables", 0, snapshotSSTables)
@@ -99,8 +99,8 @@ type Tag struct {
 // Hold is the argument of holdtransactions. It identifies a period in which transactional tables accept no writes.
 type Hold struct {
 	ID uint64 `json:"id,string"`
-	// Seconds is the longest time for which writes stay paused. A request with 0 resumes the writes, and fails if they have already
-	// resumed.
+	// Seconds is the longest time for which writes stay paused. A request with Seconds set to 0 resumes the writes. That request fails if
+	// the pause has already ended.
 	Seconds int `json:"seconds,omitempty"`
 }
 
@@ -141,8 +141,8 @@ type SchemaChange struct {
 	Change []byte `json:"change"`
 }
 
-// RestoreTarget identifies the restore of one backup into one table. Spans is the hash of the token ranges that the caller believes the
-// node to hold.
+// RestoreTarget identifies the restore of one backup into one table. Spans is the hash of the token ranges that the node holds, as far as
+// the caller knows.
 type RestoreTarget struct {
 	Backup  string      `json:"backup"`
 	TableID schema.UUID `json:"table_id"`

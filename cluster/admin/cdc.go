@@ -18,7 +18,7 @@ type Capturer interface {
 	Changes() (*cdc.Log, error)
 }
 
-// The verbs of a Capturer.
+// These are the admin operations (verbs) that call the methods of the interface Capturer.
 var (
 	CDCStatusVerb  = query("cdcstatus", harmless, cdcStatus)
 	CDCReleaseVerb = query("cdcrelease", 0, cdcRelease)

@@ -1,6 +1,7 @@
 package admin
 
-// These verbs query all nodes of the cluster. The node does not implement them, so their handlers come from Options.Extra.
+// These admin operations (verbs) query all nodes of the cluster. The node does not implement them, so their handlers come from
+// Options.Extra.
 var (
 	CheckupVerb = declare[Nothing, Checkup]("checkup", 0)
 	VitalsVerb  = declare[Nothing, ClusterVitals]("vitals", harmless).offered("Print each node's version, uptime, free disk, hints, clock, requests and memory")
@@ -61,8 +62,8 @@ type NodeVitals struct {
 	HostID  string  `json:"host_id"`
 	Self    bool    `json:"self,omitempty"`
 	Silence Silence `json:"silence,omitempty"`
-	// ClockAheadMS is a lower bound for how far this member's clock is ahead of the clock of the node that runs the verb, in milliseconds.
-	// It is nil if the offset is unknown.
+	// ClockAheadMS is a lower bound for how far this member's clock is ahead, in milliseconds. It is measured against the clock of the
+	// node that has collected the vitals. It is nil if the offset is unknown.
 	ClockAheadMS *int64  `json:"clock_ahead_ms,omitempty"`
 	Vitals       *Vitals `json:"vitals,omitempty"`
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Compactor has the methods for compaction verbs.
+// Compactor has the methods behind the admin operations for compaction.
 type Compactor interface {
 	Schemer
 	IndexTables(t *schema.Table) []*schema.Table
@@ -35,7 +35,7 @@ type Compactor interface {
 	ForceCompact(ctx context.Context, t *schema.Table, keys []string) error
 }
 
-// The verbs of a Compactor.
+// These are the admin operations (verbs) that call the methods of the interface Compactor.
 var (
 	CompactVerb                 = command("compact", detached|undrained, compact)
 	ScrubVerb                   = command("scrub", detached|undrained, rewrite("scrub"))

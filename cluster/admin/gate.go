@@ -36,8 +36,8 @@ func (c *caller) encrypted() bool {
 // admit returns an HTTP status and an error if a request must be refused.
 //
 // If an admin token is configured, each request needs the token or a superuser's login. Without a token, only programs on this machine may
-// call. If the node then requires logins, most requests also need a superuser's login, or the secret that root and the node's user can
-// fetch (see pass.go).
+// call. If there is no token but the node requires logins, most requests also need a superuser's login. Root and the node's user can send
+// a secret instead of that login (see pass.go).
 func (s *Server) admit(r *http.Request) (status int, err error) {
 	who, known := r.Context().Value(callerKey{}).(*caller)
 	monitors := slices.Contains(monitorPaths, r.URL.Path)
@@ -77,8 +77,8 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 }
 
 // checkLocal admits programs on this machine, but not web pages in a local browser. The request must come from a loopback address, name a
-// loopback address or localhost in its Host header, and have no Origin header. ServeHTTP also requires a content type for verbs that an
-// HTML form cannot send.
+// loopback address or localhost in its Host header, and have no Origin header. As a further guard, ServeHTTP runs an operation only if the
+// request has the content type JSON, which an HTML form cannot send.
 func checkLocal(r *http.Request, from netip.Addr) error {
 	if !from.IsLoopback() {
 		return errors.New("without a token only this machine may call the admin endpoint")

@@ -2,7 +2,7 @@ package admin
 
 import "context"
 
-// HintKeeper has the methods for verbs about hints. Source: org.apache.cassandra.hints.HintsServiceMBean.
+// HintKeeper has the methods behind the admin operations about hints. Source: org.apache.cassandra.hints.HintsServiceMBean.
 type HintKeeper interface {
 	Handoff() Handoff
 	KeepHints(on bool) error
@@ -18,7 +18,7 @@ type HintKeeper interface {
 	PendingHints() []PendingHints
 }
 
-// The verbs of a HintKeeper.
+// These are the admin operations (verbs) that call the methods of the interface HintKeeper.
 var (
 	StatusHandoffVerb              = query("statushandoff", harmless, reading(HintKeeper.Handoff))
 	EnableHandoffVerb              = command("enablehandoff", 0, keepHints(true)).offered("Reenable future hints storing on the current node")

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Maintainer has the methods for maintenance verbs, such as flush, drain, verify and import.
+// Maintainer has the methods behind the admin operations for maintenance, such as flush, drain, verify and import.
 type Maintainer interface {
 	Schemer
 	IndexTables(t *schema.Table) []*schema.Table
@@ -29,7 +29,7 @@ type Maintainer interface {
 	ReplayBatches() error
 }
 
-// The verbs of a Maintainer.
+// These are the admin operations (verbs) that call the methods of the interface Maintainer.
 var (
 	FlushVerb                  = command("flush", detached, flush).offered("Flush one or more tables")
 	DrainVerb                  = command("drain", detached, drain).offered("Drain the node (stop accepting writes and flush all tables)")
@@ -86,8 +86,8 @@ func rebuildIndex(ctx context.Context, n Maintainer, a IndexArguments) error {
 	return err
 }
 
-// checkTables only checks that the named tables exist. It serves the nodetool commands that have nothing to do in Helenus, because their
-// goal is always met.
+// checkTables only checks that the named tables exist. It stands in for the nodetool commands that Helenus accepts for compatibility but
+// does not need, because their goal is always met.
 func checkTables(_ context.Context, n Maintainer, a Names) (Nothing, error) {
 	_, err := a.find(n.Schema(), Refused)
 	return Nothing{}, err

@@ -1,13 +1,13 @@
 package admin
 
-// Meter has the methods for verbs about a node's traffic.
+// Meter has the methods behind the admin operations about a node's traffic.
 type Meter interface {
 	NetStats() NetStats
 	PoolStats() PoolStats
 	ProxyHistograms() ProxyHistograms
 }
 
-// The verbs of a Meter.
+// These are the admin operations (verbs) that call the methods of the interface Meter.
 var (
 	NetStatsVerb        = query("netstats", harmless, reading(Meter.NetStats))
 	TPStatsVerb         = query("tpstats", harmless, reading(Meter.PoolStats))

@@ -2,7 +2,8 @@ package admin
 
 import "github.com/helenusdb/helenus/cql/schema"
 
-// These verbs control a live migration. The node does not implement them, so their handlers come from Options.Extra.
+// These admin operations (verbs) control a live migration from a Cassandra cluster, which is called the origin. The node does not
+// implement them, so their handlers come from Options.Extra.
 var (
 	MigrationStepVerb   = declare[MigrationStep, MigrationResult]("migrationstep", logged|lasting)
 	MigrationStatusVerb = declare[Nothing, MigrationStatus]("migrationstatus", 0)
@@ -21,8 +22,8 @@ type MigrationStep struct {
 	SkipUnsupported bool        `json:"skip_unsupported,omitempty"`
 	// Rate sets each node's rate limit in bytes per second. 0 removes the limit, and nil leaves it unchanged.
 	Rate *int64 `json:"rate,omitempty"`
-	// Ignore lists addresses or roles of clients that may stay connected to the origin. They are added to the clients that are already
-	// ignored. "all" stands for every client.
+	// Ignore lists the addresses or roles of clients that may stay connected to the Cassandra cluster that is being migrated. They are
+	// added to the clients that are already ignored. "all" stands for every client.
 	Ignore []string `json:"ignore,omitempty"`
 	// IgnoreConditional is the operator's assurance that no other client makes conditional writes to the keyspaces.
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
@@ -34,16 +35,17 @@ type MigrationStep struct {
 	// FromSnapshots makes helenus migrate copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through
 	// CQL.
 	FromSnapshots bool `json:"from_snapshots,omitempty"`
-	// AcceptInexact is the operator's consent to switch although some copied rows have state that CQL does not show and that had to be
-	// guessed.
+	// AcceptInexact is the operator's consent to switch clients over although some rows may not have been copied exactly. These rows have
+	// state that CQL does not show, such as a row marker, so the copy had to guess it.
 	AcceptInexact bool `json:"accept_inexact,omitempty"`
-	// Sender is the host ID or the address of the origin's node that sends its files. It may be empty if the origin has only one node.
+	// Sender is the host ID or the address of the Cassandra node that sends its SSTables. It may be empty if the Cassandra cluster has
+	// only one node.
 	Sender string `json:"sender,omitempty"`
 	// Sent is an argument of the step "sent". It is the Shipment that the step "send" has returned.
 	Sent *Shipment `json:"sent,omitempty"`
 }
 
-// Shipment describes the SSTables that one node of the origin has to send.
+// Shipment describes the SSTables that one Cassandra node has to send to this cluster in a migration.
 type Shipment struct {
 	Host schema.UUID `json:"host_id"`
 	// Tag names the snapshot on the origin's node. Job names the restore that receives the snapshot's SSTables in this cluster.
@@ -72,7 +74,7 @@ type MigrationResult struct {
 	Notes []string `json:"notes,omitempty"`
 	// Shipment is the answer to the step "send".
 	Shipment *Shipment `json:"shipment,omitempty"`
-	// Complete is the answer to the step "sent". It says that all nodes of the origin have now sent their files.
+	// Complete is the answer to the step "sent". It says that all nodes of the Cassandra cluster have now sent their SSTables.
 	Complete bool `json:"complete,omitempty"`
 }
 
@@ -107,15 +109,16 @@ type MigrationStatus struct {
 	Origin    []string        `json:"origin,omitempty"`
 	Keyspaces []string        `json:"keyspaces,omitempty"`
 	Nodes     []MigrationNode `json:"nodes,omitempty"`
-	// Clients lists the clients that still talk to the origin.
+	// Clients lists the clients that are still connected to the Cassandra cluster that is being migrated.
 	Clients []string `json:"clients,omitempty"`
-	// KeyOnly counts the copied rows that have only a primary key. The origin cannot report the TTL of such a row.
+	// KeyOnly counts the copied rows that have only a primary key. Cassandra cannot report the TTL of such a row through CQL.
 	KeyOnly  int64    `json:"key_only,omitempty"`
 	Problems []string `json:"problems,omitempty"`
-	// Snapshot is the name that the snapshots on the origin's nodes must have.
+	// Snapshot is the name under which the operator must take a snapshot on each Cassandra node.
 	Snapshot string `json:"snapshot,omitempty"`
-	// Unsent lists the origin's nodes that have not sent their snapshot yet.
+	// Unsent lists the Cassandra nodes that have not sent their snapshot yet.
 	Unsent []string `json:"unsent,omitempty"`
-	// Inexact counts, by keyspace.table, the copied rows with state that CQL does not show and that had to be guessed.
+	// Inexact counts, by keyspace.table, the rows that may not have been copied exactly. These rows have state that CQL does not show,
+	// such as a row marker, so the copy had to guess it.
 	Inexact map[string]int64 `json:"inexact,omitempty"`
 }

@@ -2,7 +2,7 @@ package admin
 
 import "context"
 
-// Mover has the methods for verbs that change the ring.
+// Mover has the methods behind the admin operations that change the ring.
 type Mover interface {
 	// Decommission takes this node out of the ring, and returns when other nodes have its data. force allows the ring to shrink below the
 	// replication factor.
@@ -29,7 +29,7 @@ type Mover interface {
 	StreamThroughput(t StreamThroughput) int64
 }
 
-// The verbs of a Mover.
+// These are the admin operations (verbs) that call the methods of the interface Mover.
 var (
 	JoinVerb                = command("join", detached|reachable, join)
 	ResumeBootstrapVerb     = query("resumebootstrap", logged|lasting|reachable, resumeBootstrap)

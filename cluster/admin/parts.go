@@ -1,7 +1,7 @@
 package admin
 
-// Parts is a node that consists of several parts. Each group of verbs declares an interface, such as Repairer, and the first
-// part that implements that interface carries out the verbs of the group.
+// Parts is a node that consists of several parts. Each group of admin operations declares an interface, such as Repairer. The first part
+// that implements the interface carries out the operations of that group.
 type Parts []any
 
 // partOf returns the element of a Parts that implements the interface N. If node is not a Parts, partOf checks whether node itself

@@ -6,7 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql/audit"
 )
 
-// These verbs concern the server process around the node. The node does not implement them, so their handlers come from Options.Extra.
+// These admin operations (verbs) concern the server process that runs the node. The node does not implement them, so their handlers come
+// from Options.Extra.
 var (
 	ClientStatsVerb                = declare[Nothing, ClientStats]("clientstats", 0)
 	ClearClientHistoryVerb         = declare[Nothing, Nothing]("clearclienthistory", logged)

@@ -10,7 +10,7 @@ import (
 // A verb can race with a drain of the node or with the DROP of a table. A verb that loses such a race gets the same answer as if it had
 // been called a moment later. This file handles that for all verbs, so that no verb has to deal with a drain or a DROP itself.
 
-// Changer lets the server find out whether the node was drained, or the schema has changed, while a verb ran.
+// Changer lets the server find out whether the node was drained, or the schema has changed, while an admin operation ran.
 type Changer interface {
 	Schemer
 	// Undrained returns a context that ends when a drain begins.
@@ -30,9 +30,9 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 	return whileAble(ctx, s.node, v.Name, v.traits, func(ctx context.Context) (any, error) { return v.inTime(ctx, body) })
 }
 
-// whileAble runs the callback only if the node's state allows the verb. A verb with the trait undrained needs a node that is not drained,
-// and a verb with the trait reachable also needs a node that its peers can see. A drain that begins meanwhile cancels the callback. A verb
-// with neither trait always runs.
+// whileAble runs the callback, which carries out an admin operation (a verb), only if the node's state allows that. If the verb has the
+// trait undrained, the node must not be drained. If it has the trait reachable, the node's peers must also be able to see the node. In
+// both cases a drain that begins meanwhile cancels the callback. A verb with neither trait always runs.
 func whileAble[R any](ctx context.Context, node any, name string, needs traits, call func(context.Context) (R, error)) (none R, _ error) {
 	n, ok := partOf[Changer](node)
 	if !ok || needs&(undrained|reachable) == 0 {

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Repairer has the methods for verbs about repairs.
+// Repairer has the methods behind the admin operations about repairs.
 type Repairer interface {
 	Schemer
 	// Repair starts a repair and returns its number. The repair continues even if nobody polls it.
@@ -24,7 +24,7 @@ type Repairer interface {
 	PauseRepairs(on bool) error
 }
 
-// The verbs of a Repairer.
+// These are the admin operations (verbs) that call the methods of the interface Repairer.
 var (
 	RepairSummaryVerb    = query("repairsummary", harmless, repairSummary)
 	RepairVerb           = query("repair", logged|reachable, repair)

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Reporter has the methods for verbs that describe the node and its tables.
+// Reporter has the methods behind the admin operations that describe the node and its tables.
 type Reporter interface {
 	Schemer
 	Info() (Info, error)
@@ -23,7 +23,7 @@ type Reporter interface {
 	TableHistograms(t *schema.Table) (TableHistograms, error)
 }
 
-// The verbs of a Reporter.
+// These are the admin operations (verbs) that call the methods of the interface Reporter.
 var (
 	VersionVerb         = query("version", harmless, version)
 	InfoVerb            = query("info", harmless, info)

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Ringer has the methods for verbs about the cluster.
+// Ringer has the methods behind the admin operations about the cluster.
 type Ringer interface {
 	Schemer
 	// Status describes the nodes. Ownership refers to the given keyspace, or to all if it is empty.
@@ -29,7 +29,7 @@ type Ringer interface {
 	KeyFiles(t *schema.Table, key string, hex bool) ([]KeyFile, error)
 }
 
-// The verbs of a Ringer.
+// These are the admin operations (verbs) that call the methods of the interface Ringer.
 var (
 	StatusVerb          = query("status", harmless, status)
 	RingVerb            = query("ring", harmless, ring)

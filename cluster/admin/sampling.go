@@ -18,7 +18,7 @@ type Sampler interface {
 	ScheduledSamplings() []Sampling
 }
 
-// The verbs of a Sampler.
+// These are the admin operations (verbs) that call the methods of the interface Sampler.
 var (
 	ProfileLoadVerb  = query("profileload", lasting, profileLoad)
 	StopSamplingVerb = command("stopsampling", 0, stopSampling)

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Snapshotter has the methods for verbs about snapshots.
+// Snapshotter has the methods behind the admin operations about snapshots.
 type Snapshotter interface {
 	Schemer
 	// Snapshot takes a snapshot of the tables under a tag. The snapshot expires after ttl, or never if ttl is 0.
@@ -20,7 +20,7 @@ type Snapshotter interface {
 	ClearSnapshots(f func(*Snapshot) bool) error
 }
 
-// The verbs of a Snapshotter.
+// These are the admin operations (verbs) that call the methods of the interface Snapshotter.
 var (
 	SnapshotVerb      = command("snapshot", detached, snapshot)
 	ListSnapshotsVerb = query("listsnapshots", harmless, listSnapshots)

@@ -27,7 +27,7 @@ type Switches interface {
 	SetLogLevel(logger, level string) error
 }
 
-// The verbs of a Switches.
+// These are the admin operations (verbs) that call the methods of the interface Switches.
 var (
 	StatusGossipVerb     = query("statusgossip", harmless, gossipRunning)
 	EnableGossipVerb     = command("enablegossip", undrained, switchGossip(true)).offered("Reenable gossip")

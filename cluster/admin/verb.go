@@ -10,7 +10,7 @@ import (
 // Each verb is declared once, in the file of its group, with its name and the types of its arguments and its answer.
 // The server and nodetool both use that declaration.
 
-// traits say how the server treats a verb.
+// traits are flags that say how the server treats an admin operation (a verb).
 type traits uint8
 
 const (
@@ -24,18 +24,19 @@ const (
 	// lasting marks a verb that may run for as long as its caller waits. A verb that is neither lasting nor detached is cancelled after
 	// verbTime.
 	lasting
-	// undrained marks a verb that a drained node refuses, and that is cancelled when a drain begins.
+	// undrained marks a verb that runs only on a node that is not drained. The verb is cancelled when a drain begins.
 	undrained
-	// reachable marks a verb that needs other nodes to see this node. It implies undrained, and the verb is also refused while gossip is
-	// off.
+	// reachable marks a verb that runs only while other nodes can see this node. Such a verb is refused while gossip is off, and is also
+	// treated as if it had the trait undrained.
 	reachable
 )
 
 // Spec is the part of a Verb that does not depend on its types.
 type Spec struct {
 	Name string
-	// Summary is the verb's line in the help of nodetool. If it is set, nodetool offers the verb as a command and derives the command line
-	// from the Arguments type: from an embedded Names, and from the struct tags param, flag and help.
+	// Summary is the verb's line in the help of nodetool. If it is set, nodetool offers the verb as a command. nodetool then derives the
+	// command's parameters and flags from the type in Arguments. It looks for an embedded Names, and for the struct tags param, flag and
+	// help.
 	Summary   string
 	Arguments reflect.Type
 	traits    traits
@@ -46,7 +47,7 @@ type Spec struct {
 // Harmless reports whether the verb only reports on the node, without showing data or changing anything.
 func (s *Spec) Harmless() bool { return s.traits&harmless != 0 }
 
-// Verb takes arguments of type A and answers with an R.
+// Verb is an admin operation that takes arguments of type A and answers with an R.
 type Verb[A, R any] struct{ *Spec }
 
 // Nothing is the arguments or the answer of a verb that has none.
@@ -61,7 +62,7 @@ func declare[A, R any](name string, t traits) Verb[A, R] {
 	return Verb[A, R]{s}
 }
 
-// query declares a verb that the node carries out. f receives the part of the node that implements the interface N.
+// query declares an admin operation (a verb) that the node carries out. f receives the part of the node that implements the interface N.
 func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R, error)) Verb[A, R] {
 	v := declare[A, R](name, t)
 	v.onNode = func(node any) Handler {
@@ -80,7 +81,7 @@ func command[N, A any](name string, t traits, f func(context.Context, N, A) erro
 	return query(name, t|logged, func(ctx context.Context, n N, a A) (Nothing, error) { return Nothing{}, f(ctx, n, a) })
 }
 
-// reading turns a method without parameters and without an error into a function that can be passed to query.
+// reading adapts a getter, which has no parameters and returns no error, to the signature that the function query expects.
 func reading[N, R any](f func(N) R) func(context.Context, N, Nothing) (R, error) {
 	return func(_ context.Context, n N, _ Nothing) (R, error) { return f(n), nil }
 }
