@@ -1,7 +1,8 @@
 // Package checkup judges whether a cluster is fit for production. Judge takes the facts that the nodes have reported, and says what is
 // unsafe and how to fix it. The package does no I/O and keeps no state. docs/production.md lists the checks.
 //
-// Floor: above cluster/admin, cluster/ring and cluster/internal/stuck.
+// Within this module, the package may import only cluster/admin, cluster/ring, cluster/internal/stuck, cql, cql/guardrail, and small
+// utilities such as cql/lists.
 package checkup
 
 import (
@@ -44,7 +45,8 @@ type Facts struct {
 	Version     string `json:"version"`
 	Logins      bool   `json:"logins"`
 	Permissions bool   `json:"permissions"`
-	// OpenPort says that the node listens for other nodes, and asks them for no secret or certificate.
+	// OpenPort says that the node's internode port is unprotected: the node listens for other nodes, and asks them for no secret or
+	// certificate.
 	OpenPort bool `json:"open_port"`
 	// Clock is the node's warning about its own clock, or "".
 	Clock string `json:"clock"`
@@ -62,9 +64,9 @@ type Facts struct {
 	Largest      string `json:"largest"`
 	LargestBytes int64  `json:"largest_bytes"`
 
-	// MemoryLacking is the size in bytes of the Bloom filters, index summaries and chunk offsets that recent reads did not find in memory,
-	// or that exceed the memory budget for SSTables. MemoryRaise is the number of bytes by which memory_limit must grow to hold them. Both
-	// are 0 on a node with enough memory.
+	// MemoryLacking is the size, in bytes, of the SSTable metadata that do not fit into memory: Bloom filters, index summaries and chunk
+	// offsets. It covers the metadata that recent reads did not find in memory, or that exceed the memory budget for SSTables. MemoryRaise
+	// is the number of bytes by which memory_limit must grow to hold these metadata. Both are 0 on a node with enough memory.
 	MemoryLacking int64 `json:"memory_lacking,omitempty"`
 	MemoryRaise   int64 `json:"memory_raise,omitempty"`
 

@@ -97,9 +97,9 @@ func racks(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// crowdedRack finds a rack that holds so many replicas of some range that the data center has no local quorum without the rack. It returns
-// the rack's name, the number of the range's replicas in the rack, and their number in the data center. The name is empty if there is no
-// such rack.
+// crowdedRack finds a rack whose failure would leave some range without a local quorum, because the rack holds too many of the range's
+// replicas. It returns the rack's name, the number of the range's replicas in the rack, and their number in the data center. The name is
+// empty if there is no such rack.
 func crowdedRack(p *ring.Placement, dc string) (rack string, held, of int) {
 	for _, set := range p.Sets() {
 		local := ring.InDC(set, dc)
