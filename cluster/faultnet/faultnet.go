@@ -2,7 +2,7 @@
 // node runs. Tests and helenus demo use it. The package also offers Pipes, which connects clients to a server in the same process without
 // any network.
 //
-// Floor: below all.
+// Within this module, the package may import only small utilities such as cql/lists.
 package faultnet
 
 import (
@@ -16,7 +16,8 @@ import (
 // Network carries the connections between one node and all others. Its methods may be called from any goroutine.
 type Network struct {
 	mu sync.Mutex // guards the rest
-	// in is a closed channel while traffic may pass. Pull replaces it with an open channel, on which readers and writers wait.
+	// in blocks readers and writers while traffic is stopped. It is a closed channel while traffic may pass, and Pull replaces it with an
+	// open one.
 	in chan struct{}
 	// cut says that Cut has ended all traffic permanently.
 	cut bool
