@@ -212,8 +212,8 @@ func (f *Data) takeSchema(records schema.Records) error {
 	return err
 }
 
-// readRecords returns the rows of a system table that are live at the time now, in Unix seconds. offline.ReadFolders explains the
-// parameter keys.
+// readRecords returns the rows of a system table that are live at the time now, in Unix seconds. The parameter keys names the table's
+// partition key columns, followed by its clustering columns.
 func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now int64) (records []schema.Record, err error) {
 	err = offline.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {
 		r := schema.Record{}
