@@ -5,12 +5,15 @@
 // read repair and repair cover them. A file is deleted after it was fully delivered. Delivering a hint twice is
 // harmless.
 //
-//	file    "HELENUSH", then records; the first of a file that is not of format.V1 has a body of 4 bytes, the version
-//	record  uint32 length | uint32 crc32c of the body | body: created, in milliseconds since 1970 (8 bytes); mutations
+//	file    "HELENUSH", then records
+//	record  uint32 length | uint32 crc32c of the body | body
+//	body    creation time, in milliseconds since 1970 (8 bytes) | mutations
 //
-// Integers are little-endian; mutations are as request.EncodeMutations writes them.
+// In a file of a later format than format.V1, the first record is not a hint: its body has 4 bytes, which give the format version.
+// Integers are little-endian. Mutations are encoded by request.EncodeMutations.
 //
-// Floor: above cluster/messaging and storage/vfs. Source: org.apache.cassandra.hints.
+// Within this module, the package may import only cluster/messaging, cql/schema, storage/format, storage/vfs, and small utilities such as
+// cql/lists. Source: org.apache.cassandra.hints.
 package hint
 
 import (

@@ -166,7 +166,7 @@ func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) boo
 	switch {
 	case !k.enabled.Load(), !old.IsZero() && now.Sub(old) > k.Window(), k.opts.MaxBytes > 0 && k.bytes[id]+size > k.opts.MaxBytes:
 		return false
-	// Only the bytes that are already buffered count, so that no single hint is too large to be stored.
+	// The size of the new hint is not added in this check. Otherwise a hint that is larger than the limit could never be stored.
 	case k.buffered >= k.opts.BufferBytes:
 		k.dropped++
 		return false
