@@ -17,8 +17,8 @@ import (
 type Budget struct {
 	// limit is the limit on the node's resident memory.
 	limit int64
-	// heap is the Go runtime's memory limit. It is limit, minus the resident part of the binary, minus headroom for what large requests
-	// allocate while a garbage collection is still running.
+	// heap is the Go runtime's memory limit. It is lower than the field limit by two amounts: the resident part of the binary, and
+	// headroom for what large requests allocate while a garbage collection is still running.
 	heap      int64
 	memtables int64
 	// cache is for cached pages of SSTables.
@@ -40,8 +40,8 @@ type Budget struct {
 }
 
 // Each of these constants divides the memory limit to give the size of one part of a Budget. The parts are rarely all full at once. The
-// part for open SSTables comes from sstable.ShareOf. The remaining memory is for buffers and garbage, and less room for garbage would mean
-// more collections.
+// part for open SSTables comes from sstable.ShareOf. The remaining memory is left for buffers and garbage. Making the parts larger would
+// leave less room for garbage, and so cause more collections.
 const (
 	memtablePart = 4
 	cachePart    = 4
@@ -58,15 +58,17 @@ const (
 	compactionPart = 8
 )
 
-// Some defaults grow with the machine: they are multiplied by the number of times that it has scaleCores cores, at most by maxScale. A pod
-// may see many cores and have little memory, so each step also needs a part of the memory limit.
+// Some defaults are multiplied by a scale factor on a large machine. The factor is the number of cores divided by scaleCores, and at most
+// maxScale. A pod may see many cores but have little memory, so each step of the factor also requires a certain amount of the memory
+// limit.
 const (
 	scaleCores = 8
 	maxScale   = 8
-	// backgroundStep is that part for flushes and compactions.
+	// backgroundStep is the memory that each step of the scale factor requires, for the defaults of flushes and compactions.
 	backgroundStep = 1 << 30
-	// boundsStep is that part for the upper bounds of memtables, cache and requests. Their growth comes out of the memory that is left for
-	// garbage, and this large step leaves over a tenth of the limit for that.
+	// boundsStep is the memory that each step of the scale factor requires, for the upper bounds of memtables, cache and requests. Raising
+	// these bounds takes memory that is otherwise left for garbage. The step is so large that over a tenth of the limit still remains for
+	// garbage.
 	boundsStep = 16 << 30
 )
 
@@ -76,7 +78,8 @@ type machine struct {
 	cores         int
 }
 
-// scale returns the factor by which defaults grow on the machine, if each step of growth needs the given bytes of the memory limit.
+// scale returns the factor by which some defaults are multiplied on a large machine. The factor grows with the number of cores, but is at
+// most the memory limit divided by step. It is never below 1.
 func (m machine) scale(limit, step int64) int64 {
 	return min(max(min(int64(m.cores/scaleCores), limit/step), 1), maxScale)
 }

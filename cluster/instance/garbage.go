@@ -9,8 +9,8 @@ import (
 )
 
 // By default, Go lets as much garbage build up between collections as there is live heap, so a node would use twice the memory that it
-// needs. Helenus keeps that default only up to freeGarbage bytes. A larger heap gets a smaller GC percentage, down to leastGarbage. The
-// extra collections are cheap, because memtables and cached pages contain no pointers.
+// needs. Helenus keeps that default only while the live heap has at most freeGarbage bytes. A larger heap gets a smaller GC percentage,
+// down to leastGarbage. The extra collections are cheap, because memtables and cached pages contain no pointers.
 const (
 	freeGarbage  = 256 << 20
 	leastGarbage = 25

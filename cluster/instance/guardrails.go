@@ -74,7 +74,7 @@ func (g *guardrails) verbs() []admin.Handler {
 // set changes the given guardrail settings. If any of them is invalid, it changes none.
 func (g *guardrails) set(_ context.Context, a admin.Guardrails) error {
 	err := g.Change(func(c *guardrail.Config) error {
-		// Reverse alphabetical order sets each warn threshold before the matching fail threshold.
+		// The settings are applied in reverse alphabetical order, so that each warn threshold is set before the matching fail threshold.
 		for _, name := range slices.Backward(slices.Sorted(maps.Keys(a.Settings))) {
 			s, ok := guardrail.Find(name)
 			if !ok {

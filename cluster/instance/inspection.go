@@ -12,8 +12,8 @@ import (
 // inspection handles the admin verbs that query all nodes: checkup and vitals.
 type inspection struct{ *cluster.Inspector }
 
-// newInspection makes the node answer its peers' requests for checkup and vitals. Peers can then ask for the node's settings, so every
-// part of the server that has settings (see the type control) must have been added before the call.
+// newInspection makes the node answer its peers' requests for nodetool checkup and vitals. From then on, peers can ask for the node's
+// settings. So call it only after every part of the server that has settings has been added (see the type control).
 func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node, listens bool, native *nativeTransport) inspection {
 	l, _ := native.options.Auth.(*logins)
 	node.Inspector.Open(cluster.Inspected{

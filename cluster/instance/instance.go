@@ -1,7 +1,8 @@
 // Package instance builds a node, its CQL server and its admin endpoint from the settings. An Instance starts and stops these parts in the
 // right order.
 //
-// Floor: below the commands and the programs that embed a node, and above all packages that a node consists of.
+// The package imports the packages that a node consists of. The commands and the programs that embed a node import it, so it must not
+// import them.
 package instance
 
 import (

@@ -92,7 +92,8 @@ func (r *recorders) apply(l *requestLog, o audit.Options) error {
 	var files io.Closer
 	if l.remove(&recording); o["enabled"] == "true" {
 		var err error
-		// The old and the new log are briefly open together, and each would archive the file that the other is still writing.
+		// A log with an archive_command cannot be changed while it is on. The old and the new log would briefly be open together, and each
+		// would archive the file that the other is still writing.
 		if old != nil && o["archive_command"]+l.options["archive_command"] != "" {
 			return admin.Refused("a log with an archive_command must be disabled before it is changed")
 		}

@@ -135,9 +135,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	return o, nil
 }
 
-// lookOut protects a node that has no seeds and an empty data folder. The node may be a former member that has lost its folder, and it
-// must not create a second cluster. So lookOut listens briefly for members of an existing cluster. A node at the default address 127.0.0.1
-// skips this wait.
+// lookOut keeps a node without seeds and with an empty data folder from creating a second cluster. Such a node may be a former member that
+// has lost its folder. So lookOut listens briefly for members of an existing cluster, which would try to reach the node. A node at the
+// default address 127.0.0.1 skips this wait.
 func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	if f.NewCluster || o.Dir == "" || o.Internode.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || o.Internode.Addr().IsUnspecified() {
 		return nil

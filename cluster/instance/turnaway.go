@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// TurnAway resets each incoming connection until end is called. The client port is bound before the node can answer, and a driver whose
-// connection was left waiting would not try another node. Cassandra does not listen yet at that stage, so drivers are refused there too.
+// TurnAway resets each incoming connection until end is called. It is needed because the client port is bound before the node can answer.
+// A driver whose connection was left waiting would not try another node. Cassandra refuses drivers at that stage too, because it does not
+// listen yet.
 func TurnAway(l *net.TCPListener) (end func()) {
 	done := make(chan struct{})
 	go func() {
