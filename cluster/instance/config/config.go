@@ -1,6 +1,6 @@
-// Package config reads cassandra.yaml into the settings that Helenus supports, with old and new names and their units.
-// For any other name it says whether it is unknown, has no effect here, or requests something that is not supported.
-// Source: org.apache.cassandra.config.Config, YamlConfigurationLoader.
+// Package config reads cassandra.yaml into the settings that Helenus supports. It accepts both the old and the new name of a setting, each
+// with its units. For any other name, it reports whether the name is unknown, has no effect in Helenus, or requests something that is not
+// supported. Source: org.apache.cassandra.config.Config, YamlConfigurationLoader.
 package config
 
 import (
@@ -141,8 +141,8 @@ type Config struct {
 }
 
 // Default returns the settings of a node without configuration. They are the values in Cassandra's default cassandra.yaml, with loopback
-// addresses. If a package can also be used without a Config, the package declares the default, and this function refers to that
-// declaration.
+// addresses. Some packages can also be used without a Config. Each of them declares its own defaults, and this function refers to those
+// declarations.
 func Default() *Config {
 	timeouts := cql.Timeouts{}.WithDefaults()
 	return &Config{

@@ -78,7 +78,7 @@ func (e *Encryption) option(name string, v *yaml.Node) (err error) {
 		e.TruststorePassword = v.Value
 	case "store_type": // the content of a store determines its format
 	case "algorithm", "legacy_ssl_storage_port_enabled", "enable_legacy_ssl_storage_port", "max_certificate_validity_period", "certificate_validity_warn_threshold":
-		// See idleEncryption.
+		// These options are accepted but have no effect. Config.idleEncryption warns about them.
 	default:
 		return errUnknownOption
 	}

@@ -34,8 +34,8 @@ func guardrailSettings() (list []setting) {
 	return list
 }
 
-// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. The older setting included the system keyspaces or
-// tables in its count, and the guardrail does not. The field named system holds that difference.
+// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. Two older settings counted the system keyspaces or
+// system tables too, which the guardrails do not. The field named system is the number of those keyspaces or tables.
 var oldGuardrails = map[string]struct {
 	name, unit string
 	system     int

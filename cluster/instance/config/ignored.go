@@ -21,7 +21,7 @@ var ignoredText string
 // Each paragraph of ignored.txt begins with a character that classifies its settings. The ordinary character is '-', and the two below
 // have special meanings.
 const (
-	// markSafety marks settings that cause a warning even if they have Cassandra's default value.
+	// markSafety marks settings that have no effect, and that cause a warning even if they have Cassandra's default value.
 	markSafety = '!'
 	// markTuning marks settings that make no difference to clients, so a program that embeds a node may set them without an error.
 	markTuning = '~'

@@ -158,8 +158,8 @@ var settings = slices.Concat([]setting{
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
-// otherOldNames is for the settings that have two older names. The field setting.old holds only one of them, so this map translates the
-// other old name to that one.
+// otherOldNames handles the settings that have two older names. The field setting.old can hold only one of these names. This map
+// translates the second old name to the one in setting.old.
 var otherOldNames = map[string]string{
 	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
 	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",

@@ -121,7 +121,8 @@ func (c *Config) loadRackDC(path string) error {
 	if c.DC += suffix; errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	// An unknown key is an error only for GossipingPropertyFileSnitch, because the cloud snitches have more keys.
+	// An unknown key in a file that lacks dc or rack is probably a misspelling. It is an error only for GossipingPropertyFileSnitch,
+	// because the cloud snitches have further keys.
 	if err == nil && unknown != nil && len(unnamed) > 0 && c.Snitch == "GossipingPropertyFileSnitch" {
 		return fmt.Errorf("%w, and no line %s=NAME", unknown, unnamed[0])
 	}
