@@ -7,7 +7,8 @@
 // While no page is open, the console runs nothing and keeps nothing. The source of the page is in the folder page, and `make console`
 // builds the folder dist from it.
 //
-// Floor: below instance, above cqlsh's connection and completion.
+// The package builds on cql/client and parser/complete, which also give cqlsh its connection and its completion. It must not import
+// cluster/instance, which uses it.
 package console
 
 import (
@@ -32,7 +33,8 @@ import (
 const (
 	maxCalls = 16
 	maxBody  = 16 << 20
-	// copies is the number of copies of a statement or an answer that the console holds at once. Memory is charged accordingly.
+	// copies is how many copies of a statement or an answer the console holds at once. A call is charged that many times the size of its
+	// data.
 	copies = 5
 	// sendTime is how long a browser may take to read an answer.
 	sendTime = 30 * time.Second
