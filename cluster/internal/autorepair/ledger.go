@@ -63,8 +63,8 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 
 // Lower caps the times of all recorded repairs at the given time. It returns the affected tables and the largest correction.
 //
-// A repair with a later time was either recorded by a clock that was ahead, or some node's clock is now behind. In both cases new
-// tombstones would otherwise count as repaired.
+// A repair can have a later time for two reasons: the clock that recorded it was ahead, or some node's clock is now behind. In both cases,
+// new tombstones would seem older than the repair, and would wrongly count as repaired.
 func (l *Ledger) Lower(to time.Time) (tables []schema.UUID, by time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

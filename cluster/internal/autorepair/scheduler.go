@@ -3,7 +3,7 @@
 // A tombstone must reach all replicas before any of them purges it, after gc_grace_seconds. So each range is repaired within half of that
 // time, by its first replica. No other node takes over if that replica is down, because a repair needs all replicas anyway.
 //
-// Floor: above cql/token.
+// Within this module, the package may import only cluster/ring, cql/schema, cql/token, and small utilities such as cql/lists.
 package autorepair
 
 import (
@@ -69,8 +69,8 @@ type Scheduler struct {
 	parts  map[Part]*part
 	// begun holds, for each repair interval, the start time of the latest repair among the Parts that have that interval.
 	begun map[time.Duration]time.Time
-	// rested is the end of the pause after a frequent repair. Until then, no Part whose repair interval is below shortInterval is
-	// repaired.
+	// rested is the end of the pause that follows each repair with a short interval. Until then, no Part whose repair interval is below
+	// shortInterval is repaired.
 	rested  time.Time
 	running *part
 	cancel  context.CancelFunc
@@ -91,9 +91,9 @@ const (
 	handoverTime = 5 * time.Minute
 	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
 	lookEvery, leastLook = time.Minute, time.Second
-	// Repairs with an interval below shortInterval may never keep up with their schedule. So after each such repair, the scheduler waits
-	// before it starts another one. The wait is the duration of the last repair multiplied by shortRest. These repairs then cannot use up
-	// the node's time, or delay the repairs with longer intervals.
+	// shortInterval and shortRest keep frequent repairs from using up the node's time, and from delaying the other repairs. A repair
+	// counts as frequent if its interval is below shortInterval. Such repairs may never keep up with their schedule. So after each of
+	// them, the scheduler waits shortRest times as long as the repair took before it starts the next frequent one.
 	shortInterval, shortRest = time.Hour, 4
 )
 
@@ -170,8 +170,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		}
 		p.Every = every
 		p.Due = p.Last.Add(every)
-		// The time of the last repair is unknown, and most of the interval may already have passed under the previous owner. So the range
-		// is due early.
+		// The time of the last repair is unknown, and most of the interval may have passed while another node was responsible for the
+		// range. So the first repair is due after only a quarter of the interval.
 		if p.Last.IsZero() {
 			p.Due = p.since.Add(every / 4)
 		}
