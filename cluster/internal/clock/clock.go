@@ -1,14 +1,14 @@
 // Package clock gives a node a usable time even if its machine's clock is wrong. A Clock has four readings:
 //
 //   - Wall is what the machine's clock says. It decides what clients see as expired, as in Cassandra.
-//   - Trusted is the node's best guess at the true time. It is the node's own reckoning, which follows the wall clock except when that
-//     jumps, or the median of the cluster's reckonings if that differs.
+//   - Trusted is the node's best guess at the true time. Each node has its own estimate, or reckoning, which follows the wall clock but
+//     not its jumps. Trusted is this node's reckoning, or the median of the cluster's reckonings if that differs.
 //   - Earliest is the earlier of Wall and Trusted, and is used by whatever removes data. Timestamps and tombstones use the later one.
 //   - Count is the node's own counter. It never goes back, so it orders the events on this node.
 //
 // All four are equal while the clocks are right. A Watch keeps a Clock up to date, and asks the peers for their time.
 //
-// Floor: above cluster/messaging and storage/vfs.
+// Within this module, the package may import only cluster/messaging, cql/schema, storage/vfs, and small utilities such as cql/lists.
 package clock
 
 import (
@@ -47,8 +47,8 @@ type Clock struct {
 	state     atomic.Pointer[state]
 	// timestamp and count are the last values that the methods Timestamp and Count have returned.
 	timestamp, count atomic.Int64
-	// saveDue is the value of the node's counter at which the saved Past becomes out of date. The first use of the clock after that sends
-	// a signal on the channel unsaved.
+	// saveDue is the value of the node's counter at which the clock's saved state (see Past) becomes out of date. The first use of the
+	// clock after that asks for a new save, by a signal on the channel unsaved.
 	saveDue atomic.Int64
 	unsaved chan struct{} // capacity 1
 
@@ -56,14 +56,15 @@ type Clock struct {
 	peers map[schema.UUID]sample
 	// unreporting holds the peers that run an older version, which does not report its clocks.
 	unreporting map[schema.UUID]bool
-	// unheard is set while this node has peers but has not heard from any of them. pastEnd is the time at which the previous run ended,
-	// stored as an offset: adding the current uptime to it gives a time that advances.
+	// unheard is set while this node has peers but has not heard from any of them. The node then trusts no later time than the end of its
+	// previous run, plus the time for which it has run since. pastEnd is that limit, stored as an offset: the current uptime must be added
+	// to it.
 	unheard bool
 	pastEnd int64
 	born    time.Time
 	// slept is the total time for which the machine had been suspended when the clock was last checked.
 	slept int64
-	// changed is the uptime at which the wall clock last jumped away from the node's own reckoning of the time, or came back to it.
+	// changed is the uptime at which the wall clock last jumped, or last came back to the time that the node had expected.
 	changed int64
 }
 
@@ -72,7 +73,7 @@ type Clock struct {
 type state struct {
 	reading
 	at time.Time
-	// lowest is how far the trusted time of the slowest node is behind this node's trusted time.
+	// lowest is how far the slowest node of the cluster is behind this node. Both nodes are compared by their trusted times.
 	lowest int64
 }
 
@@ -109,8 +110,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	r.wall = c.wallAt(now).UnixMicro()
 	elapsed := now.Sub(s.at).Microseconds()
 	r.own = s.own + elapsed
-	// The wall clock has jumped back, so let the node's own estimate of the time run at half speed. The wall clock then catches up, and no
-	// timestamp goes back.
+	// The wall clock has jumped back and is behind the node's own estimate of the time. Let that estimate run at half speed until the wall
+	// clock has caught up. In this way no timestamp goes back.
 	if s.step() < 0 && r.own > r.wall {
 		r.own = max(r.own-elapsed/2, r.wall)
 	}
@@ -140,7 +141,8 @@ func (c *Clock) wallAt(now time.Time) time.Time {
 func (c *Clock) Wall() time.Time { return c.wallAt(c.now()).Round(0) }
 
 // Request returns the wall time of a client's request that has just arrived. It also returns the earliest deletion time, in Unix seconds,
-// that the request's tombstones may have. A tombstone with an earlier time could be mistaken for a repaired one, and be purged too soon.
+// that the request's tombstones may have. A tombstone with an earlier time could seem older than the last repair, and so be purged before
+// all replicas have it.
 func (c *Clock) Request(arrived time.Time) (wall time.Time, deletedAt int64) {
 	s := c.state.Load()
 	c.use(s.count + arrived.Sub(s.at).Microseconds())

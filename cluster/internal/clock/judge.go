@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A wall clock that has jumped ahead is accepted as right once it has kept the new time for holdFactor times the size of the jump, or for
-// longestHold if that is shorter.
+// These constants say when a wall clock that has jumped ahead is accepted as right. The clock must have kept its new time for holdFactor
+// times the size of the jump, or for longestHold if that is shorter.
 const (
 	holdFactor  = 10
 	longestHold = int64(24 * time.Hour / time.Microsecond)
@@ -18,7 +18,8 @@ const (
 // report holds the readings of a node's clocks, as the node sends them to its peers.
 type report struct {
 	wall, own, trusted int64
-	// steady is how long the wall clock has agreed with the node's own reckoning of the time. It is 0 while the two disagree.
+	// steady is how long the node's wall clock has agreed with the node's own estimate of the time, which does not follow jumps. It is 0
+	// while the two disagree.
 	steady  int64
 	unheard bool
 }

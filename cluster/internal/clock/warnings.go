@@ -31,8 +31,8 @@ func (c *Clock) Error() time.Duration {
 }
 
 func (c *Clock) errorLocked(r reading) int64 {
-	// Until a peer has answered, the trusted time lags by the time for which the node was down. So a difference does not show that the
-	// wall clock is wrong.
+	// Until a peer has answered, the trusted time is too early by the time for which the node was down. So the wall clock is compared with
+	// the node's own estimate of the time instead.
 	if c.unheard {
 		return r.step()
 	}
