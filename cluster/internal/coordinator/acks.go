@@ -24,7 +24,8 @@ type Acks struct {
 	Consistency cql.Consistency
 	// Need is the number of answers that the level requires. Errors report it to the client.
 	Need int
-	// quotas must all be filled for the level to be met. There are several at EACH_QUORUM, and for a write to a range that is moving.
+	// quotas are the numbers of answers that the consistency level requires from certain groups of replicas. The level is met when all of
+	// them are reached. There are several quotas at EACH_QUORUM, and for a write to a range that is moving.
 	quotas []quota
 	// one is the backing array of quotas in the usual case of one quota. It saves an allocation.
 	one [1]quota
@@ -72,9 +73,9 @@ func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring
 	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
 }
 
-// joint makes a write to a moving token wait for both the old and the new replicas. It restricts the existing quotas (the required numbers
-// of answers) to the replicas in placement p, and adds quotas for the replicas in the move's other placement. It changes nothing if tok is
-// not moving.
+// joint makes a write wait for both the old and the new replicas while its token moves to other nodes. The answers that were required so
+// far must then come from the replicas in the placement p. Further answers are required from the replicas in the move's other placement.
+// joint changes nothing if tok is not moving.
 func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	others := p.OtherQuotas(a.Consistency, dc, tok)
 	if len(others) == 0 {

@@ -108,8 +108,8 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 		return found[:2:2], append(found[2:], c.self), cql.Two, nil
 	case len(found) == 1:
 		return found, nil, cql.One, nil
-	// At the level ANY, Cassandra falls back to storing the batch on this node alone, and then finds that one node too few. So the error
-	// reports one live node.
+	// The error says that two nodes are required and one is alive, as in Cassandra. At the level ANY, Cassandra falls back to storing the
+	// batch on this node alone, and then fails because it needs two nodes.
 	case cl == cql.Any:
 		return nil, nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
 	}
@@ -305,9 +305,9 @@ func (c *Coordinator) ReplayBatches() error {
 // ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second
 
-// outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. If
-// gc_grace_seconds is less than an hour, the batch is still replayed for an hour, unless some node may already have purged tombstones that
-// are as new as the batch.
+// outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. That is
+// so after gc_grace_seconds or after an hour, whichever is longer. It is also so as soon as some node may have purged tombstones that are
+// as new as the batch, except in a table whose gc_grace_seconds is 0.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
 	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)

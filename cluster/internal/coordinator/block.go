@@ -321,7 +321,7 @@ func (b *block) errorLocked(data bool) error {
 			b.acks.Fail(b.replicas[i], failure(b.replicas[i], err))
 		}
 	}
-	// A range read reports a failure, and not a timeout, if any replica has failed. After a failure the scan tries again with a smaller
+	// If any replica has failed, a range read reports a failure instead of a timeout. The failure makes the scan try again with a smaller
 	// part of the ring.
 	if b.acks.Status() == Failed || b.rd.Keys == nil && len(b.acks.failures) > 0 {
 		return b.acks.ReadFailure(data)

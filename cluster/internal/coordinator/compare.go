@@ -16,7 +16,8 @@ import (
 //
 // The body of a Compare request is the step, a request.RepairState, a list of numbers with its length, and an encoded request.Read.
 const (
-	// askOutline asks for the digest of the replica's answer, its number of elements, and the position at which it ends.
+	// askOutline asks for a summary of the replica's answer: its digest, its number of row hashes (elements), and the position at which it
+	// ends.
 	askOutline byte = iota
 	// askSums divides the hashes of the replica's rows (the elements) into groups, and asks for one checksum for each group. The request's
 	// only number is the count of groups.
@@ -178,9 +179,11 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 	return p
 }
 
-// restrict recomputes the outline's digest and count from the given answer, which holds only the data from the repair's Since timestamp
-// on. Replicas read different SSTables for those data, so their answers end at different positions. The digest therefore covers only the
-// hashes of the rows, and not the encoded answer.
+// restrict recomputes the digest and the count for a repair that compares only recent data. The given answer must hold only the data from
+// the timestamp Repair.Since on.
+//
+// The new digest covers only the hashes of the rows, and not the encoded answer. Equal replicas can have different encoded answers here,
+// because they read different SSTables and so stop at different positions.
 func (p *outline) restrict(part *answer.Answer) {
 	var names []byte
 	for _, e := range part.Elements() {

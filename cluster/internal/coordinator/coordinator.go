@@ -5,8 +5,8 @@
 // simulator can replay a run from its seed. Thin wrappers let a client's goroutine wait for the result. Requests that
 // involve no other node go straight to the local replica.
 //
-// Floor: above cluster/ring, cluster/messaging and storage/answer. Source: org.apache.cassandra.service.StorageProxy,
-// service.reads.
+// The package builds on cluster/ring, cluster/messaging and storage/answer. It must not import the storage engine itself, which it reaches
+// through the interface Replica. Source: org.apache.cassandra.service.StorageProxy, service.reads.
 package coordinator
 
 import (
@@ -163,7 +163,7 @@ type state struct {
 	turns   turns
 	table   func(id schema.UUID) *schema.Table
 	placed  func(t *schema.Table) *ring.Placement
-	// emptied is Options.TruncatedAt.
+	// emptied returns when this node last truncated a table (see Options.TruncatedAt).
 	emptied            func(table schema.UUID) int64
 	fence              func() uint64
 	lacks              func(*request.Read) bool

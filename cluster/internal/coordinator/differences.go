@@ -11,13 +11,12 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// differences finds out how the replicas differ in some groups of elements. An element is the hash of one item of data, such as a row.
-// has[i] is the set of elements that the i-th replica has in those groups. The second result holds the data that at least one replica
-// lacks.
+// differences finds out which rows the replicas lack. It looks only at the given groups of rows, whose checksums differ. has[i] is the set
+// of row hashes that the i-th replica has in those groups. The second result holds the data that at least one replica lacks.
 //
 // A write between two steps of the comparison changes the row's hash, and would hide an older difference in the same row. So each step is
-// checked against the step before. If a replica has changed, differences asks for more in a single step: for all elements, or for all
-// rows.
+// checked against the step before. If a replica has changed meanwhile, differences asks for more in a single step: for the hashes of all
+// groups, or for all rows.
 func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, sums, err := r.elements(rd, differing)
 	if err == nil && differing[0] > 1 && !slices.Equal(sums, r.sums) {
@@ -74,8 +73,8 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 		return nil
 	})
 	if err != nil {
-		// A node that runs an older version does not know this step. errGrown makes the repair compare fewer rows at a time, which may not
-		// need the step.
+		// The cause may be a node of an older version, which does not know the step askAll. Adding errGrown makes the repair try again
+		// with fewer rows at a time, and that attempt may not need askAll.
 		if !isSilent(err) {
 			err = errors.Join(err, errGrown)
 		}

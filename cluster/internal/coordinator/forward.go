@@ -19,9 +19,9 @@ func (c *Coordinator) serveRelays(s Server) {
 	s.Handle(messaging.Relayed, func(q *messaging.Request, _ func([]byte, error)) { c.takeReport(q.From, q.Body) })
 }
 
-// forward passes a relayed write on to its replicas, as an ordinary request with the coordinator's epoch and deadline. The first replica
-// is this node, and its result is the reply to the Relay request. The result of each other replica goes back to the coordinator in a
-// Relayed message.
+// forward runs on the node that receives a write for its whole data center. It passes the write on to the replicas there, as an ordinary
+// request with the coordinator's epoch and deadline. The first replica is this node, and its result is the reply to the Relay request. The
+// result of each other replica goes back to the coordinator in a Relayed message.
 func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -46,7 +46,7 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 		m.To = s.host
 		c.net.Call(s.addr, m, func(_ []byte, err error) {
 			switch {
-			// After a timeout nothing is reported, because the coordinator's deadline has passed too.
+			// A timeout of the replica is not reported to the coordinator, because the coordinator's own deadline has passed by then too.
 			case !isEarly(err):
 			case i == 0:
 				reply(appendResult(nil, err), nil)

@@ -25,9 +25,11 @@ const (
 	// probeEvery is the pause between two probes of a forwarder that is silent or slow. askOlderPeerEvery is the pause between two probes
 	// of a node that runs an older version.
 	probeEvery, askOlderPeerEvery = time.Second, 10 * time.Second
-	// A forwarder counts as slow if its round trip exceeds the best forwarder's round trip by more than a quarter plus evenTrip.
+	// evenTrip is the difference below which two round trips count as equal. A node that forwards writes counts as slow if its round trip
+	// exceeds 1.25 times the best such node's round trip by more than evenTrip.
 	evenTrip = 5 * time.Millisecond
-	// A relayed write is overdue after two round trips, plus spareTime, plus byteTime for each of its bytes.
+	// spareTime and byteTime set how long the coordinator waits for a write that a node in another data center forwards. It waits for two
+	// round trips, plus spareTime, plus byteTime for each byte of the write.
 	spareTime, byteTime = 50 * time.Millisecond, time.Microsecond
 )
 

@@ -12,8 +12,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// gather reads several pieces in one round trip. A piece is a partition or a span of the ring. Each chosen replica gets one request with
-// all its pieces, and sends data. Digests could not be compared, because the answers of two replicas cover different pieces.
+// gather reads several partitions or token ranges in one round trip. Each of them is called a piece. Each chosen replica gets one request
+// with all its pieces. All replicas send data, because two replicas are asked for different pieces, and so their digests could not be
+// compared.
 type gather struct {
 	c    *Coordinator
 	ctx  context.Context
@@ -153,8 +154,8 @@ func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 	return fresh
 }
 
-// widenLocked makes each replica that was chosen for a vector search cover all spans that it holds. Searching all its vectors costs a
-// replica less than skipping most of them.
+// widenLocked extends the requests of a vector search. Each replica that was chosen for some token range is asked for all token ranges
+// that it holds. For a replica, searching all its vectors is cheaper than skipping most of them.
 func (g *gather) widenLocked(of map[*ring.Node]*call) {
 	for _, x := range of {
 		x.pieces = x.pieces[:0]

@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// fewGroups decides how an incremental repair checks a difference. If only a few groups of rows differ, up to about this many, the repair
-// compares just the affected partitions in full. Otherwise it compares all data of the current part of the range.
+// fewGroups decides how an incremental repair follows up on a difference in the unrepaired data. Rows are compared in groups that share a
+// checksum. If up to about fewGroups groups differ, the repair compares all data of only the affected partitions. If more differ, it
+// compares all data of the range that it is working on.
 const fewGroups = 32
 
 // recheck handles a part of a range in which the replicas' repaired or unrepaired data differ. That alone proves nothing: one replica can
@@ -53,7 +54,8 @@ func (r *repair) inFull(keys request.KeyRange) error {
 	all.Range, all.Only = keys, request.AllData
 	begun := r.c.clock.Now()
 	err := r.c.Repair(r.ctx, &all)
-	// The nested repair has already paused for its own work, so its time must not cause another pause here.
+	// A throttled repair pauses in proportion to its working time. The nested repair has already paused for its own work, so its time is
+	// counted as waiting here.
 	r.waited += r.c.clock.Now().Sub(begun)
 	return err
 }

@@ -30,17 +30,17 @@ func IsLacking(err error) bool {
 
 // Pruning says which rows Prune may remove.
 type Pruning struct {
-	// Before returns a timestamp for the partition with the given token. The witnesses, which are the replicas that Prune compares with,
-	// have received all rows of the partition with lower timestamps. Before returns 0 if no such timestamp is known.
+	// Before returns a timestamp for the partition with the given token. All rows of the partition with lower timestamps have reached the
+	// replicas with which Prune compares this node. Before returns 0 if no such timestamp is known.
 	Before func(token.Token) int64
 	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless).
 	Timeless bool
 	// Begin is called before each removal.
 	Begin func() error
 
-	// doubted is for rows whose timestamps do not show their age, which Prune checks in two passes. It holds the hashes of the data that
-	// only this node had in the first pass, wherever such rows were found. The second pass may remove only these data. The flag second is
-	// set during the second pass.
+	// Prune makes two passes if it finds rows whose timestamps do not show their age. In the ranges with such rows, the first pass records
+	// in doubted the hashes of the data that only this node has. The second pass may remove only these data. The flag second is set during
+	// the second pass.
 	doubted map[answer.Element]bool
 	second  bool
 }

@@ -36,8 +36,8 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	loose, ofRows := candidates(rd)
 	var resumed []byte
 	if a := rd.After; !ofRows && a != nil && a.Clustering != nil && (rd.Keys == nil || slices.ContainsFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, a.Key) })) {
-		// The page resumes inside a partition, which is handled separately. The replica whose static row matches may have no further rows
-		// in that partition, so the search would not find the partition again.
+		// This page begins inside a partition, so the rest of that partition is read directly, and the search continues after it. The
+		// search itself might not find the partition again, because the replica whose static row matches may have no further rows in it.
 		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
 	}
 	again := *rd
@@ -73,7 +73,8 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 		}
 	}
 	static := rd.Index != nil && rd.Index.Column.Kind == schema.Static || rd.Index == nil && one != nil && one.Column.Kind == schema.Static
-	// The replica with the newest static row may lack the other rows of the partition, so the restrictions on rows are dropped.
+	// The replicas search by a static column here, so the restrictions on single rows are dropped. The replica with the newest static row
+	// must find the partition even if it lacks the partition's other rows.
 	if static && rd.Nearest == nil {
 		out.Filter, ofRows = slices.DeleteFunc(out.Filter, func(f request.Filter) bool { return !f.OfPartition() }), false
 	}

@@ -26,21 +26,21 @@ type relay struct {
 	ticket uint64
 	begun  time.Time
 	via    *forwarder
-	// flying is the count of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write is included in it until the
-	// forwarder can no longer pass the write on.
+	// flying counts the node's running writes, so that a TRUNCATE can wait for them (see Coordinator.Depart). This write stays counted
+	// until the node that forwards it can no longer pass it on.
 	flying *atomic.Int64
 
 	mu sync.Mutex // guards the rest
 	// legs has one entry for each replica. The first entry is for the forwarder itself.
 	legs []leg
 	stop func() // cancels the timer
-	// due holds the functions that unlock runs after it has released mu.
+	// due holds callbacks that must not run under the lock. The method unlock runs them after it has released mu.
 	due []func()
 	// over is set when the relay waits for no further report from the forwarder.
 	over bool
 }
 
-// leg is the state of a relayed write for one replica.
+// leg is the state of a write for one replica in a remote data center, to which another node there forwards the write.
 type leg struct {
 	to      *ring.Node
 	relayed bool // the forwarder may still report
@@ -158,9 +158,11 @@ func (r *relay) reported(at int, result error) {
 	r.endLocked(l, result)
 }
 
-// overdue runs when the results of a relayed write should have arrived. If the forwarder has been silent, the coordinator sends the write
-// to the replicas directly. A forwarder that still reports other writes may only be slow because the link between the data centers is
-// saturated, and more copies of the write would make that worse. Such a forwarder is bypassed only if the client still waits.
+// overdue runs when a node in another data center is late with the results of a write that it was to forward. If that node has been
+// silent, the coordinator sends the write to the replicas directly.
+//
+// If the node still reports other writes, the link between the data centers may just be saturated, and more copies of the write would make
+// that worse. The coordinator then sends the write directly only if the client is still waiting.
 func (r *relay) overdue() {
 	c := r.w.c
 	silent := r.via.silentSince(r.begun)

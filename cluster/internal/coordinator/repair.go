@@ -47,8 +47,8 @@ type Repair struct {
 	// Tally receives the counts of what the repair does. It may be read while the repair runs.
 	Tally *Tally
 
-	// lacking lists replicas that have lost rows. They take part with the rows that they still have, instead of answering ErrLacking. With
-	// Pull, this node always takes part in that way.
+	// lacking lists replicas that have lost rows. These replicas take part with the rows that they still have, instead of answering
+	// ErrLacking. If Pull is set, this node always takes part with the rows that it has.
 	lacking []*ring.Node
 	// prune, unless nil, makes the repair remove surplus data from this node instead of adding missing data (see Prune).
 	prune *Pruning
@@ -186,7 +186,8 @@ type repair struct {
 	// p and nodes are the placement and the replicas of the rows that are being compared.
 	p     *ring.Placement
 	nodes []*ring.Node
-	// sums[i] is the sum of the row hashes that nodes[i] has in those groups of rows in which the replicas differ.
+	// sums[i] is the sum of the row hashes of nodes[i]. Rows are compared in groups, and the sum covers only the groups in which the
+	// replicas differ.
 	sums []uint64
 }
 
@@ -305,9 +306,10 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns a copy of rd that stops where a replica's answer has ended, as the outline of that answer says. If the answer ends inside
-// a partition, the copy stops before the partition, and the outline is changed accordingly. But if rd begins with that partition, the copy
-// reads the partition's rows up to the end of the answer.
+// until returns a copy of rd that stops where a replica's answer has ended. The parameter end gives that position.
+//
+// If the answer ends inside a partition, the copy normally stops before that partition, and until updates end to say so. The exception is
+// a partition with which rd begins. The copy then reads that partition's rows up to the end of the answer.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0

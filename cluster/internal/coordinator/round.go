@@ -154,7 +154,8 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 // were sent.
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
-	// The votes must not change any more, because round.lost reads them without the lock.
+	// The step has ended with a voter that does not know the verb. A late reply is dropped here, because round.lost then reads the votes
+	// without the lock.
 	if s.next == nil && s.unserved {
 		s.mu.Unlock()
 		return
@@ -166,7 +167,8 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	case errors.Is(err, messaging.ErrUnreachable):
 	case messaging.IsUnserved(err):
 		s.unserved = true
-	// The voter may have agreed. That also holds for a replica that found the epoch outdated after it had voted.
+	// A voter that has not answered may still have agreed. The same is true of a voter that reports an outdated epoch, because it may have
+	// noticed that only after it voted.
 	case err != nil && isSilent(err):
 		s.silent++
 	case err != nil:
@@ -228,8 +230,8 @@ func (r *round) begin() {
 	}
 }
 
-// author returns the second half of a ballot. It is unique per round, because two rounds may get the same time when
-// this node's clock is behind.
+// author returns the part of a ballot that identifies the proposer. Each call returns a new value, because two rounds of this node may get
+// the same ballot time when its clock is behind.
 func (c *Coordinator) author() (id [8]byte) {
 	copy(id[:], c.self.ID[8:])
 	binary.BigEndian.PutUint32(id[4:], c.rounds.Add(1))
@@ -308,9 +310,9 @@ func (r *round) lost(s *votes) {
 	}
 }
 
-// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes. So a
-// change that was accepted but not committed is finished first, because it may have been decided. The last committed change is first sent
-// to the voters that lack it.
+// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes, so
+// prepared may have to do two things first. If a change was accepted but not committed, prepared finishes that change, because it may have
+// been decided. If some voters lack the last committed change, prepared sends it to them.
 func (r *round) prepared(s *votes) {
 	if s.acks.Status() != Met {
 		r.lost(s)
@@ -439,7 +441,8 @@ func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	if applied && len(ms) > 0 {
 		change = request.EncodeMutations(nil, ms)
 	}
-	// No older proposal exists, so the client need not wait. The empty change only shows the next round that this round is over.
+	// The round writes nothing, and there is no older proposal to supersede. So the client need not wait for the empty proposal, which
+	// only shows the next round that this round is over.
 	if change == nil && noneOpen {
 		r.ask(messaging.PaxosPropose, nil, func(*votes) {})
 		r.done(a, applied, nil)

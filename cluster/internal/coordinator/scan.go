@@ -70,8 +70,8 @@ type fetched struct {
 	// block and err may both be set. The block is valid then, and err concerns the data that follow it.
 	block *answer.Answer
 	err   error
-	// The fields keys and rest say where the block ends, if block.More is set. In a read by partition keys, the first is the number of
-	// partitions that the block covers. In a range read, the second is the bound at which the remaining range begins.
+	// If block.More is set, the fields keys and rest say where the block ends. In a read by partition keys, keys is the number of
+	// partitions that the block covers. In a range read, rest is the bound at which the remaining range begins.
 	keys int
 	rest request.KeyBound
 }
@@ -212,12 +212,12 @@ func (s *scan) fetch() *answer.Answer {
 		case o.err == nil:
 		case w.ahead.Err() != nil:
 			s.narrow, s.size.most = true, 1
-		// Try again with half as many partitions or token ranges. A replica fails its whole request at once, and the reader may never
-		// reach the data that caused the failure.
+		// Try again with half as many partitions or token ranges. One bad partition or range makes a replica fail the whole request,
+		// although the reader may stop before it reaches that data.
 		case w.pieces > 1 && !isTimeout(o.err):
 			s.size.most = w.pieces / 2
-		// Try again with one token range at a time. An aggregate may take any time in total, as long as the read of no single range times
-		// out.
+		// A read without a row limit, such as an aggregate, has timed out. Try again with one token range at a time. Such a read may take
+		// any time in total, as long as each single range is read within the timeout.
 		case w.pieces > 1 && s.start == nil && s.rd.RowLimit == 0:
 			s.size.most = 1
 		default:
@@ -319,12 +319,14 @@ type scanRows struct {
 	left []row.Unfiltered
 	// whole is set if left reaches the end of the partition.
 	whole bool
-	// doubted is a copy of answer.Partition.Doubted, from the block of rows that is being read.
+	// doubted says that the replicas did not all find this partition with the same cells. It is copied from answer.Partition.Doubted in
+	// the current block of rows.
 	doubted bool
 	last    [][]byte // the clustering of the last row
-	// end is a copy of answer.Partition.End, from the block of rows that is being read.
+	// end is the last clustering that the current block covers in this partition, if the block ends inside the partition. It is copied
+	// from answer.Partition.End.
 	end [][]byte
-	// paid is the memory that is charged for the last block of this partition's rows that scanRows.more has fetched.
+	// paid is the memory that the request is charged for the latest extra block of this partition, which the method more has fetched.
 	paid ram.Tab
 	err  error
 }

@@ -16,8 +16,8 @@ type segment struct {
 	weight int64
 	// equal is set if the replicas have the same data in the segment, so that it needs no repair.
 	equal bool
-	// sources, unless nil, are replicas that all have the same data in the segment, while this node has almost none. A repair that only
-	// writes to this node can copy the segment from any one of them.
+	// sources is set only if this node has almost no data in the segment. It then lists replicas that all have the same data there. A
+	// repair that only writes to this node can copy the segment from any one of them.
 	sources []*ring.Node
 }
 
@@ -31,9 +31,11 @@ type witness struct {
 // sparsePart times as much data as this node.
 const sparsePart = 8
 
-// segments cuts a range into segments, and uses the replicas' checksums to find the segments that are equal on all replicas. Each replica
-// has sent checksums up to some partition boundaries, its marks. The range is cut at the marks of one replica, the guide. Segments are
-// equal if they lie between two marks that all replicas have, and the checksums between those marks agree.
+// segments cuts a range into segments, and finds the segments that are equal on all replicas.
+//
+// Each replica has sent its checksums of the range up to several partition boundaries, which are called marks. The range is cut at the
+// marks of one chosen replica. The segments between two marks are equal if all replicas have both marks, and their checksums between those
+// marks agree.
 //
 // If a replica has stopped early, the last segment ends where it stopped, and the second result is the remainder of the range. A repair
 // that only writes to this node (a pull) ignores the replicas that have no data in the range.
@@ -95,9 +97,11 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 	return cmp.Or(c.token(x.key).Compare(c.token(y.key)), bytes.Compare(x.key, y.key))
 }
 
-// pullFrom returns the replicas whose checksums are compared in a repair that only writes to this node. It leaves out the other nodes that
-// have no data in the range. If this node has very little data compared with the given size, it is left out too, and the remaining
-// replicas are also returned as sources to copy from.
+// pullFrom chooses the replicas whose checksums are compared in a repair that only writes to this node. Other nodes are left out if they
+// have no data in the range.
+//
+// The parameter weight is the approximate size of the range's data in bytes. If this node has only a small fraction of that, it is left
+// out too. The chosen replicas are then also returned as sources, from which this node can copy the rows.
 func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {

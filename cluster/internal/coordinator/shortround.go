@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// isShort reports whether the round may combine the prepare step with the read, so that each voter sends its rows with its promise. All
-// voters must know the verb PaxosRead. A majority of the voters must also be a quorum for the read, which is not so while data move.
-// Source: org.apache.cassandra.service.paxos.PaxosPrepare.
+// isShort reports whether the round may combine the prepare step with the read, so that each voter sends its rows with its promise. That
+// has two conditions. All voters must know the verb PaxosRead. And a majority of the voters must be enough for a quorum read, which is not
+// the case while data move between nodes. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
 	return !r.unanimous && !r.voterLacksPaxosRead && !r.c.peerLacksPaxosRead() && r.p.Other() == nil &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority

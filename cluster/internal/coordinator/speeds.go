@@ -24,8 +24,8 @@ type speed struct {
 // smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// slowAnswer is the least latency that is recorded for a request that failed or got no answer. The constant asleep is the average latency
-// from which a node counts as unresponsive. Such a node is ranked even after the nodes of other data centers.
+// slowAnswer is the least latency that is recorded for a request that failed or got no answer. A node counts as unresponsive once its
+// average latency reaches the constant asleep. Reads then choose that node last, even after the nodes of other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond
 	asleep     = slowAnswer / 5

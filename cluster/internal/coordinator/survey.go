@@ -221,8 +221,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			if of.Since <= 0 || !counted[i].Empty() {
 				x.spent += m.weigh(&counted[i])
 			}
-			// With Since, older data are not counted, so the next regular checksum boundary may be far away. If the request is out of
-			// time, an extra boundary is set here.
+			// If Since is set, older data do not count towards the next checksum boundary, so that boundary may be far away. If the
+			// request is out of time, an extra boundary is therefore set here, at which the replica can stop.
 			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
 			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true

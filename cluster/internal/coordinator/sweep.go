@@ -52,7 +52,8 @@ type Part struct {
 }
 
 const (
-	// The number of ranges in one Survey request has a limit that adapts. That limit stays between leastStretches and maxStretches.
+	// maxStretches and leastStretches bound the limit on the number of ranges in one Survey request. That limit adapts while the repair
+	// runs.
 	maxStretches, leastStretches = 4096, 64
 	// surveyRows is how many live rows a replica reads at a time while it computes checksums. If Sweep.Rest is set, gentleRows is used
 	// instead, to keep the latency of clients low.
@@ -116,8 +117,8 @@ type surveyGroup struct {
 	*sweep
 	nodes []*ring.Node // nil if they are not known
 	left  []stretch
-	// weight and stretches limit the next Survey request: the first is the amount of data, roughly in bytes, and the second is the number
-	// of ranges.
+	// The fields weight and stretches limit the next Survey request. weight is the amount of data that the request may cover, roughly in
+	// bytes. stretches is the number of ranges that it may name.
 	weight    int64
 	stretches int
 	// noSurveys is set if one of the nodes runs an older version that does not know the Survey request.
@@ -295,8 +296,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	return nil
 }
 
-// holds reports whether the replicas of the range x are still the nodes of the group. If the placement has not changed, the replicas are
-// looked up again only if the parameter anew is true.
+// holds reports whether the group's nodes are still the replicas of the range x. To save work, it assumes so if the placement has not
+// changed. If the parameter anew is true, it looks the replicas up in any case.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
 	r := repair{p: g.c.placed(part.Table), left: x.keys}

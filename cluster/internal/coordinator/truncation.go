@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// truncations keeps a coordinator from carrying rows across a TRUNCATE. Replicas truncate one after the other, so a row
-// read from one could be written to another that is done.
+// truncations keeps a coordinator from bringing back rows that a TRUNCATE has removed. Replicas truncate one after the other. So a row
+// could be read from a replica that has not truncated yet, and be written to a replica that has.
 type truncations struct {
 	// flying counts the writes that are under way, in two slots. New writes count in flying[turn%2], so that Land can wait for the other
 	// slot to drain.
@@ -32,8 +32,8 @@ type truncations struct {
 
 // truncated holds the truncations of one table.
 type truncated struct {
-	// open holds the truncations that are under way. The key is the time that a truncation's coordinator gave it, and the value is when
-	// this node stops waiting for its end.
+	// open holds the truncations that are under way. Each key identifies a truncation, by the time that its coordinator has assigned to
+	// it. The value is the time at which this node stops waiting for the end of that truncation.
 	open map[int64]time.Time
 	// begun is when the latest truncation began.
 	begun time.Time

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// verified is the row.Source for the candidates of a search by filters or an index. A candidate is doubted if the replicas did not all
-// find it with the same cells. verified reads the doubted candidates again, without filters, at the full consistency level. The other
-// candidates need no second read, because a cell that is live on every replica is deleted on none.
+// verified is the row.Source for the rows that a search by filters or an index has found on the replicas. If the replicas did not all find
+// a row with the same cells, verified reads that row again, without filters and at the full consistency level. The other rows need no
+// second read, because no replica can have a newer tombstone for a cell that is live on every replica.
 type verified struct {
 	found *scan
 	rd    *request.Read
@@ -46,8 +46,8 @@ func (v *verified) Next() *row.Partition {
 				return nil
 			}
 			v.rows = verifiedRows{v: v, key: first.Key, found: &v.found.rows}
-			// A merge keeps deleted counters. So a counter partition that continues in a later block is read again, to get its partition
-			// deletion.
+			// A merge keeps deleted counters, so the reader needs the partition's deletion to leave them out. A counter partition that
+			// continues in a later block is therefore read again, to get that deletion.
 			if p := v.found.rows.p; p.Doubted || v.rd.Table.Counter && !p.Whole {
 				first = v.again(p)
 			}

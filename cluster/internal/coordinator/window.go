@@ -11,11 +11,13 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// window limits how many repair jobs of a sweep run at once. While all nodes are near, one job runs for each thread. With a distant node,
-// enough jobs run to keep the link full. The window then grows until answers are delayed by more than one extra round trip.
+// window limits how many subranges a repair works on at once. Each subrange is one job. While all nodes have short round trips, one job
+// runs for each thread. With a distant node, enough jobs run to keep the link full. The limit then grows until answers are delayed by more
+// than one extra round trip.
 type window struct {
 	threads int
-	// most is the upper bound of size, in bytes. If it is 0, all nodes count as near.
+	// most is the largest value that the field size may reach, in bytes. If it is 0, the repair treats all nodes as if they had short
+	// round trips.
 	most int64
 	// own is a semaphore that limits how many requests for checksums the local replica works on at once.
 	own chan struct{}
@@ -32,7 +34,7 @@ type window struct {
 	// longest is the largest value in trips.
 	longest time.Duration
 	delays  int // counts the answers that have waited too long
-	// rested is the time at which the pauses of all jobs are over.
+	// rested is the time at which the pauses that throttle the repair jobs will all be over.
 	rested time.Time
 }
 

@@ -181,8 +181,8 @@ type writing struct {
 	body []byte // the mutations as they are sent
 	// made is the time that hints of this write get (see Coordinator.made).
 	made time.Time
-	// shared is set if other replicas, their hints or a batch log get the write too. A local refusal must then not reach the client as
-	// Overloaded, which would mean that no node has the write.
+	// shared is set if the write also goes to other replicas, to their hints, or to a batch log. If the local replica then refuses the
+	// write, the client must not get the error Overloaded, because that error means that no node has the write.
 	shared bool
 	// decided is set if a majority has accepted the write in Paxos. The next proposer would commit the write, so it already meets the
 	// level ANY.
@@ -275,7 +275,7 @@ func (w *writing) awaited() bool {
 // end records a replica's result. With a nil node it records that all replicas were asked.
 func (w *writing) end(n *ring.Node, err error) {
 	silent := isSilent(err)
-	// The hint for a replica that has not answered does not meet the level ANY if the write belongs to a logged batch.
+	// A stored hint normally satisfies the consistency level ANY. It does not if the write belongs to a logged batch.
 	hinted := (silent || w.hintsRefusal(n, err)) && w.c.hints.Keep(n, w.body, w.made) && w.kind != cql.WriteBatch
 	kept := n == nil && w.decided && w.acks.Consistency == cql.Any
 	w.mu.Lock()
