@@ -201,7 +201,7 @@ type outcome int
 
 const (
 	answered outcome = iota
-	// leaving means that the peer has answered, but is about to stop or wants to count as down.
+	// leaving means that the peer has answered, but has asked to be treated as down, for example because it is about to stop.
 	leaving
 	// lost means that the connection ended before the answer came.
 	lost

@@ -154,12 +154,12 @@ func outcomeOf(reply []byte, err error) outcome {
 	return refused
 }
 
-// sign gives the body of an echo request or answer, depending on whether its sender wants to count as down. Older versions send echoes
-// without a body.
+// sign holds the two possible bodies of an echo request or answer. The key is true if the sender wants other nodes to treat it as down, as
+// it does while it starts or stops. Older versions send echoes without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo request. If the sender is marked as down, answer also probes the sender, which may be back. There is no such
-// probe if both nodes want to count as down, because they would probe each other forever.
+// answer replies to an echo request. If the sender is marked as down, answer also probes the sender, which may be back. It skips that
+// probe if both nodes have asked to be treated as down, because they would otherwise probe each other forever.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -191,8 +191,8 @@ func (d *Detector) Leave(done func()) { d.announce(true, messaging.Shutdown, don
 // Return undoes Leave.
 func (d *Detector) Return() { d.announce(false, messaging.Echo, func() {}) }
 
-// announce sets whether this node wants to count as down, and prompts its peers to probe it. A node that returns also prompts the peers
-// that appear to be down, because they may be starting too.
+// announce sets whether other nodes should treat this node as down, and prompts its peers to probe it. A node that asks to be treated as
+// up again also prompts the peers that appear to be down, because they may be starting too.
 func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	d.mu.Lock()
 	d.leaving = leaving

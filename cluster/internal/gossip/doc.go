@@ -6,7 +6,8 @@
 //
 // This package does not decide membership. The metadata log does.
 //
-// Floor: above messaging. Source: org.apache.cassandra.gms (Gossiper, FailureDetector, EndpointState); DESIGN.md.
+// Within this module, the package may import only cluster/messaging and small utilities such as cql/lists. Source:
+// org.apache.cassandra.gms (Gossiper, FailureDetector, EndpointState); DESIGN.md.
 package gossip
 
 import (

@@ -11,11 +11,11 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// members runs this node's memberlist, through which all nodes share what they observe. Its verdicts only prompt the Detector to probe a
-// peer. In a large cluster, a node thus learns early of the death of a peer that it rarely talks to.
+// members runs this node's instance of HashiCorp's memberlist, through which all nodes share which peers they see as alive. Its verdicts
+// only prompt the Detector to probe a peer. In a large cluster, a node thus learns early of the death of a peer that it rarely talks to.
 //
-// memberlist permanently forgets nodes that have been dead for long. So a peer is joined again when the Detector finds it up and
-// memberlist does not list it.
+// memberlist permanently forgets nodes that have been dead for long. So if the Detector finds a peer up that memberlist does not list, the
+// peer is added to the memberlist again.
 type members struct {
 	list *memberlist.Memberlist
 	*hints

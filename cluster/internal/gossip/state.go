@@ -225,7 +225,8 @@ func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 		case e == nil || e.Generation < n.Generation:
 			old := e
 			e = &Endpoint{Addr: n.Addr, Generation: n.Generation}
-			// Keep the previous generation's values for now, so that listeners hear only of the values that differ.
+			// The node has a new generation. Its values from the previous generation are kept until the new ones are merged, so that
+			// listeners hear only of the values that differ.
 			if old != nil {
 				e.Values = slices.Clone(old.Values)
 				for i := range e.Values {
@@ -266,8 +267,8 @@ func (s *endpoints) outlive(n *Endpoint) {
 	}
 }
 
-// reborn drops the stored values of a node that has asked for its own state. Such a node has restarted with an old generation, and is
-// about to raise that generation.
+// reborn drops the stored values of a peer that has asked this node for the peer's own gossip state. A peer does that when it has
+// restarted with a generation that is too old, and it will raise its generation next.
 func (s *endpoints) reborn(node netip.AddrPort) {
 	if e := s.all[node]; e != nil && e != s.self {
 		s.all[node] = &Endpoint{Addr: node, Generation: e.Generation + 1}
