@@ -1,7 +1,7 @@
 // Package loop runs a state machine on a real node, with the same interface that the simulator offers in tests. A Loop handles all timers,
 // messages and answers of the state machine on one goroutine.
 //
-// Floor: above cluster/messaging.
+// Within this module, the package may import only cluster/messaging and small utilities such as cql/lists.
 package loop
 
 import (
