@@ -54,8 +54,8 @@ type Data struct {
 	Streams *stream.Service
 	// Sessions is how many streams are open at once.
 	Sessions int
-	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). If it is 0, the sources are also asked for
-	// their Paxos state one at a time.
+	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). If it is 0, nothing runs in parallel, so the
+	// source nodes are asked for their Paxos state one at a time too.
 	Window   int64
 	Receipts Receipts
 	Log      *slog.Logger
@@ -80,8 +80,8 @@ func Admit(s *metadata.State, p stream.Plan) error {
 // is only the node that hands the range over to this one. If there is no such node, or if the parameter majority is true, the sources are
 // all old replicas that are up, and they must be a majority.
 //
-// A node that replaces a dead node may go on with fewer sources, because the replica that is down may be dead too. The result partial is
-// then true. For a system keyspace, a replacement may even go on with no source.
+// A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The result partial
+// is then true. For a system keyspace, such a node may even go on with no source at all.
 func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
@@ -190,8 +190,8 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 				if t.Keyspace != keyspace {
 					continue
 				}
-				// This node may have been the leader of counter writes in this range before. It must then get its own newest shards back,
-				// so a counter table is copied from a majority of the replicas.
+				// Unless this node is new, it may have led counter writes in this range before, and must get its own newest shards back.
+				// So it copies a counter table from a majority of the replicas.
 				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, schema.IsSystem(keyspace))
 				if err != nil {
 					return nil, err
@@ -368,7 +368,8 @@ func (d *Data) kept(t *schema.Table) []token.Range {
 		return wholeRing
 	}
 	if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
-		// This range holds only the token of the empty key.
+		// A range excludes its start, so no ordinary range holds the lowest token, which belongs to the empty key. This extra range holds
+		// only that token.
 		keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least})
 	}
 	return keep

@@ -67,9 +67,9 @@ type Mover struct {
 
 	// entry is set while the node wants to join.
 	entry *entry
-	// The fields shifts and awaited are caches, keyed by the id of a move, and state is the metadata from which they were computed. shifts
-	// has the changes of replicas of each move in the phase Finishing. awaited has the nodes that still have to copy data, for each move
-	// in the phase Moving.
+	// shifts and awaited are caches, keyed by the id of a move. For each move in the phase Finishing, shifts has the ranges whose replicas
+	// change. For each move in the phase Moving, awaited has the nodes that still have to copy data. state is the metadata from which both
+	// were computed.
 	state   *metadata.State
 	shifts  map[uint64]metadata.Shifts
 	awaited map[uint64][]*ring.Node
@@ -226,9 +226,11 @@ func (m *Mover) enter(s *metadata.State) {
 	}
 }
 
-// leads reports whether this node is the one that advances a move to its next phase. Normally the moving node does that. The first live
-// node does it for a move that changes a keyspace's replication or concerns a dead node. The first live node also takes over if the moving
-// node is down after reads have switched, because the move cannot be cancelled then. It does no harm if two nodes believe that they lead.
+// leads reports whether this node is the one that advances a move to its next phase. Normally the moving node does that.
+//
+// The first live node leads instead in three cases: the move changes a keyspace's replication, the move concerns a dead node, or the
+// moving node is down after reads have switched. In the last case the move can no longer be cancelled, so another node must finish it. It
+// does no harm if two nodes believe that they lead.
 func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	if x.Keyspace == "" && !s.IsLost(x.Node) && (x.Phase < metadata.Switched || m.data.usable(s, s.Node(x.Node))) {
 		return x.Node == m.data.Self
@@ -254,8 +256,9 @@ func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	return m.drained(s, x.Epoch)
 }
 
-// fenced reports whether enough old replicas refuse reads with an outdated epoch. The remaining old replicas must be too few to form a
-// quorum for such a read. Only then may writes stop going to the old replicas.
+// fenced reports whether writes may stop going to the old replicas of a move. That is safe once a coordinator with outdated metadata can
+// no longer read from those replicas. So the old replicas that still accept such reads must be too few to form a quorum. The callback
+// reports whether a node refuses such reads.
 func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	quorum := func(nodes []*ring.Node) bool {
 		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2
@@ -355,8 +358,8 @@ func (m *Mover) poll(s *metadata.State, q question) *poll {
 		m.polls[q] = p
 	}
 	p.used = true
-	// A new node sees no live peer at first, and would conclude that all live peers see it. So the question messaging.Sees needs a yes
-	// from at least one other node.
+	// The question messaging.Sees, which asks whether peers see this node as up, needs a yes from at least one other node. A new node sees
+	// no live peer at first, and would otherwise conclude that all live peers have said yes.
 	all := q.verb != messaging.Sees || len(p.yes) > 1
 	for _, n := range s.Topology.Nodes() {
 		if p.yes[n.ID] || !m.data.usable(s, n) {
