@@ -60,8 +60,8 @@ func (c *Cluster) UnstampedColumns(ctx context.Context, t *schema.Table) (map[sc
 	return s.unstamped, nil
 }
 
-// FirstPlace is the time in the id of the first element of a copied list. It lies in 2010, so copied elements sort after all prepended
-// elements and before all appended elements.
+// FirstPlace is the time in the timeuuid that identifies the first element of a copied list. It lies in 2010. So the copied elements sort
+// after every element that a client prepends, and before every element that a client appends.
 const FirstPlace = 1262304000 * 10_000_000
 
 // ListID returns a timeuuid to use as the id of a list element. place is its time, in the unit of types.TimeuuidTicks. salt distinguishes

@@ -146,8 +146,8 @@ func (t *tally) end(tables []*schema.Table, counted bool) {
 	}
 }
 
-// isCounted reports whether the origin has certainly counted a write that ended with err. In doubt it returns false, which only causes
-// another comparison of the clusters. Wrongly returning true would hide a write of another client. Source:
+// isCounted reports whether the origin has certainly counted a write that ended with err. If that is not certain, it returns false. A
+// wrong false only causes another comparison of the clusters, while a wrong true would hide a write of another client. Source:
 // org.apache.cassandra.service.StorageProxy.mutate, which counts a write whatever its outcome is.
 func isCounted(list []exec.Statement, err error) bool {
 	answer, ok := errors.AsType[gocql.RequestError](err)

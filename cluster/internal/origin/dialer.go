@@ -60,8 +60,8 @@ type conn struct {
 	closed atomic.Bool
 }
 
-// checks is how often a connection is checked within longestSilence. Silence is counted in checks, so a pause of this process counts as
-// only one check, however long it lasts.
+// checks is how many times a connection is checked for new bytes within longestSilence. Silence is measured by counting these checks, and
+// not by the clock. So if this process is paused, the pause counts as one check, however long it lasts.
 const checks = 10
 
 // closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. quiet is the number of

@@ -114,8 +114,9 @@ func (r *reader) failure(err error) error {
 func (r *reader) place() string {
 	t, key := r.rd.Table, r.current.key
 	if key == nil {
-		// The origin fails reads of this partition because of its tombstones. A read whose current time is set more than gc_grace_seconds
-		// into the future counts no tombstones, so it can find the key. At the level ONE it causes no read repair.
+		// The origin fails reads of this partition because it has too many tombstones. To find the key anyway, this read sets its current
+		// time more than gc_grace_seconds into the future, so that the origin counts no tombstones. It uses the level ONE, so that it
+		// causes no read repair.
 		ctx, cancel := context.WithTimeout(r.ctx, r.c.o.Timeouts().Range+slack)
 		defer cancel()
 		then := min(r.rd.Now+int64(t.Options.GCGraceSeconds)+3600, math.MaxInt32-1)

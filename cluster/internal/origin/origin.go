@@ -1,7 +1,7 @@
 // Package origin talks to the cluster from which a live migration moves data, through gocql. It turns reads and writes into CQL
 // statements, and results into cells with their timestamps and expiry. Values stay in their wire encoding.
 //
-// Floor: below cluster/migration.
+// The package must not import cluster/migration, which uses it.
 package origin
 
 import (
@@ -57,10 +57,11 @@ const slack = time.Second
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
-	// gocql applies Timeout to every request and also to its heartbeats, so it takes minutes to give up on a silent node. The Dialer
-	// detects silent nodes instead. Each request has its own deadline, so Timeout only has to be long enough not to end a request earlier.
+	// Timeout only has to be long enough not to end a request before the request's own deadline. gocql applies Timeout to its heartbeats
+	// too, so it would take minutes to give up on a silent node. The Dialer detects silent nodes instead.
 	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
-	// Routing needs the keyspaces' replication, but this package never asks gocql about a table.
+	// gocql needs the replication of keyspaces to route requests. It need not cache the metadata of tables, because this package never
+	// asks it about a table.
 	config.Metadata.CacheMode = gocql.KeyspaceOnly
 	config.DefaultTimestamp, config.WriteCoalesceWaitTime, config.Dialer = false, 0, o.Dialer
 	// Turn off paging for gocql's own queries, because a guardrail on the page size could refuse them.
@@ -85,8 +86,8 @@ func Connect(o Options) (*Cluster, error) {
 			c.Major, c.Release = v.Major, fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch)
 		}
 	}
-	// From version 4.0 on, Cassandra speaks protocol v5, in which a request can set the current time, so that expiry times are exact. A
-	// proxy in front of the origin may still refuse v5.
+	// From version 4.0 on, Cassandra speaks protocol v5. That protocol is preferred, because a request can set the current time, which
+	// makes expiry times exact. A proxy in front of the origin may still refuse v5.
 	if c.Major >= 4 {
 		config.ProtoVersion = 5
 		switch newer, err := c.open(*config); {

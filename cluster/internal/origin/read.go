@@ -76,8 +76,8 @@ type reader struct {
 	columns []*schema.Column
 	paid    ram.Tab
 
-	// The statements in the field queue run first. Then one statement runs for each partition in the field keys. The field current is the
-	// running statement, and rest holds the unread rows of its latest page.
+	// These fields track the statements of the read. queue holds the statements that run first. After them, one statement runs for each
+	// partition in keys. current is the running statement, and rest holds the unread rows of its latest page.
 	queue   []selection
 	keys    [][]byte
 	current selection

@@ -115,8 +115,9 @@ func (r *reader) planTwins(key []byte, at token.Token) error {
 			r.queue = append(r.queue, r.selectionsOf(twin, nil)...)
 		}
 	}
-	// A scan goes on even if the origin fails this query because of too many tombstones. Those tombstones are in the part of the partition
-	// that was already read, and two keys with the same token are extremely rare.
+	// The origin may fail this query because of too many tombstones, and a scan then goes on without its result. That is very unlikely to
+	// lose rows: the tombstones are in the part of the partition that was already read, and two keys with the same token are extremely
+	// rare.
 	if r.pace != nil && overwhelms(err) {
 		return nil
 	}
@@ -171,8 +172,8 @@ func (r *reader) textOf(s *selection) *text {
 	return x
 }
 
-// takes reports whether every version of the origin accepts the filter in addition to the selection's own relations. This node also
-// applies all filters itself, so leaving one out of the statement only costs time.
+// takes reports whether a filter can be added to the SELECT of this selection, so that every Cassandra version accepts the statement. This
+// node also applies all filters itself, so leaving one out of the statement only costs time.
 func (s *selection) takes(f request.Filter) bool {
 	switch {
 	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:

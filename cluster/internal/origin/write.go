@@ -77,8 +77,8 @@ func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statem
 	var tables []*schema.Table
 	for _, s := range list {
 		before := len(texts)
-		// A guardrail may refuse USING TIMESTAMP, so the request itself carries the timestamp where possible. It cannot carry the
-		// timestamp 0, which makes gocql use its own clock.
+		// A guardrail may refuse USING TIMESTAMP, so the timestamp is sent as the request's default timestamp where possible. That does
+		// not work for the timestamp 0, which gocql replaces with the time of its own clock.
 		texts = appendStatement(texts, s, !conditional && (s.Timestamp != list[0].Timestamp || s.Timestamp == 0))
 		if len(texts) > before && !slices.ContainsFunc(tables, func(t *schema.Table) bool { return t.ID == s.Table.ID }) {
 			tables = append(tables, s.Table)
@@ -140,7 +140,8 @@ func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	}
 	if s.Verb != planner.Insert && len(s.Assignments) > 0 && !s.Exists && s.Tests == nil &&
 		lists.All(s.Assignments, func(a exec.Assignment) bool { return a.Column.Kind == schema.Static }) {
-		// Only static columns are written. The client named a row for the sake of a condition, which this cluster has already tested.
+		// The statement writes only static columns, so its clustering key is dropped. The client has named a row only for a condition,
+		// which this cluster has already tested.
 		s.Clustering = nil
 	}
 	clauses := [][]request.Filter{request.Prefix(t, s.Clustering)}
