@@ -9,7 +9,8 @@
 // Two majorities are certain to overlap only if they are majorities of the same set of voters. So each request identifies the proposer's
 // set of voters, and an acceptor that has a different set refuses the request.
 //
-// Floor: above cql/schema. Source: org.apache.cassandra.service.paxos.
+// Within this module, the package may import only cql/schema and small utilities such as cql/lists. Source:
+// org.apache.cassandra.service.paxos.
 package paxos
 
 import (
@@ -88,8 +89,8 @@ func (s *State) Commit(b Ballot, update []byte) bool {
 	return true
 }
 
-// Void cancels all uncommitted rounds up to the given time, in microseconds. It records an empty change as accepted just after that time,
-// so it also supersedes an older proposal that only another acceptor remembers.
+// Void cancels all uncommitted rounds up to the given time, in microseconds. It does so by recording an empty change as accepted just
+// after that time. That empty change also supersedes any older proposal that only another acceptor remembers.
 func (s *State) Void(until int64) {
 	if max(s.Accepted.Time, s.Committed.Time) <= until {
 		s.Accepted, s.Proposal = Ballot{Time: until + 1}, nil
@@ -130,8 +131,8 @@ func ElectorateOf(t *schema.Table, voters uint64) uint64 {
 	return voters
 }
 
-// Repeated is the value of Request.Electorate in a Commit that repeats a change which an acceptor has reported as committed. That change
-// may be of any age.
+// Repeated marks a Commit that the proposer has not decided itself, but sends again because an acceptor has reported the change as
+// committed. Such a change may be of any age. The mark is stored in Request.Electorate.
 const Repeated = 1
 
 // Reply is the answer to Prepare and to Propose. Done says whether the acceptor agreed, and State is the acceptor's state.
