@@ -27,8 +27,9 @@ type Others interface {
 	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
 }
 
-// Purged is a function that returns a time, in Unix seconds, for each token. A replica has received all rows from before that time, and
-// may have purged the tombstones from before it. A nil function means that the replica has no such time.
+// Purged is a function that returns a time, in Unix seconds, for each token. It describes one replica. That replica has received all rows
+// from before the time, and may have purged the tombstones from before it. A nil function means that no such time is known for the
+// replica.
 type Purged func(token.Token) int64
 
 // Options connect a Filler to its node. All must be set.
@@ -261,8 +262,8 @@ type doubtful struct {
 }
 
 // finishPruning completes the removal of stale rows in some ranges. The removal writes tombstones with high timestamps, which would hide
-// later writes on this node. So a compaction purges those tombstones, and the ranges are then fetched again to recover the writes that
-// were hidden meanwhile.
+// later writes on this node. So finishPruning runs a compaction that purges those tombstones. It then fetches the ranges again, to recover
+// any writes that the tombstones have hidden meanwhile.
 func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
 	var pruned []token.Range
 	for _, d := range list {
@@ -413,8 +414,8 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
 		return nil, nil
 	}
-	// Some timestamps do not show whether a row is old or new. Such a row can be judged only if all other replicas are witnesses, which
-	// means that they have lost no rows. A new row that a quorum has acknowledged is then on at least one witness.
+	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. A new row
+	// that a quorum has acknowledged is then certain to be on at least one of those replicas, and so is kept.
 	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
 	before := func(at token.Token) (micros int64) {
 		for _, n := range witnesses {

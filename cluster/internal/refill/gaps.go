@@ -2,7 +2,7 @@
 // older copy of its folder. Gaps records the affected ranges, so that the replica does not answer reads for them. A Filler fetches the
 // missing rows from the other replicas.
 //
-// Floor: above cluster/internal/coordinator and storage, below cluster/internal/replica.
+// The package builds on cluster/internal/coordinator and the storage engine. It must not import cluster/internal/replica, which uses it.
 package refill
 
 import (
@@ -60,8 +60,8 @@ type Gap struct {
 
 // record is the state of Gaps at one moment.
 type record struct {
-	// All is set if every table may have lost rows. It stands for one Gap in each table, until the Filler knows which tables exist. The
-	// field Since then applies to all those Gaps.
+	// All is set if every table may have lost rows, and gives the cause. The Filler later replaces it with one Gap for each table, once it
+	// knows which tables exist. The field Since applies to all those Gaps.
 	All   Cause `json:"all,omitempty"`
 	Since int64 `json:"since,omitempty"`
 	Gaps  []Gap `json:"gaps"`
