@@ -26,14 +26,15 @@ const (
 // limits say how old the Paxos state of a partition may be. The state holds copies of writes, which would bring rows back after a
 // truncation, or after the purge of their tombstone. Each field is the latest ballot time, in microseconds, that counts as too old.
 type limits struct {
-	// truncated is the time of the table's last truncation while a peer runs an older version whose rounds can outlast a TRUNCATE.
-	// Otherwise it is 0. Only clocks can show that a late Paxos step of such a peer began before the truncation.
+	// truncated is the time of the table's last truncation. It is set only while a peer runs an older version, whose Paxos rounds can
+	// outlast a TRUNCATE, and is 0 otherwise. A late step of such a round can be recognized only by comparing its ballot time with this
+	// time.
 	truncated int64
-	// repeat is the latest ballot time of a committed change that is too old for a proposer to commit again. All replicas already have
-	// such old changes.
+	// repeat is the age limit for committing a change a second time. A change whose ballot time is not above it is not applied again,
+	// because all replicas already have such old changes.
 	repeat int64
-	// open is the latest ballot time at which a change that was accepted but not committed is discarded. Nobody has read such a change, so
-	// discarding it is safe.
+	// open is the age limit for a change that was accepted but not committed. Such a change is discarded if its ballot time is not above
+	// the limit. That is safe, because nobody has read the change.
 	open int64
 	// floor is the limit for new ballots. A prepare or propose whose ballot is not above it is refused.
 	floor int64
@@ -46,8 +47,8 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	}
 	o := &a.r.opts
 	if at := o.TruncatedAt(t.ID); at > 0 && o.PeerRoundsOutlastTruncate() {
-		// The truncation time is a value of the node's counter. It is converted to the trusted time, because the counter may run ahead,
-		// and must not push ballots ahead with it.
+		// The truncation time is a value of the node's counter, which may run ahead of the real time. It is converted to the time that the
+		// node trusts, because ballots must exceed it and would otherwise be pushed into the future.
 		l.truncated = a.timeOf(at*1000 + 999)
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
@@ -77,9 +78,9 @@ func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	}
 }
 
-// dropPurged removes the committed change from a Paxos state that was stored so long ago that later tombstones may have been purged. It is
-// needed for ballots from a clock that was ahead, because limits.expire judges by the ballot's time and would keep them. storedAt is when
-// the change was stored, in microseconds of the trusted time.
+// dropPurged removes the committed change from a Paxos state if tombstones that hide the change may have been purged. limits.expire
+// normally does that, but it judges by the ballot's time, and so would keep a change whose ballot came from a clock that was ahead.
+// dropPurged judges by storedAt instead, which is when the change was stored, in microseconds of the trusted time.
 func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, storedAt int64) {
 	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
 		return
@@ -98,7 +99,8 @@ func (a *acceptor) timeOf(count int64) int64 {
 // value of the same counter and the trusted time at one later moment. All values are in microseconds.
 func timeOf(count, counter, now int64) int64 {
 	age := counter - count
-	// A counter that is ahead of the trusted time runs a sixteenth slower, so more time has passed than it shows.
+	// While a node's counter is ahead of the trusted time, it runs a sixteenth slower than real time. So more time has passed than the
+	// counter shows.
 	if counter-now > clockSlack.Microseconds() {
 		age += age / 15
 	}
@@ -121,8 +123,8 @@ func (l limits) reply(done bool, s *paxos.State) *paxos.Reply {
 	return r
 }
 
-// admit reports whether the change in a commit request is young enough to be applied. The check is needed here, because the acceptor from
-// which the proposer learned the change may have had other limits. Source: PaxosState.commitDirect.
+// admit reports whether the change in a commit request is young enough to be applied. Each replica has to check that itself, because the
+// acceptor from which the proposer learned the change may have had other age limits. Source: PaxosState.commitDirect.
 func (l limits) admit(q *paxos.Request, ms []request.Mutation) bool {
 	if q.Electorate == paxos.Repeated && q.Ballot.Time <= l.repeat {
 		return false

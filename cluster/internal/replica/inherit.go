@@ -105,8 +105,8 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				if version >= leastCount {
 					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
 				}
-				// The ballot is from a clock that was ahead, so the change would look younger here than it is. The change can be dropped
-				// from the Paxos state, because it arrives with the table's data.
+				// The ballot of the committed change came from a clock that was ahead, so the change would look younger on this node than
+				// it is. It is left out of the copied Paxos state. Nothing is lost, because the change also arrives with the table's data.
 				if s.Committed.Time > storedAt+clockSlack.Microseconds() {
 					s.Update = nil
 				}

@@ -26,7 +26,8 @@ type acceptor struct {
 	r       *Replica
 	table   *schema.Table // system.paxos
 	started int64         // the trusted time of the node's start
-	// asked is set once other nodes may have run Paxos rounds on this replica. Until then, Agree stores no Paxos state.
+	// asked is set once other nodes may have run Paxos rounds on this replica. Until then, this node decides its conditional writes alone
+	// (see Agree), and stores no Paxos state.
 	asked atomic.Bool
 	// alone is the time of the last decision that Agree made without storing Paxos state, or else the time of the node's start. The
 	// acceptor refuses all ballots up to this time.
@@ -132,8 +133,8 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	}
 	if !done {
 		unlock()
-		// The Paxos state has not recorded this commit. The change is applied anyway, because the reply counts as an acknowledgement of
-		// the write.
+		// The Paxos state is unchanged, because the acceptor has refused the step or already knows this commit or a newer one. The change
+		// of a commit is applied anyway, because the proposer counts the reply as an acknowledgement of the write.
 		if len(ms) > 0 && q.Electorate != paxos.Repeated {
 			err = r.ApplyDecided(stuck.Conditional, ms)
 		}
@@ -284,7 +285,8 @@ func (a *acceptor) load(table schema.UUID, key []byte) (s *paxos.State, version 
 			dropTruncated(s, version, a.r.opts.TruncatedAt(table))
 			if len(s.Update) > 0 && version >= leastCount {
 				a.dropPurged(table, key, s, a.timeOf(a.committedAt(x, s, version)))
-				// An older version has stored a ballot from a fast clock. The real age of its change is unknown, so the change is dropped.
+				// The ballot came from a clock that was ahead, and an older version stored it without recording when. The real age of the
+				// committed change is therefore unknown, so the change is dropped from the state.
 			} else if s.Committed.Time > a.started+clockSlack.Microseconds() {
 				s.Update = nil
 			}
@@ -309,8 +311,8 @@ func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 	return s, version
 }
 
-// commitMark returns a value that identifies the last commit in s. The cell with this value is written only together with that commit. So
-// the cell's timestamp shows when the commit was stored, even after later rounds have rewritten the other cells.
+// commitMark returns a value that identifies the last commit in s. The value is stored in a cell of system.paxos that is written only by a
+// commit. So the timestamp of that cell shows when the commit was stored, even after later rounds have rewritten the other cells.
 func commitMark(s *paxos.State) []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(s.Committed.Time))
 }

@@ -1,7 +1,7 @@
 // Package replica exposes a node's storage engine to the local coordinator and to the coordinators on other nodes.
 //
-// Floor: above storage and cluster/internal/coordinator, below cluster. Source: org.apache.cassandra.db.MutationVerbHandler,
-// ReadCommandVerbHandler.
+// The package builds on the storage engine and cluster/internal/coordinator. It must not import the package cluster, which uses it.
+// Source: org.apache.cassandra.db.MutationVerbHandler, ReadCommandVerbHandler.
 package replica
 
 import (

@@ -183,8 +183,9 @@ func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 	return reasoned(r.noting(q).Apply(ms))
 }
 
-// kindOf returns the stuck.Kind under which a peer's write is applied. That is the kind which the request's verb implies, except for view
-// updates. A view update must never be refused as a new write, because the peer has already written its base row.
+// kindOf returns the kind under which a peer's write is applied, and is reported if it gets stuck. That is normally ofVerb, the kind that
+// the request's verb implies. A view update gets its own kind, so that it is never refused like a new write: the peer has already written
+// the base row.
 func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	if len(ms) > 0 && ms[0].Table.View != nil {
 		return stuck.ViewUpdate
