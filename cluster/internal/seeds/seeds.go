@@ -19,12 +19,12 @@ import (
 const (
 	// resolveTime bounds a look-up of the seeds, so that a dead name server does not hold up a start.
 	resolveTime = time.Second
-	// A new node waits for listenTime before it creates a cluster, in case the members of an existing cluster contact it. Members try a
-	// missing member five times a second. They resolve the names of their seeds only once a second, so the node waits for listenTimeByName
-	// if a seed is given by name.
+	// listenTime is how long a new node waits before it creates a cluster, in case the members of an existing cluster contact it. Members
+	// try a missing member up to ten times a second. But they resolve the names of their seeds only once a second, so the node waits for
+	// listenTimeByName instead if a seed is given by name.
 	listenTime, listenTimeByName = 500 * time.Millisecond, 1500 * time.Millisecond
-	// One call of Refresh looks up at most mostMissing names whose nodes cannot be reached. It then adds other names until it has
-	// usualLookups names, and at least one other name.
+	// mostMissing and usualLookups limit the name look-ups in one call of Refresh. Refresh first picks at most mostMissing names whose
+	// nodes cannot be reached. It then adds other names until it has usualLookups names in all, but always adds at least one.
 	mostMissing, usualLookups = 6, 3
 )
 
