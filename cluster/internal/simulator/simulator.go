@@ -4,7 +4,8 @@
 // Code on a Host must not start goroutines, block, or depend on the iteration order of maps. It only reacts to timers and messages. Tests
 // check this by comparing the traces of two runs with the same seed.
 //
-// Floor: above messaging and storage/vfs; only tests use it.
+// Only tests use the package. Within this module, it may import only cluster/messaging, storage/vfs, and small utilities such as
+// cql/lists.
 package simulator
 
 import (
