@@ -2,7 +2,7 @@
 // or have disconnected, so the failure can only be reported to the operator: in the log, in a metric and by nodetool checkup. The main
 // type is List.
 //
-// Floor: above storage/request.
+// Within this module, the package may import only cql/schema, storage/request, and small utilities such as cql/lists.
 package stuck
 
 import (
