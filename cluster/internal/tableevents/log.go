@@ -33,8 +33,8 @@ type Log struct {
 	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged by their age alone.
 	ByTime bool
 
-	// started is the result of Mark at the start of this run. It is later than every hint or batch that earlier runs have stored, and
-	// earlier than every hint or batch that this run stores.
+	// started is the time of this run's start, as the method Mark gave it. It is later than every hint or batch that earlier runs have
+	// stored, and earlier than every hint or batch that this run stores.
 	started int64
 
 	// mu is held while the fields known and repairs are changed and the change is written to system.local, so that both happen in the same
@@ -49,8 +49,8 @@ type Log struct {
 	elsewhere sync.Map
 }
 
-// A table drop is remembered for dropKept, which is the default of gc_grace_seconds. A wrong clock may jump that far, so a number of the
-// newest drops (dropsKept) is remembered at any age.
+// dropKept is how long a table drop is remembered, and equals the default of gc_grace_seconds. A wrong clock may jump ahead by that much,
+// so the newest dropsKept drops are remembered whatever their age.
 const (
 	dropKept  = 10 * 24 * time.Hour
 	dropsKept = 1000
@@ -235,9 +235,10 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	return g.store(repaired, table, b)
 }
 
-// repairedBefore returns the time, in Unix seconds, before which a token's tombstones may have been purged, given when the token was last
-// repaired. Every replica has each write from before the result, or has been given up on. Where tombstones are purged by age alone, the
-// last parameter is a minimum for gc_grace_seconds.
+// repairedBefore returns the time, in Unix seconds, before which a token's tombstones may have been purged. The parameter repaired is when
+// the token was last repaired. Every write from before the result has reached all replicas, or is no longer expected to reach them.
+//
+// If the table's tombstones are purged by age alone, the parameter least is used in place of a shorter gc_grace_seconds.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {

@@ -29,8 +29,8 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 	})
 }
 
-// Learn copies another node's records of the truncations and drops for which this node has no record, because they happened before it
-// joined. Their times are set no later than this node's first start, whatever the other node's clock said.
+// Learn copies the truncations and drops from another node's records that this node has no record of, because they happened before it
+// joined. The copies are dated no later than this node's first start, whatever the other node's clock said.
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	for _, kind := range []Kind{Truncated, Dropped} {
@@ -111,8 +111,11 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 // inFlight is how long a write may be on one replica and not yet on the others.
 const inFlight = 2 * time.Second
 
-// PurgedOn implements refill.Others.Purged with another node's records. It ignores the repairs from before the last import on this node,
-// because imported rows may have old timestamps although no other replica has ever had them.
+// PurgedOn returns a function that gives, for a token, the time before which another node may have purged a table's tombstones. It uses
+// that node's records, and implements refill.Others.Purged.
+//
+// It ignores the repairs from before the last import on this node. Imported rows may have old timestamps although no other replica has
+// ever had them, so they must not pass for deleted rows.
 func (g *Log) PurgedOn(theirs Records, t *schema.Table) func(token.Token) int64 {
 	var repairs autorepair.Ledger
 	brought := time.UnixMilli(g.Records().Millis(Imported, t.ID))

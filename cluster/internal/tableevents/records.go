@@ -55,8 +55,10 @@ type Drop struct {
 }
 
 // Moment places a TRUNCATE, or a node's first start, in the history of the cluster. Moments are ordered by generation, then by epoch, and
-// then by Millis. Millis is a safe order within one epoch: nodes join only with a new epoch, so the coordinator of a TRUNCATE has seen all
-// earlier TRUNCATEs of that epoch and chooses a higher Millis.
+// then by Millis.
+//
+// Within one epoch, Millis gives the right order whatever the clocks say. No node joins during an epoch, so the coordinator of a TRUNCATE
+// has seen all earlier TRUNCATEs of that epoch, and chooses a higher Millis.
 type Moment struct {
 	// Generation and Epoch identify the state of the metadata. Epoch is 0 in records that older versions wrote.
 	Generation uint32
