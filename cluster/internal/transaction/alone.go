@@ -76,8 +76,8 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	if err != nil {
 		return err
 	}
-	// A single node usually stores no Paxos state for a transaction. It must do so in two cases: if this transaction is the first to find
-	// some data expired, and if its timestamp is so far ahead that a later conditional write would get a lower one.
+	// A single node usually stores no Paxos state for a transaction, with two exceptions. One is a transaction that is the first to find
+	// some data expired. The other is a transaction whose timestamp is so far ahead that a later conditional write would get a lower one.
 	newExpiry := !t.FixedNow && expired > 0 && (entries == nil || slices.ContainsFunc(entries, func(e entry) bool { return e.expiryTime < expired }))
 	if len(ms) == 0 && !newExpiry {
 		return nil

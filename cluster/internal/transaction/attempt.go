@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// begin finds the replicas of each partition of the request, and passes them to the callback once the request may use them. Otherwise it
-// pauses or ends the request.
+// begin starts an attempt of the request. It finds the replicas of each of the request's partitions, and passes them to the callback. If
+// the tables do not take the transaction now, or too few replicas are up, begin pauses or ends the request instead.
 func (x *run) begin(then func([]replicaSet)) {
 	// On a single node, a request gets here only after it had to wait. It should still run without Paxos ballots if it can.
 	if x.request != nil {
@@ -53,8 +53,9 @@ func (x *run) admit(replicaSets []replicaSet) error {
 		if _, err := x.voter.admit(x.request, s.partition); err != nil {
 			return err
 		}
-		// The table's transactional_mode is being turned on. On a single node, conditional writes use other locks than transactions do, so
-		// the transaction waits. The change takes only moments there.
+		// The table's transactional_mode is being turned on, so a conditional write may still be running. On a single node, conditional
+		// writes and transactions use different locks and would not exclude each other. So the transaction waits for the change of mode,
+		// which takes only moments there.
 		if opening(s.of) && x.voter.isAlone(s.of) {
 			return errClosing
 		}
@@ -73,9 +74,9 @@ func (x *run) admit(replicaSets []replicaSet) error {
 	return nil
 }
 
-// finishConditionals finishes the conditional writes from before a table's transactional_mode began to be turned on. It makes a read at
-// SERIAL in each partition of replicaSets[from:] whose table is in that state. From then on, a majority refuses new conditional writes in
-// the partition.
+// finishConditionals handles the tables whose transactional_mode is being turned on, in which earlier conditional writes may still be
+// undecided. It finishes those writes with a read at SERIAL in each such partition of replicaSets[from:]. After that read, a majority
+// refuses new conditional writes in the partition.
 func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([]replicaSet)) {
 	for i := from; i < len(replicaSets); i++ {
 		if s := &replicaSets[i]; opening(s.of) {
@@ -129,8 +130,9 @@ func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		// Another read may meanwhile have advanced the time by which the partition judges TTLs, which takes only a promise and no accept.
-		// That read may have seen data as expired that these rows still contain.
+		// An unchanged ballot is not enough, so the expiry of the rows is checked too. Another read may meanwhile have advanced the time
+		// by which the partition judges TTLs, without any accepted ballot. That read may have seen data as expired that these rows still
+		// contain.
 		if x.hear(second); same && r.holdsAt(x.now) {
 			x.answer(r)
 			return
@@ -194,8 +196,8 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 		}
 		x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions}, replicaSets, x.c.TruncationGuard()}
 		x.propose(x.proposed.intent, replicaSets)
-	// The client need not wait for this empty proposal. It only closes the ballot that the voters have promised, so that reads without a
-	// ballot work again.
+	// The request writes nothing, so it proposes an empty change, for which the client need not wait. That proposal only closes the ballot
+	// that the voters have promised, so that reads without a ballot work again.
 	case certain:
 		x.ask(newPoll(replicaSets, nil), messaging.TransactionAccept, step{ballot: x.ballot, last: true})
 		x.end(err)
@@ -207,8 +209,8 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 // validate ends a request that writes nothing. If majorities still accept its ballot, no other transaction has come between its reads.
 func (x *run) validate(replicaSets []replicaSet, result error) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
-		// This attempt has no client, and has recovered an unfinished transaction that this node had stored. This node may no longer be a
-		// voter, so it removes its stored proposal by itself.
+		// This run has no client: its job was to recover an unfinished transaction that this node had stored. The node may no longer be a
+		// voter, and would then get no step that removes its stored proposal. So it sends that step to itself.
 		if x.request == nil {
 			x.send(&ring.Node{ID: x.voter.Self}, messaging.TransactionFinish, &step{ballot: x.ballot, parts: []part{{partition: x.partitions[0]}}}, nil)
 		}

@@ -31,8 +31,8 @@ type chores struct {
 	// with the first.
 	recovering map[partition]bool
 
-	// tries is the position in the list of old unfinished transactions at which the method claim continues. So each of them gets its turn,
-	// even if others wait for a node that is down.
+	// tries is a round-robin position in the list of abandoned transactions. The method claim continues there, so that each transaction
+	// gets a chance to be recovered, even if others wait for a node that is down.
 	tries    int
 	sweeping atomic.Bool
 	swept    time.Time
@@ -108,9 +108,9 @@ func (r *Runner) recoverAbandoned(ctx context.Context, c *coordinator.Coordinato
 	done(err)
 }
 
-// sweep lets all voters forget old Paxos state, in two steps. First all voters begin to refuse old ballots, and report their oldest
-// unfinished transaction. All transactions before the oldest of those are then over for good. The second step announces that time to the
-// voters, as their new horizon.
+// sweep lets all voters forget old Paxos state, in two steps. In the first step, all voters begin to refuse old ballots, and each reports
+// its oldest unfinished transaction. All transactions before the oldest one reported are then over for good. The second step announces
+// that time to the voters, which may then drop older state. That time is called the horizon.
 //
 // State is never dropped because of its age alone. A node that is down may still store a proposal, and only the other voters' state shows
 // that this proposal was aborted.
@@ -127,14 +127,14 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
-			// A partition whose Paxos state was dropped judges TTLs by this time (the horizon), so the time must not be ahead of the
-			// slowest clock.
+			// The time that is announced must not be ahead of the slowest clock. A partition whose Paxos state was dropped uses that time
+			// to decide which TTLs have expired.
 			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
 				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
 			}
 		}
-		// If this node's clock is ahead, the first step has made the voters refuse ballots that are still in use. The delay gives the
-		// coordinators of those ballots time to learn whether their transactions were committed.
+		// The second step is delayed. If this node's clock is ahead, the first step has made the voters refuse ballots that are still in
+		// use. The delay gives the coordinators of those ballots time to learn whether their transactions were committed.
 		v.Clock.AfterFunc(v.Keep, func() { v.command(c, nodes, order{Raise: horizon{Over: overUpTo}}, func([]status, error) {}) })
 		done()
 	})

@@ -41,9 +41,9 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 		if !lists.All(now, func(s status) bool { return s.Closed == 0 && !s.Lacking }) {
 			now = nil
 		}
-		// One round of answers is not enough. A recovery may have copied an unfinished transaction from a node that had not answered yet
-		// to a node that had. So two rounds must find no unfinished transaction, and no node may have accepted a recovered one between
-		// them.
+		// The voters must report twice in a row that no transaction is unfinished. One round of answers is not enough, because a recovery
+		// may move an unfinished transaction from a node that has yet to answer to a node that has already answered. So no node may have
+		// accepted a recovered transaction between the two rounds.
 		if now != nil && slices.EqualFunc(before, now, func(a, b status) bool { return a.Rescues == b.Rescues }) {
 			return nil
 		}
@@ -58,8 +58,8 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 const (
 	// unblockTime is how long Hold waits for a stuck transaction to go on. Once the cause has gone, that takes a few ticks.
 	unblockTime = 3 * TickEvery
-	// drainTimeouts is how many request timeouts Voter.Hold waits for the running transactions. Hold adds the constant abandoned to that
-	// wait, because voters need that long to begin recovering the transactions of dead coordinators.
+	// drainTimeouts is how many request timeouts Voter.Hold waits for the running transactions to end. Hold also waits for the time after
+	// which voters begin to recover the transactions of a dead coordinator (the constant abandoned).
 	drainTimeouts = 2
 )
 

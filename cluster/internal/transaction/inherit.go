@@ -9,9 +9,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Meet takes over the horizon of node n, which is the time up to which n may have dropped Paxos state. A node that copies data from n
-// calls Meet twice. The call before the copy waits for the transactions that n runs as a single node, so that the copy cannot take half of
-// one. The call after the copy is needed because the horizon replaces the state that n has dropped, and that the copy therefore lacks.
+// Meet prepares this node for copying data from the node n, and completes that copy. It must be called before the copy and again after it.
+//
+// The first call waits for the transactions that n runs as a single node, so that the copy cannot contain half of a transaction. The
+// second call adopts the time up to which n may have dropped its Paxos state (its horizon). The copy lacks the dropped state, so this node
+// must refuse the ballots up to that time instead.
 func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) error {
 	all, err := v.ask(ctx, c, []*ring.Node{n}, order{})
 	if err != nil {

@@ -124,9 +124,9 @@ func (m *Modes) open(ctx context.Context, table schema.UUID) error {
 	return nil
 }
 
-// ToClose returns the transactional tables that a schema change is about to drop, if their transactional_mode must be turned off first.
-// That is needed if another transactional table stays: a transaction that spans both tables could not be recovered without the votes of
-// the dropped one.
+// ToClose returns the tables whose transactional_mode must be turned off before a schema change can drop them. These are all transactional
+// tables that the change drops, if another transactional table remains. A transaction that spans a dropped and a remaining table could not
+// be recovered, because the votes of the dropped table would be gone.
 func (m *Modes) ToClose(s *schema.Snapshot, events []schema.Event) (tables []*schema.Table) {
 	dropped := func(t *schema.Table) bool {
 		return slices.ContainsFunc(events, func(e schema.Event) bool {

@@ -18,9 +18,11 @@ import (
 // order is a request to a voter that does not belong to any one transaction. Before a voter answers an order, it finishes the Paxos steps
 // that it is working on, and syncs them to disk. An empty order only asks for the voter's status.
 type order struct {
-	// Raise asks the voter to advance its horizon, the times up to which it refuses ballots and may forget Paxos state, to this value.
+	// Raise holds new values for the voter's horizon. The horizon is a pair of times: up to the first the voter refuses ballots, and up to
+	// the second it may forget Paxos state.
 	Raise horizon
-	// Land, unless nil, names a table. The voter answers only if Options.Land succeeds for it.
+	// Land, unless nil, names a table whose transactional_mode is being turned on. The voter then answers successfully only if its node
+	// has no plain write to that table in flight, in a hint or in its batch log (see Options.Land).
 	Land *schema.UUID
 	// Hold, unless 0, identifies a pause of all transactional writes (see Voter.Hold). The voter accepts no new transactions for the
 	// duration in the field For. If For is 0, the pause ends.
@@ -36,11 +38,11 @@ type status struct {
 	// Oldest is the time of the lowest ballot under which the voter stores an unfinished transaction, or the greatest int64 if it stores
 	// none.
 	Oldest int64
-	// Closed counts the voter's unfinished transactions that use a table which accepts no new transactions. Rescues is the value of
-	// Voter.closedRescues.
+	// Closed counts the voter's unfinished transactions that use a closed table, which is a table that accepts no new transactions.
+	// Rescues changes whenever the voter accepts a recovered transaction in such a table, or restarts (see Voter.closedRescues).
 	Closed  int
 	Rescues uint64
-	// Held says that the pause of writes which the order names (order.Hold) was in force when the order came.
+	// Held says that the pause of writes with the id order.Hold was still in force when the voter got the request.
 	Held bool
 	// Now is the voter's trusted time in microseconds. Blocked describes an unfinished transaction that the voter has failed to recover.
 	// Earlier versions send neither field.

@@ -168,8 +168,9 @@ func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	return b, m
 }
 
-// level reports whether all voters in one replica set knew, when they read their rows, that the last ballot is over. Only then do their
-// rows have all committed writes. Otherwise one voter may have read before a commit that another voter reports as over.
+// level reports whether the rows that the voters of one partition have sent contain all committed writes. That is certain only if each
+// voter knew, when it read its rows, that the last ballot was over. Otherwise one voter may have read before a commit that another voter
+// reports as over.
 func (p *poll) level(replicaSet int) bool {
 	b, _ := p.top(replicaSet)
 	for _, v := range p.votes(replicaSet) {
@@ -180,9 +181,9 @@ func (p *poll) level(replicaSet int) bool {
 	return true
 }
 
-// quiet reports whether no transaction is running in any of the partitions. That is so if all voters knew that the last ballot is over
-// when they read their rows, and no voter has promised a ballot above its accepted one. A proposal needs the promises of a majority, so
-// none can be hidden on the voters that have not answered.
+// quiet reports whether no transaction is running in any of the partitions. That needs two things: all voters knew that the last ballot
+// was over when they read their rows, and no voter has promised a ballot above its accepted one. The voters that have not answered cannot
+// hide a proposal, because a proposal needs the promises of a majority.
 func (p *poll) quiet() bool {
 	for i := range p.replicaSets {
 		for _, v := range p.votes(i) {

@@ -10,8 +10,9 @@ import (
 const seatsEach = 4
 
 // queues limits how many requests of this node compete for one partition. Further requests wait on their coordinator, in the order of
-// their arrival, where waiting and giving up cost nothing. At the voters both would cost messages, and under overload a request would get
-// its turn just when it times out. Safety does not depend on the queues. The zero value is ready to use.
+// their arrival. Waiting and giving up cost nothing there, while at the voters both would cost messages. Under overload, a request that
+// waited at the voters would also get its turn just when it times out. Safety does not depend on the queues. The zero value is ready to
+// use.
 type queues struct {
 	mu sync.Mutex // guards at and all seats
 	at map[partition]*queue
@@ -89,8 +90,8 @@ func (q *queues) leave(s *seat) (seated []func()) {
 func (x *run) queue() {
 	x.land()
 	attempt := func() {
-		// A request that has not had a ballot yet gets a new ticket, the time by which voters serve older requests first. Its wait in this
-		// node's queue must not put it ahead of other nodes' requests.
+		// Voters serve the oldest request first. If the request has not had a ballot yet, its age is reset here. Otherwise its wait in
+		// this node's queue would put it ahead of other nodes' requests.
 		if x.ballot.IsZero() {
 			x.drawTicket()
 		}

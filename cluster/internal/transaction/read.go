@@ -67,9 +67,10 @@ type keptPartition struct {
 	rows   []*row.Row
 }
 
-// fill copies the rows, up to one more than the read's limit. The parameter resumed is true if the page begins within the first partition.
-// If the read also has a limit for each partition, the reader may skip rows of that first partition, so they do not count towards the
-// read's limit.
+// fill copies the rows, up to one more than the read's row limit.
+//
+// The parameter resumed is true if the page begins inside the first partition. If the read also has a limit for each partition, the reader
+// may skip rows of that first partition. Its rows then do not count towards the row limit.
 func (k *keptRows) fill(all []row.Iterator, resumed bool) error {
 	k.left, k.short = nil, false
 	k.paid.Rewind(0)

@@ -72,7 +72,8 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 		return true
 	}
 	p := &a.Partitions[0]
-	// For DISTINCT, a replica stops reading at a live static row. If that row is still live after the merge, no more is needed.
+	// A SELECT DISTINCT only needs to know that the partition is live. A replica stops reading at a live static row, and if that row is
+	// still live after the merge, no more rows are needed.
 	if rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) {
 		return true
 	}
@@ -119,7 +120,8 @@ func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answ
 		if last := (*all).Partitions[0].Last(); last != nil {
 			next.After = &request.Position{Key: rd.Keys[0], Clustering: last}
 		}
-		// With read_repair = 'NONE', a replica would stop at its own static row again, although another replica has deleted it.
+		// The next block is requested as an ordinary read instead of a DISTINCT read. For DISTINCT, a replica stops at a static row that
+		// it has as live. With read_repair = 'NONE' it would stop there again, although another replica has deleted that row.
 		if rd.Distinct {
 			next.Distinct, next.PartitionLimit = false, 1
 		}

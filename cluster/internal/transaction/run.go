@@ -66,7 +66,8 @@ type progress struct {
 	// time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
-	// queued lists the voters at which the request may have its turn in a partition, or may be waiting for it.
+	// queued lists the voters to which the request has sent a prepare. These voters may be reserving partitions for the request, or
+	// keeping it in their waiting lines, until the request releases them.
 	queued []*ring.Node
 	// flying is the count of running writes that a TRUNCATE waits for. The request is included in that count during a ballot. The field is
 	// nil between ballots.
@@ -187,7 +188,8 @@ func (x *run) end(err error) {
 	done(err)
 }
 
-// leave gives up the request's turns at the voters and its place in this node's queues, and lets a waiting TRUNCATE go ahead.
+// leave frees what the request holds: the partitions that voters have reserved for it, and its place in this node's queues. It also lets a
+// waiting TRUNCATE go ahead.
 func (x *run) leave() {
 	for _, n := range x.queued {
 		x.send(n, messaging.TransactionFinish, &step{owner: x.owner, last: true}, nil)
@@ -225,8 +227,8 @@ func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 }
 
 // prepare is step 1: it asks the voters to promise a new ballot, and runs the callback once majorities have promised. The ballot is as low
-// as possible, so that it does not beat the requests that wait for their turn. The parameter now is the time by which the voters are to
-// judge TTLs, or 0.
+// as possible, so that it does not supersede the ballots of other requests that are waiting at the voters. The parameter now is the time
+// by which the voters are to judge TTLs, or 0.
 func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)

@@ -41,8 +41,8 @@ type state struct {
 	// intent is the transaction that the voter has accepted under its highest accepted ballot. If it is nil, all transactions up to that
 	// ballot are over: each of them is either applied by a majority in all its partitions, or will never be applied.
 	intent *intent
-	// rescued lists the ids of the latest transactions that were committed under a later ballot than their own, in ascending order. The
-	// list is complete only for ids that are later than the time in the field forgotten.
+	// rescued lists the latest transactions that a recovery has committed, under a later ballot than their first one. It holds their ids
+	// in ascending order. The list may lack ids whose time is not later than the field forgotten.
 	rescued   []paxos.Ballot
 	forgotten int64
 	// intentSince is when the voter accepted the intent. checkedAt is when it last verified that no row of the partition has a timestamp

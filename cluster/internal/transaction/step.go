@@ -10,7 +10,8 @@ type step struct {
 	// owner identifies the request through all its ballots. Its time says how old the request is (see the type tickets), and voters serve
 	// the older request first.
 	owner paxos.Ballot
-	// ballot is zero in a read that needs no promise, and in a finish step that only gives up the request's turns at the voter.
+	// ballot is the Paxos ballot of the step. It is zero in a read that needs no promise. It is also zero in a finish step whose only
+	// purpose is to let the voter serve the next waiting request.
 	ballot paxos.Ballot
 	// intent is the transaction that an accept or a commit is about. Its writes are carried separately, in the field parts. An accept with
 	// a nil intent is an empty proposal.
@@ -19,7 +20,8 @@ type step struct {
 	// the partitions' own times. That is so if the coordinator only recovers a transaction, if its client has named the time, or if it
 	// runs an earlier version.
 	now int64
-	// last says that the request gives up its turns at the voter after this step, so that waiting requests can go on.
+	// last says that this is the request's last step at the voter. The voter then stops reserving the partitions for the request, so that
+	// waiting requests can go on.
 	last  bool
 	parts []part
 }

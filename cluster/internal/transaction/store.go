@@ -54,8 +54,8 @@ func newStore(o *Options) *store {
 	s.timeCell = s.table.ByName["most_recent_commit"].ID // earlier versions ignore it in these rows
 	s.horizon.Store(&horizon{})
 	if s.used.Store(o.Engine.Holds(s.table.ID)); s.used.Load() {
-		// If the row that stores the horizon is damaged, the node fetches the Paxos state of the other nodes, and takes over their horizon
-		// with it (see Meet).
+		// If the row that stores the voter's horizon is damaged, the node starts without a horizon. It later fetches the Paxos state of
+		// the other nodes, and takes over their horizon with it (see Meet).
 		if h, err := s.read(horizonPartition); err == nil {
 			s.horizon.Store(&horizon{Bar: h.promised.Time, Over: h.accepted.Time})
 		}
@@ -170,8 +170,8 @@ func (s *store) expiryTimeOf(r *row.Row) int64 {
 }
 
 // leastExpiryTime returns the time by which a partition judges TTLs after a compaction has dropped its Paxos state. That is the time up to
-// which all transactions are over (horizon.Over), but never later than the node's clock. Without that cap, a horizon from a period when
-// all clocks were ahead would let rows expire early in all partitions.
+// which all transactions are over (horizon.Over), but never later than the node's clock. The limit matters if all clocks were ahead for a
+// while: horizon.Over then lies in the future, and rows would expire early in all partitions.
 func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Over/1e6, s.Now().Unix()) }
 
 // appendRows appends the mutations that store some states.
@@ -218,7 +218,8 @@ func (s *store) raise(to horizon) error {
 	if h == old {
 		return nil
 	}
-	// If the stored row is damaged, its version is unknown, and the node's counter has to serve.
+	// The error is ignored. If the stored row is damaged, its timestamp is unknown, and the new row takes its timestamp from the node's
+	// counter alone.
 	stored, _ := s.read(horizonPartition)
 	e := entry{partition: horizonPartition, version: stored.version}
 	e.promised.Time, e.accepted.Time = h.Bar, h.Over

@@ -18,11 +18,12 @@ import (
 // A write takes effect only if its timestamp is above the timestamps of the partition's rows. No transaction has a timestamp above its
 // ballot, and each ballot is above the earlier ones. So the time of the ballot is normally a good timestamp. There are two exceptions.
 //
-// Rows from before the table became transactional, or from a restore, may have any timestamp. So a voter demands a ballot above them.
+// First, rows from before the table became transactional, or from a restore, may have any timestamp. So a voter demands a ballot above the
+// timestamps of such rows.
 //
-// A ballot whose time is in the future raises the ballots of every partition that shares a transaction with its partition. If it were used
-// as a timestamp, it would hide plain writes until its time is reached. So a coordinator with such a ballot asks the voters for the
-// highest timestamp that it really has to exceed.
+// Second, a ballot's time may lie in the future. Such a time spreads, because a transaction's ballot must exceed the ballots of all its
+// partitions. As a timestamp it would hide plain writes until that time is reached. So a coordinator with such a ballot asks the voters
+// for the highest timestamp that it really has to exceed.
 
 // Two clocks count as equal if they differ by at most clockSlack. A time that is more than farAhead ahead counts as from the future. Both
 // are in microseconds.
@@ -48,8 +49,9 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 		then(x.ballot.Time)
 		return
 	}
-	// Asking for the partitions' highest timestamps needs a round trip of its own. They cannot come with the promises, because one voter
-	// may have promised before a commit that another voter reports as over.
+	// The coordinator asks for the partitions' highest timestamps in a round trip of its own. The voters cannot send them with their
+	// promises, because one voter may have promised before a commit that another voter reports as over, and would then miss that commit's
+	// timestamp.
 	written := lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })
 	for i := range written {
 		s := &written[i]
@@ -85,7 +87,8 @@ func (v *Voter) tellNewest(s *step) (*reply, error) {
 			return nil, errUnknownTable
 		}
 		newest := v.Engine.MaxTimestamp(t.ID)
-		// If this node has lost the partition, the table's greatest timestamp says nothing. The read then fails, as it should.
+		// If this node has lost the partition's rows, the table's greatest timestamp is no bound for them. The partition is read in that
+		// case too, so that the step fails with the error of the read.
 		if newest >= s.now*1e6 || v.Gaps.HasKey(t, []byte(p.key)) {
 			var err error
 			if newest, err = v.newest(t, []byte(p.key), searchedBlocks); err != nil {

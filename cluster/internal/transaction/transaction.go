@@ -4,8 +4,8 @@
 //
 // Both are state machines. They block only inside Options.Spawn, so the simulator can replay a run.
 //
-// Floor: above storage and cluster/internal/coordinator, below cluster/internal/replica. Source of the idea: Gray and Lamport, "Consensus on
-// Transaction Commit" (2006).
+// The package builds on the storage engine and cluster/internal/coordinator. It must not import cluster/internal/replica, which uses it.
+// Source of the idea: Gray and Lamport, "Consensus on Transaction Commit" (2006).
 package transaction
 
 import (

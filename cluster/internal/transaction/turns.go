@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// lease is how long a request keeps its turn in a partition after its last step. It bounds the wait for a request whose coordinator
-	// has died.
+	// lease is how long a voter keeps a partition reserved for a request after the request's last step. It bounds the wait for a request
+	// whose coordinator has died.
 	lease = time.Second
-	// fastReadPatience is how long a read without a ballot waits for a moment without writers. After that the read runs anyway and fails,
-	// and its request goes on with a ballot.
+	// fastReadPatience is how long a read without a ballot waits at a voter until no writer uses its partitions. After that time the read
+	// runs anyway. It then finds the writer, and its coordinator repeats the read with a ballot.
 	fastReadPatience = 50 * time.Millisecond
 	// maxWaiting bounds the steps that wait at one voter.
 	maxWaiting = 4096
@@ -37,8 +37,8 @@ type turns struct {
 	ticking     bool      // a timer will call grant
 }
 
-// holder is a request whose turn it is in some partitions. The prepares of other requests wait in those partitions, at most until the
-// holder's lease ends.
+// holder is a request for which the voter has reserved some partitions. The prepares of other requests wait in those partitions, at most
+// until the reservation expires (see lease).
 type holder struct {
 	owner      paxos.Ballot
 	partitions []partition
@@ -79,14 +79,14 @@ func (t *turns) await(w *waiter) {
 	})
 }
 
-// intent gives a request the turn in its partitions, because the voter has accepted its proposal.
+// intent reserves some partitions for a request, because the voter has accepted the request's proposal.
 func (t *turns) intent(owner paxos.Ballot, partitions []partition) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.giveLocked(owner, partitions, t.clock.Now()).withIntent = true
 }
 
-// release ends the turns that a request has in its partitions, and drops its waiting step.
+// release frees the partitions that are reserved for a request, and drops the request's waiting step.
 func (t *turns) release(owner paxos.Ballot) {
 	t.change(func() []*waiter {
 		if h := t.byOwner[owner]; h != nil {
@@ -96,7 +96,7 @@ func (t *turns) release(owner paxos.Ballot) {
 	})
 }
 
-// tidy forgets the holders whose lease has ended.
+// tidy forgets the requests whose reservations of partitions have expired.
 func (t *turns) tidy() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
