@@ -1,6 +1,7 @@
 // Package linear checks whether a History of reads and compare-and-set operations on registers is linearizable.
 //
-// Floor: below all; only tests use it. Porcupine does the search.
+// Only tests use the package. The library Porcupine does the search. Within this module, the package may import only small utilities such
+// as cql/lists.
 package linear
 
 import (
