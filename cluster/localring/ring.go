@@ -2,7 +2,8 @@
 // or ports of its own if the machine has only 127.0.0.1. A node can be killed, restarted, cut off from the other nodes and slowed down.
 // The main types are Ring and Node.
 //
-// Floor: above instance.
+// Within this module, the package may import only cluster/instance, cluster/instance/config, cluster/faultnet, storage/vfs, and small
+// utilities such as cql/lists.
 package localring
 
 import (
