@@ -197,7 +197,7 @@ func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 		c.p = m.peer(h.addr)
 	} else {
 		c.p = m.newPeer(h.addr)
-		// Never send to an address that a non-member merely claims to have.
+		// A non-member's address is only its own claim. The peer is marked as closed, so that nothing is ever sent to that address.
 		c.p.closed = true
 		c.p.heard.Store(m.clock())
 	}

@@ -8,9 +8,10 @@ import (
 // Limits bounds the send and receive queues and sets connection timeouts. A zero field means Cassandra's default, given
 // in parentheses.
 type Limits struct {
-	// Send is the number of bytes that may wait in each lane to a peer: internode_application_send_queue_capacity (4 MiB). SendPeer and
-	// SendAll are the bytes that the lanes to one peer, and to all peers, may hold beyond that: _reserve_endpoint_capacity (128 MiB) and
-	// _reserve_global_capacity (512 MiB). A message for which there is no room fails at once.
+	// Send is the number of bytes that may wait to be sent on each of the three connections to a peer. Its setting is
+	// internode_application_send_queue_capacity (4 MiB). Beyond that, the connections to one peer share SendPeer bytes
+	// (_reserve_endpoint_capacity, 128 MiB), and all connections share SendAll bytes (_reserve_global_capacity, 512 MiB). A message for
+	// which there is no room fails at once.
 	Send, SendPeer, SendAll int64
 	// Receive, ReceivePeer and ReceiveAll limit the bytes of received requests that are not answered yet. They work like the three send
 	// limits, and have the same defaults: internode_application_receive_queue_capacity and its two reserves. A connection that is at its
@@ -28,8 +29,8 @@ type Limits struct {
 }
 
 // Within returns the limits for a node that may use the given number of bytes of memory. Each queue size that is not set becomes a
-// fraction of the memory, but no more than its default. The reserve for one peer is as large as the memory for all clients' requests, so
-// those requests alone cannot fill it.
+// fraction of the memory, but no more than its default. The limit for one peer gets the same fraction as the node gives to all clients'
+// requests together. So those requests alone cannot fill the queue to a peer.
 func (l Limits) Within(memory int64) Limits {
 	usual := Limits{}.withDefaults()
 	own, peer, all := min(memory/64, usual.Send), min(memory/8, usual.SendPeer), min(memory/4, usual.SendAll)

@@ -6,7 +6,8 @@
 //
 // Real nodes use a Messenger. For tests, cluster/internal/simulator has a Host with the same methods.
 //
-// Floor: above cql. Source: org.apache.cassandra.net.
+// Within this module, the package may import only cql, cql/certs, cql/latency, cql/socket, and small utilities such as cql/lists. Source:
+// org.apache.cassandra.net.
 package messaging
 
 import (
@@ -21,9 +22,10 @@ import (
 // Message is a request to a peer.
 type Message struct {
 	Verb Verb
-	// To is the host id of the receiver. The request is not sent if another host has the address. If To is zero, the receiver must be the
-	// host that Options.HostAt names, unless the verb is open to nodes outside the cluster. Such a request goes to whichever host has the
-	// address.
+	// To is the host id of the receiver. The request is not sent if another host answers at the address.
+	//
+	// If To is zero, the receiver must be the host that Options.HostAt names for the address. The exception is a verb that nodes outside
+	// the cluster may use. A request with such a verb goes to whichever host answers at the address.
 	To [16]byte
 	// Body must not be changed after the message is sent.
 	Body []byte

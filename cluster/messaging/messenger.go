@@ -33,8 +33,8 @@ type Options struct {
 	Encryption *Encryption
 	// HostAt, if set, returns the host id of the member that is known to be at an address, or zero. See Message.To.
 	HostAt func(addr netip.AddrPort) [16]byte
-	// Knocked, if set, is called when a member of another cluster connects. While this node has no cluster, a member of any cluster
-	// counts. sameName is true if the peer's cluster has the name ClusterName. Knocked must not block.
+	// Knocked, if set, is called when a node connects that belongs to another cluster than this node. If this node has no cluster yet,
+	// that is a member of any cluster. sameName is true if the peer's cluster has the name ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
 	// FlushLog, if set, is called before each write to a connection, so that peers never see state that this node would lose if its

@@ -164,8 +164,8 @@ func (p *peer) connect(lane Lane) {
 		p.m.running.Add(1)
 		go p.listen(lane, c)
 		p.mu.Unlock()
-		// The node has joined a cluster since the handshake, and Join did not see this connection. Close it, or the peer would keep
-		// treating this node as a non-member.
+		// This node has joined a cluster since the handshake. Join closes all older connections, but has missed this one because it was
+		// still being opened. Close it now, or the peer would keep treating this node as a non-member.
 		if p.m.id.Load().cluster != cluster {
 			p.lose(lane, c)
 		}

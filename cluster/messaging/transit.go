@@ -2,12 +2,13 @@ package messaging
 
 import "time"
 
-// transitWindow is how long the minimum delay is remembered. Clocks drift only milliseconds in this time.
+// transitWindow is how long the delay of the fastest frame is remembered, as a baseline for the delays of later frames. The clocks of two
+// nodes drift apart by only milliseconds in this time.
 const transitWindow = 30 * time.Second
 
-// transit estimates how long a frame was queued, without needing synchronized clocks. Each frame carries the sender's clock. The smallest
-// recent difference between that clock and the receiver's clock is taken to mean no queueing. The estimate lets a paused or overloaded
-// node drop expired requests.
+// transit estimates how long a frame has waited in queues, so that a paused or overloaded node can drop expired requests. It needs no
+// synchronized clocks. Each frame carries the sender's clock, and the receiver subtracts that from its own clock. The smallest recent
+// difference is taken to mean no waiting, and any excess over it is the waiting time.
 type transit struct {
 	seen bool
 	// next is the smallest clock difference in the current window. least is the smallest difference in the current and the previous
@@ -17,9 +18,9 @@ type transit struct {
 	until int64
 }
 
-// late returns how long a frame was queued. Its parameters are the sender's clock in microseconds, which wraps around, the receiver's
-// clock in nanoseconds, and the time for which the socket went unread. The result is capped at that last time, because the sender's clock
-// may have stalled.
+// late returns how long a frame has waited in queues. sent is the sender's clock in microseconds, which wraps around, and now is the
+// receiver's clock in nanoseconds. away is the time for which the socket went unread. The result is capped at away, because the sender's
+// clock may have stalled.
 func (t *transit) late(sent uint32, now int64, away time.Duration) time.Duration {
 	d := uint32(now/1000) - sent
 	switch {

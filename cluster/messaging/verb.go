@@ -66,7 +66,8 @@ const (
 	SiftedHint Verb = 60
 	// ReadParts is a read of several ranges, or a read with a limit on the size of its result.
 	ReadParts Verb = 61
-	// PaxosRead reads a partition together with a Paxos prepare, or together with the Paxos state alone.
+	// PaxosRead reads a partition and, in the same step, asks for a Paxos promise. Without a ballot, it only reads the partition and its
+	// Paxos state.
 	PaxosRead Verb = 62
 
 	// The package cluster/internal/coordinator uses these verbs for a remote data center.
@@ -83,7 +84,8 @@ const (
 
 	// The package cluster/internal/transaction handles these verbs.
 
-	// TransactionPrepare asks for a promise, or only for the current state, together with the results of some reads.
+	// TransactionPrepare asks a replica for a Paxos promise in some partitions, and for the results of some reads there. Without a ballot,
+	// it asks for the current Paxos state instead of a promise.
 	TransactionPrepare Verb = 90
 	TransactionAccept  Verb = 91
 	TransactionCommit  Verb = 92
