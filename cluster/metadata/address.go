@@ -92,9 +92,9 @@ func (m *Machine) tellAddresses() {
 	})
 }
 
-// vouch proposes the last known address of another member to the log, for one member at a time. It is for a member that could not register
-// its new address while the log had no majority, and that is now down or runs an older version. If the member turns out to run at yet
-// another address, it corrects the log itself.
+// vouch proposes another member's last known address to the log, on behalf of that member. It handles one member at a time. This helps a
+// member that changed its address while the log had no majority, and that cannot register the address now because it is down or runs an
+// older version. If the member turns out to run at yet another address, it corrects the log itself.
 func (r *roll) vouch() {
 	m, nodes := r.m, r.m.state.Topology.Nodes()
 	absent := func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok && n.ID != m.disk.host }
@@ -115,9 +115,9 @@ func (r *roll) vouch() {
 	}
 }
 
-// displacement returns the command that frees the address of another node, so that a different node can register it. The displaced node
-// later registers its new address itself. The command is an ordinary Register, because all versions understand that command and all refuse
-// a duplicate address.
+// displacement returns the command that takes an address away from the node n, so that a different node can register that address. n later
+// registers its new address itself. The address must be freed first, because all versions refuse a duplicate address. The command is an
+// ordinary Register, so that all versions understand it.
 func (m *Machine) displacement(n *ring.Node) *Command {
 	p := placeOf(n).displaced()
 	if slices.ContainsFunc(m.state.Topology.Nodes(), func(x *ring.Node) bool { return x.Internode == p.Internode }) {

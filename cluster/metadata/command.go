@@ -26,8 +26,8 @@ type Command struct {
 	// Bootstrap, Move and Spread exist since format version 2.
 	Bootstrap *Bootstrap `json:"bootstrap,omitempty"`
 	Move      *MoveStep  `json:"move,omitempty"`
-	// Spread applies to a Schema change that alters a keyspace's replication. If it is set, a move copies the data to the new replicas
-	// before they serve reads. Otherwise the replicas change at once.
+	// Spread applies to a Schema change that alters a keyspace's replication. If it is set, the data are copied to the new replicas before
+	// those serve reads. Otherwise the replicas change at once, without a copy.
 	Spread bool `json:"spread,omitempty"`
 	// Migration exists since format version 6.
 	Migration *MigrationChange `json:"migration,omitempty"`
@@ -198,7 +198,7 @@ func (c *SchemaChange) apply(s *State) error {
 		reused[*c.Reuses], s.Reused = s.Schema.Epoch, reused
 	}
 	if _, ok := change.(*schema.PutKeyspace); ok && !s.independent() {
-		// With the new number of replicas, two running moves would change the same range.
+		// The change is refused for now if its new replication would make two running moves change the same range.
 		return ErrMoving
 	}
 	return nil

@@ -26,7 +26,7 @@ type card struct {
 	Host    schema.UUID `json:"host"`
 	place
 	history
-	// Began identifies this run of the node. It is a copy of life.began.
+	// Began is the start time of this run of the node, and identifies the run (see life.began).
 	Began int64 `json:"began"`
 	// Up is how long the node has been running. Versions up to format 5 may leave it 0.
 	Up time.Duration `json:"up,omitempty"`
@@ -66,8 +66,8 @@ type discovery struct {
 	Format format.Version `json:"format,omitempty"`
 
 	Card *card `json:"card,omitempty"`
-	// Seen is the latest time at which the answering node knows the caller to have run. Twin is set if another process with the caller's
-	// host id started earlier and still runs. It is the address of that process.
+	// Seen is the latest time at which the caller has run, as far as the answering node knows. Twin is the address of another process that
+	// has the caller's host id, started earlier and still runs. Twin is not set if there is no such process.
 	Seen int64          `json:"seen,omitempty"`
 	Twin netip.AddrPort `json:"twin,omitzero"`
 }

@@ -110,8 +110,8 @@ func (d *disk) load(r []byte, first bool) error {
 	return d.keep(m)
 }
 
-// aloneUntil returns the last log index up to which this node was the only member of the Raft group, or 0 if the group has other members
-// from the start of the log. All entries up to that index are committed.
+// aloneUntil returns the last log index up to which this node was the only member of the Raft group. All entries up to that index are
+// committed. It returns 0 if the group already had other members at the start of the log.
 func (d *disk) aloneUntil() uint64 {
 	snapshot, err := d.storage.Snapshot()
 	members := snapshot.GetMetadata().GetConfState()

@@ -12,13 +12,13 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// If the log has only one voter, that voter commits entries even while all other nodes are down. If it was started from an older copy of
-// its folder, it cannot notice that, and its log forks from the logs of the other nodes. Raft cannot repair a fork, so a new generation of
-// the log is started. The new generation starts from the other nodes' state, unless the voter has seen more schema changes and at least as
-// many nodes.
+// If the metadata log has only one voter, that voter commits entries even while all other nodes are down. If the voter was started from an
+// older copy of its folder, no peer is there to reveal that, and its log forks from the logs of the other nodes. Raft cannot repair a
+// fork, so the log is begun anew, as a new generation. The new generation normally starts from the other nodes' state. It starts from the
+// voter's state only if the voter has seen more schema changes and at least as many nodes.
 
-// witnessed records whether another member has confirmed, since this node started, that this node's folder is not an older copy. A node
-// that has no peers does not save that to disk.
+// witnessed records whether a peer has confirmed, since this node's start, that the node does not run from an older copy of its folder. A
+// node without peers keeps that record only in memory.
 func (m *Machine) witnessed(is bool) {
 	if m.life.Unwitnessed != is {
 		return
@@ -33,8 +33,9 @@ func (m *Machine) witnessed(is bool) {
 	}
 }
 
-// mayHaveForked reports whether this node's log may have forked from the log of a member, because no member has confirmed yet that this
-// node's folder is current. Such a member must not get Raft messages from this node until it has answered a Discover request.
+// mayHaveForked reports whether this node's log may have forked from the log of a member. That is possible as long as no peer has
+// confirmed that this node does not run from an older copy of its folder. This node must then send the member no Raft messages until the
+// member has answered a Discover request.
 func (m *Machine) mayHaveForked(member uint64) bool {
 	return m.life.Unwitnessed && !m.roll.met[member] &&
 		slices.ContainsFunc(slices.Collect(maps.Keys(m.life.Seen)), func(id schema.UUID) bool { return raftID(id) == member })

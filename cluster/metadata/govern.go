@@ -133,8 +133,10 @@ func (m *Machine) candidates() map[uint64]bool {
 }
 
 // wantedVoters picks the Raft voters: one in a cluster of up to two nodes, three in a cluster of up to four nodes, and otherwise five. It
-// spreads them over data centers and racks, prefers current voters, and always keeps the leader. A voter that has been silent for too long
-// keeps its vote only while no candidate can replace it. If five voters would have to include such a silent voter, only three are picked.
+// spreads them over data centers and racks, prefers current voters, and always keeps the leader.
+//
+// A voter that has been silent for too long keeps its vote only while no other node can replace it. If there are not five responsive nodes
+// to choose from, at most three voters are picked.
 func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate func(id uint64) bool) []uint64 {
 	var left []*ring.Node
 	present := 0

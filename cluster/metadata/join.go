@@ -111,7 +111,8 @@ func (m *Machine) enter(s *search, c *census) {
 		s.done(fmt.Errorf("%v cannot give a new node its share of the data: they run an earlier version, and are to be upgraded first", old))
 	case replaces:
 		m.replace(s, c)
-	// Wait for the silent members. The cluster may be new and still starting, in which case no bootstrap is needed.
+	// No member that has answered holds data, but some members are silent, so wait for them. The cluster may be new and still starting, in
+	// which case this node needs no bootstrap.
 	case !full && unknown && (s.rounds < patientRounds || len(old) > 0):
 		m.again(s)
 	case full || unknown:
@@ -122,8 +123,9 @@ func (m *Machine) enter(s *search, c *census) {
 	}
 }
 
-// named returns the nodes that this node may be meant to replace. With --replace-address, these are the node at that address and the nodes
-// that have lost that address to another node. Without the flag, they are the nodes that have the same Options.StableName as this node.
+// named returns the candidates for the dead node that this node is to replace. With --replace-address, these are the node at that address
+// and the nodes that have lost that address to another node. Without the flag, they are the nodes that have the same Options.StableName as
+// this node.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
 	if !at.IsValid() {
@@ -167,7 +169,8 @@ func (m *Machine) replace(s *search, c *census) {
 		m.again(s)
 	case len(named) == 0:
 		s.done(refuse("Cannot replace_address /%v because it doesn't exist in gossip", m.opts.Replace.Addr()))
-	// A platform such as Kubernetes may start the successor before the old process has ended, so wait for it.
+	// The node to be replaced is still running. A platform such as Kubernetes may start a replacement before the old process has ended, so
+	// wait for the old process to stop.
 	case dead < 0 && !m.opts.Replace.IsValid():
 		if s.rounds%complainEvery == 1 {
 			m.opts.Log.Warn("Waiting until the other node with this stable_name has stopped", slog.String("node", named[0].String()))
@@ -215,8 +218,8 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 		case err != nil || json.Unmarshal(b, &o) != nil:
 			m.joined = nil
 			m.notAccepted(s, seed, err)
-		// If the address is taken, retry. Either the other node has moved away by then, or the next round reports what the operator must
-		// do.
+		// Retry if the command has to wait, or if another node has this node's address. By the next round that node may have moved to
+		// another address. If it has not, that round reports what the operator must do.
 		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error():
 			m.opts.Log.Info("Waiting to join", slog.String("reason", o.Refused))
 			// Use a new command, because the log remembers the refusal by the command's ID.

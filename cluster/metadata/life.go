@@ -22,8 +22,9 @@ const (
 	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
 	// copy of the folder that is less than beatEvery out of date may go undetected.
 	beatEvery = 2 * time.Second
-	// beatStride is a number of microseconds. The beats of one uninterrupted run are multiples of beatStride apart, and the first beat
-	// gets a random offset. So the beats made from two copies of a folder differ even if their clocks show the same times.
+	// beatStride helps to tell two copies of a node's folder apart. It is a number of microseconds. A running node regularly saves the
+	// current time as proof that it ran (a beat). The beats of one uninterrupted run are multiples of beatStride apart, and the first beat
+	// gets a random offset. So nodes that run from two copies of a folder save different beats, even if their clocks show the same times.
 	beatStride = 1 << 16
 	maxGaps    = 16
 	maxLife    = 4 << 20 // bytes
@@ -33,8 +34,8 @@ const (
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Strided is set if the times that the node has saved as proof that it ran (its beats), from To up to the next gap, are multiples of
-	// beatStride apart. Older versions did not space their beats in this way.
+	// Strided describes the run of the node that began at To. It is set if the times that this run has saved as proof that it ran (its
+	// beats) are multiples of beatStride apart. Older versions did not space their beats in this way.
 	Strided bool `json:"strided,omitempty"`
 }
 
@@ -84,8 +85,8 @@ type lifeRecord struct {
 	Relearn bool `json:"relearn,omitempty"`
 	// Silent is the time at which the node stopped taking part in Raft in order to copy the log from its peers. It survives restarts.
 	Silent int64 `json:"silent,omitempty"`
-	// Unwitnessed is set while this node is the only voter and no member has answered it since a start. The node commits entries
-	// meanwhile, so if its folder turns out to be an older copy, the log has forked.
+	// Unwitnessed is set while this node is the only Raft voter, and no peer has answered it since its start. The node commits entries
+	// meanwhile without any peer. So if it turns out to run from an older copy of its folder, its log has forked from the peers' logs.
 	Unwitnessed bool `json:"unwitnessed,omitempty"`
 	// Rival is set if this node founded a new cluster when it should have joined an existing one. It is the address of a member of the
 	// existing cluster.
@@ -97,8 +98,8 @@ type life struct {
 	lifeRecord
 	fs   vfs.FS
 	path string
-	// began is the start of this run in Unix microseconds, raised if necessary to be later than every beat of an earlier run from this
-	// folder. started is the start of this run by the monotonic clock.
+	// began is the start of this run, in Unix microseconds. If the clock has gone back, began is raised above every time that an earlier
+	// run has saved in this folder. started is the start of this run by the monotonic clock.
 	began   int64
 	started time.Time
 	// wall is the time of the wall clock at the start of this run, in Unix microseconds.
@@ -108,7 +109,7 @@ type life struct {
 }
 
 // openLife reads the file that records when this node ran (LifeName). A file that is damaged or belongs to another node is treated as
-// missing. The peers then remember runs that the node does not, so it treats its folder as an older copy.
+// missing. The peers then remember runs of which the node has no record, so the node concludes that its folder is an older copy.
 func openLife(fsys vfs.FS, dir string, host schema.UUID, now time.Time) (*life, error) {
 	l := &life{fs: fsys, path: path.Join(dir, LifeName)}
 	b, err := l.read()
@@ -188,8 +189,8 @@ func (l *life) lose(beat int64) error {
 	return l.save()
 }
 
-// lackLog records that the node must copy the metadata log from its peers. It is for a folder that has a state but no log, although the
-// node may have had a log before.
+// lackLog records that the node must copy the metadata log from its peers. It is called for a folder that has a metadata state but no Raft
+// log, as after a restore. The node may have had a log before, and so may have forgotten its votes.
 func (l *life) lackLog() error {
 	if l.Relearn && l.Silent != 0 {
 		return nil
@@ -198,8 +199,9 @@ func (l *life) lackLog() error {
 	return l.save()
 }
 
-// see records the latest time at which a peer is known to have run. If the peer's own history does not cover the time that was recorded
-// before, see keeps that earlier time instead. The peer still has to learn from it that its folder is an older copy.
+// see records the latest time at which a peer is known to have run, from the peer's own history h. If h lacks the time that this node had
+// recorded before, the peer runs from an older copy of its folder. see then keeps the earlier record, because the peer still has to learn
+// that fact from it.
 func (l *life) see(peer schema.UUID, h *history) {
 	if !h.lacks(l.Seen[peer]) {
 		l.Seen[peer] = h.Beat

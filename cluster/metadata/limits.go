@@ -15,9 +15,9 @@ type Limits struct {
 	Message, Sent uint64
 	// Uncommitted bounds the leader's uncommitted entries (16 MiB). Further proposals are dropped and retried.
 	Uncommitted uint64
-	// Command bounds one command (24 MiB, enough for the JSON of a 16 MiB statement). Once the state reaches the size
-	// State (32 MiB), only small commands are accepted: the state must fit into one log record (64 MiB) and one
-	// message.
+	// Command bounds the size of one command (24 MiB, enough for the JSON of a 16 MiB statement). State bounds the size of the whole
+	// metadata (32 MiB), which must fit into one message and into one log record of 64 MiB. Once the metadata reach that size, only small
+	// commands are accepted.
 	Command, State int
 	// Absence is how long a voter may be silent before it is replaced (5 minutes).
 	Absence time.Duration

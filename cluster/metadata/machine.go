@@ -111,11 +111,11 @@ type Machine struct {
 	ticking         bool
 	// lastSeen counts, on the leader, the ticks since each member's last message.
 	lastSeen map[uint64]int
-	// reshaped is the highest index that may hold a membership change. The next change must wait until that index is
-	// applied, or Raft turns it into an empty entry.
+	// reshaped is the highest log index that may hold a change of the Raft membership. The next such change must wait until that index is
+	// applied, because Raft would otherwise replace the change with an empty entry.
 	reshaped uint64
-	// leaving is used on the leader. For each member that has left the cluster, it counts how often the method govern has checked the Raft
-	// membership since then.
+	// leaving delays the removal of departed nodes from the Raft membership. For each such node, it counts how often the method govern has
+	// run since the node left the cluster. Only the leader uses it.
 	leaving map[uint64]int
 	// governed is set if nothing has changed since the method govern last checked the Raft membership.
 	governed bool
@@ -147,7 +147,8 @@ type Machine struct {
 	// telling is set while a proposal of this node's addresses is pending.
 	telling    bool
 	relearning bool
-	// reunion is nil unless a new log was started during this run because all nodes had been restored from snapshots.
+	// reunion is set only if all nodes were restored from snapshots, so that no node had a Raft log. It then describes the new log that
+	// was started during this run.
 	reunion *reunion
 	halted  error
 }
@@ -478,7 +479,8 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		if err := proto.Unmarshal(e.Data, &cc); err != nil {
 			return fmt.Errorf("entry %d: %w", m.applied, err)
 		}
-		// Clear the old members first, so that no snapshot is made with them while Raft already has the new members.
+		// Raft may ask for a snapshot while it applies the membership change. The old members are cleared first, so that no snapshot lists
+		// them when Raft already has the new members.
 		m.members = nil
 		m.members = m.node.ApplyConfChange(&cc)
 		return nil

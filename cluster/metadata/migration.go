@@ -12,8 +12,8 @@ import (
 // MigrationPhase is how far a live migration has come.
 type MigrationPhase string
 
-// These are the phases of a migration. In Deciding this cluster answers reads and decides conditional writes. In the other phases the
-// origin does.
+// These are the phases of a migration. In the phase Deciding, this cluster answers reads and decides conditional writes. In the other
+// phases, the cluster from which the keyspaces come (the origin) does both.
 const (
 	NotMigrating MigrationPhase = ""
 	Mirroring    MigrationPhase = "mirror"
@@ -43,10 +43,11 @@ type Migration struct {
 	// Origin lists addresses of the origin. Login is the id of the credentials for the origin, which each node keeps in a file.
 	Origin []string    `json:"origin,omitempty"`
 	Login  schema.UUID `json:"login,omitzero"`
-	// Held makes clients' writes wait on all nodes, for example while the two clusters swap the deciding role.
+	// Held makes clients' writes wait on all nodes. It is set, for example, while reads and conditional writes are switched from one
+	// cluster to the other.
 	Held bool `json:"held,omitempty"`
-	// Pass is the number of the current comparison of all rows in the two clusters. It is incremented whenever the clusters may differ in
-	// rows that no node is tracking, which starts a new comparison.
+	// Pass numbers the comparisons of all rows in the two clusters. Incrementing it starts a new comparison. That is done whenever the
+	// clusters may differ in rows that no node is tracking.
 	Pass uint64 `json:"pass,omitempty"`
 	// Ring is a hash of the ring by which the nodes have divided the work of copying and comparing.
 	Ring uint64 `json:"ring,omitempty"`
@@ -88,8 +89,9 @@ type Migration struct {
 
 // SnapshotCopy tracks a copy that is made from snapshots of the SSTables on the origin's nodes.
 type SnapshotCopy struct {
-	// Tag is the name that the snapshots must have. It is "" until the Tables have been emptied in this cluster and every write goes to
-	// both clusters. So a snapshot with this name contains every write that has not reached this cluster directly.
+	// Tag is the name that the snapshots on the origin's nodes must have. It is chosen only when the Tables have been emptied in this
+	// cluster and every write goes to both clusters, and is "" until then. So every write either is in a snapshot with this name, or has
+	// reached this cluster directly.
 	Tag    string        `json:"tag,omitempty"`
 	Tables []schema.UUID `json:"tables"`
 	// Nodes lists the origin's nodes at the time when Tag was chosen. Unsent holds the addresses of the nodes that have not sent their

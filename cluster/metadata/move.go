@@ -75,8 +75,8 @@ type Lost struct {
 	Successor schema.UUID `json:"successor,omitzero"`
 	// Forced removes the node without copying its ranges.
 	Forced bool `json:"forced,omitempty"`
-	// Final is set once a move has switched its reads to the new replicas without waiting for the dead node. That node must then never
-	// come back.
+	// Final says that the dead node must never come back. It is set once some move has switched reads to its new replicas without waiting
+	// for the dead node.
 	Final bool `json:"final,omitempty"`
 }
 
@@ -182,8 +182,9 @@ func (m *Motion) UncleanSince(node schema.UUID) uint64 {
 
 func switched(m *Move) bool { return m.Phase >= Switched }
 
-// arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the
-// opposite ring for each running move: it has the new tokens if reads still use the old ones, and the old tokens if reads have switched.
+// arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the second
+// ring that writes must reach while nodes move. For a move whose reads still use the old tokens, s.other has the new tokens. For a move
+// whose reads have switched, it has the old tokens.
 func (s *State) arrange(nodes []*ring.Node) {
 	for i := 0; invariant.Enabled && i < len(nodes); i++ {
 		for _, other := range nodes[:i] {

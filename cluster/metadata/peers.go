@@ -21,16 +21,17 @@ import (
 // snapshotTimeout is how long a member may take to receive a small snapshot.
 const snapshotTimeout = 30 * time.Second
 
-// longestRest is the most ticks for which the leader lets a learner go without a heartbeat. It leaves time to repeat a lost heartbeat before
-// the learner stops counting as up (see recently).
+// longestRest is the largest number of ticks for which the leader sends a learner no heartbeat. It is a little below the time after which
+// a silent learner counts as down (the constant recently), so that a lost heartbeat can still be repeated.
 const longestRest = recently - 5
 
-// needless reports whether a message is a heartbeat that a learner can do without. A learner starts no election, so it needs heartbeats
-// only to catch up, and to show the leader that it is up. The more learners there are, the longer a learner may rest that has the whole log.
-// Otherwise the leader of 200 idle nodes would exchange 2,000 messages a second.
+// needless reports whether a message is a heartbeat that a Raft learner can do without. A learner starts no election, so it needs
+// heartbeats only to catch up, and to show the leader that it is up. A learner that has the whole log therefore gets fewer heartbeats, and
+// the pauses grow with the number of learners. Otherwise the leader of 200 idle nodes would exchange 2,000 messages a second.
 func (m *Machine) needless(msg *raftpb.Message) bool {
 	learners := m.members.GetLearners()
-	// A heartbeat's commit index is never above the last entry that the receiver has confirmed.
+	// If the heartbeat's commit index is the leader's last index, the learner has the whole log. Raft never sends a commit index above the
+	// last entry that the receiver has confirmed.
 	return msg.GetType() == raftpb.MsgHeartbeat && msg.GetCommit() == m.disk.last() &&
 		m.lastSeen[msg.GetTo()] < min(len(learners)/4, longestRest) && slices.Contains(learners, msg.GetTo())
 }

@@ -106,8 +106,9 @@ func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string
 	return nil, nil
 }
 
-// MustSpread reports whether a schema change alters the replication of a keyspace whose data are already being moved. Such a change must
-// be carried out by a move of its own, after the running moves, even if Command.Spread is not set.
+// MustSpread reports whether a schema change alters a keyspace's replication while nodes are moving, or while an earlier change of that
+// replication is unfinished. Such a change cannot take effect at once, even if Command.Spread is not set. Its data must be copied by a
+// move of its own, after the running moves.
 func (s *State) MustSpread(c schema.Change) bool {
 	ks, _ := s.replicates(c)
 	return ks != nil && (s.nodesMove() || s.Placed[ks.Name] != nil)

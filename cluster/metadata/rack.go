@@ -8,9 +8,11 @@ import (
 // defaultRack is the rack of a node whose settings name no rack.
 const defaultRack = "rack1"
 
-// chooseRack corrects the rack that a platform has given to a new node with a stable name. A node that is alone in its rack is a replica
-// of every row, so it would get far more data than its volume was sized for. A replacement node therefore takes the rack of the node that
-// it replaces. With Options.StayInDefaultRack, a node also joins the default rack if all other nodes of its data center are in it.
+// chooseRack may override the rack that a platform such as Kubernetes has given to a new node with an Options.StableName. It avoids a node
+// that is alone in its rack, because such a node is a replica of every row, and would get far more data than its volume was sized for.
+//
+// A replacement node takes the rack of the node that it replaces. With Options.StayInDefaultRack, a new node joins the default rack if all
+// other nodes of its data center are in that rack.
 func (m *Machine) chooseRack(s *search, members []NodeRecord) {
 	self := &m.opts.Self.Node
 	near := slices.DeleteFunc(slices.Clone(members), func(n NodeRecord) bool { return n.DC != self.DC })

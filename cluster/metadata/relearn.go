@@ -42,9 +42,9 @@ type position struct {
 	at netip.AddrPort
 }
 
-// reunion describes a generation of the log that was started because no node had a log. Its field Silent holds, by Raft id, when each node
-// had stopped taking part in Raft. A node that has stayed out of Raft since that time cannot have forgotten a vote or an entry of this
-// generation.
+// reunion describes a new Raft log that was started because all nodes were restored from snapshots, and none had a log. The field Silent
+// holds, by Raft id, the time since which each node has stayed out of Raft. If a node is still out of Raft since that same time, it cannot
+// have forgotten a vote or an entry of the new log.
 type reunion struct {
 	Generation uint64           `json:"generation"`
 	Silent     map[uint64]int64 `json:"silent"`
@@ -145,7 +145,8 @@ func (m *Machine) resume() {
 		if m.decides() && len(m.roll.met) == 0 && !m.opts.NoPeers {
 			m.witnessed(false)
 		}
-		// Become the leader at once, because after a recovery the other nodes must learn of the new log.
+		// The only voter becomes the leader at once. If the log was just recovered, the other nodes must hear from a leader to learn of
+		// the new log.
 		if m.decides() && m.state.Topology.Size() > 1 {
 			m.step(m.node.Campaign())
 		}

@@ -15,16 +15,17 @@ import (
 
 // These constants control the roll call, by which the members of a cluster find each other.
 const (
-	// callEvery is how often a missing member is called. A node with an empty folder listens for such calls before it founds a new
-	// cluster.
+	// callEvery is how often a node sends a Discover request to a member that does not answer. A node with an empty folder listens for
+	// such requests before it founds a new cluster.
 	callEvery = 100 * time.Millisecond
 	// maxCalls limits the Discover requests in one tick. witnesses is the number of members to which a node periodically reports that it
 	// is running.
 	maxCalls, witnesses = 8, 3
-	// enoughCallers is about how many members call a missing member in one tick. In a larger ring, each member calls less often.
+	// enoughCallers is about how many members together send a Discover request to a missing member in one tick. In a ring with more
+	// members, each of them sends less often.
 	enoughCallers = 16
-	// openingTime limits the first round of calls after a start. That round may take several calls in a row, because each answer can name
-	// more addresses.
+	// openingTime limits how long a restarted node asks the other members for their addresses, before it goes on. That may take several
+	// Discover requests in a row, because each answer can name more addresses.
 	openingTime = discoverTimeout * 3 / 2
 	// maxStrangers limits how many nodes are remembered that have answered but are not yet in this node's state.
 	maxStrangers = 64
@@ -46,13 +47,14 @@ type roll struct {
 	present map[schema.UUID]int64
 	// met holds the Raft ids of the nodes that have answered in this run.
 	met map[uint64]bool
-	// busy holds the addresses that were called a moment ago. The value is true if the address must be called again afterwards.
+	// busy holds the addresses to which a Discover request was sent a moment ago. The value is true if another request must be sent
+	// afterwards.
 	busy map[netip.AddrPort]bool
 	// aliases holds the addresses, such as seeds, at which a member has answered although it advertises a different address. The set is
 	// cleared periodically, every beatEvery.
 	aliases map[netip.AddrPort]bool
-	// opened is the callback for the end of the first round, and is nil once that round is over. calls counts the calls that are under
-	// way.
+	// opened is the callback for the end of the first round of Discover requests after a restart, and is nil once that round is over.
+	// calls counts the requests that are under way.
 	opened  func(error)
 	begun   bool
 	calls   int
@@ -71,11 +73,12 @@ func newRoll(m *Machine) *roll {
 	}
 }
 
-// opening reports whether a restarted node is still in its first round of calls, in which it learns what the other nodes know about it.
+// opening reports whether a restarted node is still in its first round of Discover requests, in which it learns what the other nodes know
+// about it.
 func (r *roll) opening() bool { return !r.begun }
 
-// open runs the first round of calls after a restart. It calls every member and every seed once, and also this node's own previous
-// address. It calls done when all of them have answered or timed out.
+// open runs the first round of Discover requests after a restart. It asks every member and every seed once, and also this node's own
+// previous address. It calls done when all of them have answered or timed out.
 func (r *roll) open(done func(error)) {
 	r.opened = done
 	if r.m.opts.NoPeers {
@@ -247,7 +250,8 @@ func (r *roll) answered(at netip.AddrPort, d *discovery) {
 		return
 	}
 	if d.Host == m.disk.host {
-		// The other process runs from a copy of this node's folder. It stops by itself when it finds this process.
+		// A process with this node's host id has answered, and it runs from a copy of this node's folder. Nothing needs to be done,
+		// because that process stops by itself when it finds this one.
 		return
 	}
 	if m.life.lacks(d.Seen) {
@@ -328,7 +332,8 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	}
 	accept := func() {
 		if began, here := r.present[c.Host]; !here || began != c.Began {
-			// The recent call to that address may have been made before the node started, so repeat it.
+			// A Discover request was sent to that address a moment ago, but perhaps before the node there had started. So another request
+			// must follow.
 			if _, busy := r.busy[c.Internode]; busy {
 				r.busy[c.Internode] = true
 			}
@@ -350,9 +355,9 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	})
 }
 
-// follow forgets the address at which a node was found, if a change in the log contradicts that address. The log's address may be the
-// newer one, and if it is not, the next Discover request finds the node again. Log entries about this node or about its address are
-// ignored, because this node knows its own address best.
+// follow updates the known addresses after a change in the metadata log. If the change contradicts the address at which a node was last
+// found, follow forgets that address, because the log's address may be newer. If the log is wrong, the next Discover request finds the
+// node again. Log entries about this node or about its address are ignored, because this node knows its own address best.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {
 		for id, p := range r.found {

@@ -19,8 +19,9 @@ const (
 	searchAgain = 300 * time.Millisecond
 	// complainEvery is the number of rounds between two log messages about silent nodes.
 	complainEvery = 30
-	// The first seed founds a cluster after the other seeds have been silent for firstPatience. That time is short because, when nodes
-	// start in order, the others wait for the first seed. Any other seed waits for seedPatience, which equals Cassandra's ring delay.
+	// firstPatience and seedPatience are how long a new seed waits for silent seeds before it founds a cluster. firstPatience applies to
+	// the first seed in the list. It is short because, when nodes start in order, the other nodes wait for the first seed. seedPatience
+	// applies to every other seed, and equals Cassandra's ring delay.
 	firstPatience, seedPatience = 3 * time.Second, 30 * time.Second
 	maxCallers                  = 8
 )
@@ -60,9 +61,11 @@ type search struct {
 	wake func()
 }
 
-// Knock handles a call from a member of a cluster to which this node does not belong. Members regularly call their seeds and each missing
-// member. sameName is set if the caller's cluster is known to have the name that this node is configured for. A new node then knows that
-// its cluster exists, and a node that has just founded a cluster of that name halts.
+// Knock handles a request from a member of a cluster to which this node does not belong. Such requests come because members regularly
+// contact their seeds and each missing member.
+//
+// sameName is set if the caller's cluster is known to have the name that this node is configured for. A new node then knows that its
+// cluster exists. A node that has just founded a second cluster of that name halts.
 func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	if s := m.searching; s != nil && m.state == nil {
 		if s.exists = s.exists || sameName; !slices.Contains(s.callers, from) {

@@ -314,8 +314,9 @@ func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	var reach uint64 // the epoch that this node must have applied before Propose returns
 	decided := func(o Outcome) {
 		reach = o.Epoch
-		// The caller builds a stale command again. Until this node has applied the commands that came first, which may take long, the new
-		// command would be stale too, and would waste a synced entry of the log.
+		// The command was refused because other commands came first, and the caller will build it again. So Propose waits until this node
+		// has applied those commands, which may take long. Otherwise the new command would be refused too, and would waste a synced entry
+		// of the log.
 		if now := s.machine.State(); o.Stale && now != nil {
 			reach = now.Epoch
 		}
@@ -336,7 +337,7 @@ func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	}
 }
 
-// ErrNotApplied means that the log has decided a command in time, and that only this node is slow to follow the log.
+// ErrNotApplied means that a command was committed in time, but that this node has not applied it yet.
 var ErrNotApplied = errors.New("this node is still applying changes of the cluster's metadata")
 
 var errClosed = errors.New("the metadata log is closed")

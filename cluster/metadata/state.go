@@ -36,17 +36,16 @@ type State struct {
 	Motion
 	// Generation counts how often the log was restarted, for example by an operator after a majority of the voters was lost.
 	Generation uint64
-	// Reused has an entry for each table that was created with a given id instead of a new one, as a restore does. The value is the
-	// schema's epoch at that creation. With it, a node that skips changes can distinguish the table from an earlier table with the same
-	// id.
+	// Reused has an entry for each table that was created with a given id instead of a new one, as in a restore. The value is the schema's
+	// epoch at that creation. A node that skips schema changes needs it to distinguish the table from an earlier table with the same id.
 	Reused map[schema.UUID]uint64
 	// Format is the newest storage format that a change in the log has needed, or 0. All nodes support that format.
 	Format    format.Version
 	Migration Migration
 
 	partitioner token.Partitioner
-	// other is the ring that reads do not use while nodes move: it has the new tokens of each move that has not switched, and the old
-	// tokens of each move that has. It is nil while no node moves.
+	// other is the second ring that writes must reach while nodes move, besides the ring that reads use. For a move whose reads still use
+	// the old tokens, it has the new tokens. For a move whose reads have switched, it has the old tokens. It is nil while no node moves.
 	other *ring.Topology
 	// outcomes remembers the results of the most recent commands, so that a command which is proposed twice is applied only once.
 	outcomes outcomes

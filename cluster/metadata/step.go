@@ -187,9 +187,9 @@ func (s *State) remove(n *ring.Node, force bool) error {
 	return nil
 }
 
-// declare records a node as dead. Restoring its replicas takes priority, and other moves might wait for the dead node forever. So declare
-// cancels the moves of live nodes and of keyspaces that have not switched their reads yet. Canceled joins and keyspace moves restart by
-// themselves later.
+// declare records a node as dead, and cancels the moves of live nodes and of keyspaces that have not switched their reads yet. Those moves
+// might wait for the dead node forever, and restoring the dead node's replicas takes priority. Canceled joins and keyspace moves restart
+// by themselves later.
 func (s *State) declare(l Lost) {
 	for _, m := range slices.Clone(s.Moves) {
 		if switched(m) {
