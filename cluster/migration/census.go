@@ -13,18 +13,19 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// errForeign is returned when the origin's write counts do not rule out that other clients have written to the origin directly.
+// errForeign is returned if other clients may have written to the origin directly, judging by the origin's counts of writes.
 var errForeign = errors.New("other clients may have written to rows of the origin that were compared")
 
 // ignoresAll reports whether the operator has confirmed, with --ignore-client all, that no other client writes to the migrating keyspaces.
 func ignoresAll(m *metadata.Migration) bool { return slices.Contains(m.Ignored, "all") }
 
-// reliesOnComparison reports whether entering the given phase would lose a write that only the origin has. Going back to Verifying loses
-// no such write, because the origin then serves the reads again.
+// reliesOnComparison reports whether it is safe to enter the given phase only if the origin has no write that this cluster lacks. That is
+// so for every phase except Verifying. Going back to Verifying cannot lose such a write, because the origin then serves the reads again.
 func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata.Verifying }
 
-// awaitCensus waits until the migration record has a census (a count of the origin's writes) for the comparison pass in state, or needs no
-// census. The first node of the ring takes the census, and the other nodes wait for it. The result is false if ctx ends first.
+// awaitCensus waits until the origin's writes have been counted for the current comparison of all rows, or until no count is needed. That
+// count is called the census, and is stored in the migration record. The first node of the ring takes it, and the other nodes wait. The
+// result is false if ctx ends first.
 func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 	pass := state.Migration.Pass
 	taken := func(m *metadata.Migration) bool { return ignoresAll(m) || m.Census != nil && m.Census.Pass == pass }
@@ -56,9 +57,11 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 	})
 }
 
-// takeCensus counts the writes that other clients have sent to the origin: it subtracts what this cluster's nodes have sent from what the
-// origin has counted. Clients' writes must be paused (m.Held). The nodes may still write to the origin to reconcile rows. So they are
-// asked for their counts both before and after the origin is asked, and takeCensus fails if a write was under way in between.
+// takeCensus counts the writes that other clients have sent to the origin. It subtracts the writes that this cluster's nodes have sent
+// from the writes that the origin has counted.
+//
+// Clients' writes must be paused (m.Held), but the nodes may still write to the origin to reconcile rows. So takeCensus asks the nodes for
+// their counts both before and after it asks the origin, and fails if a write was under way in between.
 func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.Census, error) {
 	ask := question{Ask: askSent, Version: m.Version}
 	before, err := r.askAll(ctx, ask)
@@ -88,9 +91,11 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	return c, nil
 }
 
-// noteTruncation reports whether the origin has truncated a table, by comparing the origin's counts in m.Census with the given newer
-// counts. If that happens after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied. Migration.Truncations
-// usually reveals a truncation first, but a node that runs an older version drops that field from the record.
+// noteTruncation reports whether the origin has truncated a table between the earlier counts in m.Census and the given newer counts. If
+// the truncation came after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied.
+//
+// This is a fallback. Migration.Truncations usually reveals a truncation first, but a node that runs an older version drops that field
+// from the record.
 func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
 	if truncated && m.Phase == metadata.Deciding {
@@ -99,9 +104,9 @@ func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	return truncated
 }
 
-// checkCensus returns an error if other clients have truncated a table at the origin since the current comparison of all rows began, or if
-// entering the given phase could lose what they have written there. Clients' writes must be paused. If comparing all rows again can help,
-// checkCensus increments m.Pass.
+// checkCensus checks, before a change of phase, what other clients have done at the origin since the current comparison of all rows began.
+// It returns an error if they have truncated a table, or if they may have made writes that the given phase would lose. If comparing all
+// rows again can help, checkCensus increments m.Pass. Clients' writes must be paused.
 func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if ignoresAll(m) {
 		return nil

@@ -13,7 +13,8 @@ const (
 	// maxSkew is the largest allowed difference between this node's clock and any clock of the origin. This node's clock decides which
 	// rows have expired, so a node whose clock is ahead would leave live rows out of the copy.
 	maxSkew = 2 * time.Second
-	// maxClockLead limits how far the clock of the deciding cluster may be ahead of the other cluster's clock when the two swap roles.
+	// maxClockLead applies when the role of deciding conditional writes passes from one cluster to the other. It limits how far the clock
+	// of the cluster that gives up the role may be ahead of the other cluster's clock.
 	maxClockLead = 500 * time.Millisecond
 	// driftPart bounds clock drift: two clocks are assumed to differ in speed by at most one part in driftPart.
 	driftPart = 1000
@@ -25,8 +26,8 @@ type originClock struct {
 	skew trouble
 
 	mu sync.Mutex // guards the rest
-	// floor is a time that every clock of the origin had reached at the local time in the field measured, which has a monotonic reading.
-	// Both fields are zero until the first measurement.
+	// floor is a lower bound for all clocks of the origin. measured is the local time at which that bound was taken, and has a monotonic
+	// reading. Both fields are zero until the first measurement.
 	floor, measured time.Time
 }
 
@@ -45,9 +46,9 @@ func (c *originClock) earliestLocked() time.Time {
 	return c.floor.Add(passed - passed/driftPart)
 }
 
-// note records the time of the origin's slowest clock, as reported by a request that has just ended. The second parameter is how long that
-// request took. If an earlier reading gives a tighter lower bound, note keeps that reading, unless the origin's clock has since been set
-// back.
+// note records the time of the origin's slowest clock, as reported by a request that has just ended. The parameter took is how long that
+// request took. The new reading replaces the stored one only if it is a tighter lower bound, or if it shows that the origin's clock has
+// been set back.
 func (c *originClock) note(slowest time.Time, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

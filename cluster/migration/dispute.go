@@ -16,8 +16,9 @@ import (
 // failed in this cluster, or from an acknowledged write that only the origin has. The row does not show which of the two happened. Such a
 // row is called disputed: it stays unchanged in both clusters until the operator chooses which cluster's version to keep.
 
-// disputedAfter is how often the same difference in a list or a counter must be found again before the operator is asked to choose a
-// version. Until then, a slow write may explain the difference. While clients' writes are paused, finding the difference once is enough.
+// disputedAfter is how often a node must find the same difference in a list or a counter again, before it asks the operator which
+// cluster's version to keep. Until then, the difference may just be a slow write. While clients' writes are paused, finding the difference
+// once is enough.
 const disputedAfter = 2
 
 var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +
@@ -56,8 +57,9 @@ func choose(m *metadata.Migration, step string, side metadata.MigrationSide) err
 	return nil
 }
 
-// forgetChoice clears the operator's choice of --keep. If the origin was chosen, the nodes have stopped tracking the rows whose lists or
-// counters differ. A new comparison of all rows must then find those rows again.
+// forgetChoice clears the choice that the operator has made with --keep. If the operator had chosen the origin, forgetChoice also starts a
+// new comparison of all rows. That choice made the nodes stop tracking the rows whose lists or counters differ, so those rows must be
+// found again.
 func forgetChoice(m *metadata.Migration) {
 	if m.Keep == metadata.OriginSide {
 		m.Pass++

@@ -31,8 +31,8 @@ func (g *gate) change(f func()) {
 	}
 }
 
-// unless runs the callback under the lock, and returns nil if the callback returns true. Otherwise it returns a channel that is closed at
-// the gate's next change.
+// unless lets a caller wait for a condition. It runs the callback under the lock. If the callback returns true, the result is nil.
+// Otherwise the result is a channel that is closed at the gate's next change, when the caller should check again.
 func (g *gate) unless(ok func() bool) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -77,8 +77,8 @@ const (
 )
 
 // waits reports whether a request must wait while the migration has paused clients' writes. Writes and SERIAL reads always wait. A plain
-// read waits only after this node has agreed to switch back to the origin. Other nodes may learn of that switch earlier, and then
-// acknowledge writes that only the origin has.
+// read waits only after this node has agreed to switch back to the origin. Other nodes may complete that switch earlier, and then
+// acknowledge writes that only the origin has, which a read from this cluster would miss.
 func (r *run) waits(m *metadata.Migration, why purpose) bool {
 	return m.Held && (why == toChange || why == toRead && r.leaving.Load() == m.Version)
 }

@@ -25,8 +25,8 @@ type guesses struct {
 	made int64
 }
 
-// manyGuesses limits an extra check. Before a node writes an inexact row, it may compare the row a second time. It stops doing so once it
-// has written this many inexact rows.
+// manyGuesses limits the extra comparisons that avoid inexact rows. Before a reconciliation guesses a tombstone or a row marker, the node
+// may compare the row a second time, in case the difference has gone. It stops doing so once it has written manyGuesses inexact rows.
 const manyGuesses = 1000
 
 func (g *guesses) areMany() bool {

@@ -168,7 +168,8 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 }
 
 // isVerified reports whether this node has finished the current comparison of its primary ranges, and nothing has called for a new
-// comparison since. If so, the node tracks every row that may still differ, in those ranges or because of its own writes (see openKeys).
+// comparison since. If so, the node knows every row of those ranges that was left different, and every row that its own writes may have
+// made different since (see openKeys).
 func (r *run) isVerified() bool {
 	sure := r.doubts.Load() == r.announced.Load()
 	state, _ := r.port.State()

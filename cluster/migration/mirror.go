@@ -84,8 +84,8 @@ func (s serialRows) Close() {
 	s.end()
 }
 
-// passage is the view that one request or one reconciliation has of the migration. It fixes, for as long as that work lasts, which of the
-// two clusters answers reads and decides conditional writes.
+// passage is the state of the migration as one request or one reconciliation sees it. It says which of the two clusters answers reads and
+// decides conditional writes, and that does not change until the work ends.
 type passage struct {
 	*run
 	originDecides bool
@@ -108,9 +108,9 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	if p.originDecides {
 		first, second = second, first
 	}
-	// Before the switch, a counter increment goes only to the origin. If this cluster applied it too, it could count twice, because the
-	// total that is copied from the origin includes it. A deletion of counters goes to both clusters, because CQL would not show its
-	// tombstone.
+	// Before the switch, a counter increment goes only to the origin. This cluster later copies the counter's total from the origin, so
+	// applying the increment here too could count it twice. A deletion of counters does go to both clusters, because a copy by CQL would
+	// not bring its tombstone.
 	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
@@ -192,10 +192,12 @@ func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency)
 	}
 }
 
-// mayDiverge reports whether a statement can leave the two clusters different although both have applied it.
+// mayDiverge reports whether a statement can leave the two clusters different although both have applied it. That can happen in three
+// ways.
 //
-// Each cluster makes its own ids for list elements and its own timestamps for counters. A row that loses its last cell reveals whether its
-// row marker was guessed correctly. Finally, an increment that has reached only one cluster can make two different counters look equal.
+// First, each cluster makes its own ids for list elements and its own timestamps for counters. Second, a row that loses its last cell
+// exists only if it has a row marker, and this cluster may have guessed that marker wrongly. Third, an increment that has reached only one
+// cluster can make two different counters look equal.
 func mayDiverge(s *exec.Statement) bool {
 	if s.Table.Counter {
 		return true

@@ -24,8 +24,8 @@ const (
 	// restTime is the pause between two reconciliations of the same row. Without it, each write to a hot row would cause reads at the
 	// origin.
 	restTime = 200 * time.Millisecond
-	// longestRest limits the growing pause between two comparisons of a row whose list or counter differs, and that waits for the
-	// operator's choice.
+	// longestRest applies to a row whose list or counter differs, and for which the operator must choose a version. The pause between two
+	// comparisons of such a row grows, up to this limit.
 	longestRest = time.Minute
 	// keyBytes is the memory that an openKey takes, apart from the values of its primary key.
 	keyBytes = 320
@@ -40,8 +40,8 @@ type reason struct {
 	// serial is the consistency level of a read that must first complete the partition's unfinished Paxos proposals. It is 0 if no such
 	// read is needed.
 	serial cql.Consistency
-	// inFlight is how long a write may still be on its way. The wait starts again after each failed comparison, for example while a
-	// replica is down.
+	// inFlight is how long to wait before the comparison, because a write may still be on its way. The wait starts again after each failed
+	// comparison, for example while a replica is down.
 	inFlight time.Duration
 }
 
@@ -58,7 +58,8 @@ type openKey struct {
 	busy, again bool
 	// rested is the time before which the row is not reconciled again. It is ignored while clients' writes are paused.
 	rested time.Time
-	// last is a hash of the differing rows that the last reconciliation found. same counts how often that hash was found again since.
+	// last is a hash of the two versions of the row, as the last reconciliation found them. same counts how often a reconciliation has
+	// found that same hash again.
 	last uint64
 	same int
 	err  error
@@ -138,9 +139,11 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	return true
 }
 
-// due returns the rows that can be reconciled now, oldest first, and marks them as busy. Normally each row waits between two
-// reconciliations. If the parameter held is true, clients' writes are paused, and no row waits. If chosen is true, the operator has chosen
-// a cluster's version, and rows whose lists or counters differ do not wait.
+// due returns the rows that can be reconciled now, oldest first, and marks them as busy.
+//
+// Normally a row is left alone for a while after each reconciliation. That pause is skipped for all rows if the parameter held is true,
+// which means that clients' writes are paused. If chosen is true, the operator has chosen a cluster's version, and the pause is skipped
+// for the rows that were waiting for that choice.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -44,14 +44,15 @@ const (
 	askServing = "serving"
 	// askReady asks whether a comparison pass can begin.
 	askReady = "ready"
-	// askVerified asks whether the node could now reconcile all rows that may still differ, so that it is worth pausing the clients'
-	// writes.
+	// askVerified asks whether the node would be able to reconcile, right now, all rows that may still differ. Only then is it worth
+	// pausing the clients' writes.
 	askVerified = "verified"
 	// askQuiet is answered when the node's running writes have ended.
 	askQuiet = "quiet"
 	// askDrain is answered when the node has reconciled all rows that may still differ between the clusters.
 	askDrain = "drain"
-	// askClock is answered when the other cluster's next timestamps will be later than all timestamps so far.
+	// askClock is answered when the clocks of the cluster that is about to take over have passed all timestamps that the other cluster has
+	// used so far.
 	askClock = "clock"
 	// askSent is answered when the node's running writes have ended. The answer counts what the node has sent to the origin.
 	askSent = "sent"

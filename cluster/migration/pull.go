@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A reconciliation must leave nothing in this cluster that hides a later write which the origin would accept. So it removes a cell with a
-// tombstone that has the cell's own timestamp: the origin's tombstone must be at least that new. It never deletes a whole row, except a
-// row of counters.
+// A reconciliation must not leave a tombstone in this cluster that hides a later write which the origin would accept. So it removes a cell
+// with a tombstone that has the cell's own timestamp. That is safe, because the origin's tombstone for the cell must be at least that new.
+// For the same reason a reconciliation never deletes a whole row, except a row of counters.
 
 // errLookAgain makes the caller compare a row once more before a guessed tombstone or row marker is written.
 var errLookAgain = errors.New("the row must be compared again before it is reconciled")
@@ -87,19 +87,20 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 	return b.end(), guessed
 }
 
-// marker returns the row marker to write so that the row exists in this cluster for as long as it does at the origin. It returns
-// NoLiveness if this cluster's marker can stay. The last parameter is the number of this cluster's cells that are being deleted or given
-// another value.
+// marker returns the row marker to write, so that the row exists in this cluster for as long as it does at the origin. It returns
+// NoLiveness if this cluster's marker can stay. The parameter replaced counts the cells of this cluster's row that the reconciliation
+// deletes or gives another value.
 func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	marked, stored := ours != nil && ours.Liveness.IsLive(m.now), m.stored.Liveness
 	switch {
 	case m.sc.static:
 	case theirs == nil:
-		// Write an expired marker. Deleting the row instead would also hide cells.
+		// The origin has no such row, so this cluster's marker is replaced by an expired one. A tombstone for the whole row would also
+		// hide cells that are written later with older timestamps.
 		if marked {
 			return row.Liveness{Timestamp: ours.Liveness.Timestamp, TTL: row.ExpiredTTL, Expiry: m.now}
 		}
-	// A mirrored INSERT has just stored the real marker.
+	// A client's INSERT has stored the real marker here since the row was read, so no marker needs to be guessed.
 	case !marked && stored.IsLive(m.now) && !m.cover.Deletes(stored.Timestamp):
 	case len(theirs.Cells) == 0 && !marked,
 		len(theirs.Cells) > 0 && m.originDecides && ours == nil, // the row is new; in the next case it may have been deleted and inserted again

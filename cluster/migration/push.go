@@ -23,7 +23,8 @@ func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	if err := m.send(ctx, m.lacking(ours, theirs)); err != nil {
 		return err
 	}
-	// The origin has now received each of our cells. So, as before the switch, a cell that the origin lacks was deleted there.
+	// The origin has now received every cell of this cluster's row. So if the origin still lacks a cell, the cell was deleted there, and
+	// the row can be reconciled as it is before the switch.
 	theirs, err := m.read(ctx, m.origin, cql.All)
 	if err != nil || m.equal(m.sc, ours, theirs) {
 		return err
@@ -79,7 +80,8 @@ func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 	if !m.sc.static && !m.cover.IsLive() {
 		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))
 	}
-	// A guessed row marker must not create a row at the origin, unless the origin has lost the real marker in a truncation.
+	// A row marker that this cluster has only guessed is not sent, because it could create a row that the origin has deleted. The
+	// exception is an origin that has lost the real marker in a truncation.
 	if ours != nil && ours.Liveness.IsLive(m.now) && (ours.Liveness.Timestamp > origin.Unstamped || m.record().Emptied) {
 		out = append(out, m.statement(planner.Insert, ours.Liveness.Timestamp, ours.Liveness.Expiry))
 	}
@@ -115,8 +117,9 @@ func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 }
 
 func (m *reconciler) counterChanges(ours, theirs *row.Row) (out []exec.Statement) {
-	// A tombstone on a single counter would hide its increments forever. So if the origin has a surplus counter, and this cluster has no
-	// such tombstone for it, the whole row is deleted at the origin. The next reconciliation writes the other counters back.
+	// A counter is surplus if only the origin has it, and this cluster has no tombstone for it. Deleting just that counter at the origin
+	// would hide its increments forever. So the whole row is deleted at the origin, and the next reconciliation writes the other counters
+	// back.
 	surplus := func(col *schema.Column) bool {
 		return len(cellsOf(ours, col)) == 0 && len(cellsOf(theirs, col)) > 0 && !m.isBuried(col)
 	}

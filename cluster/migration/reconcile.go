@@ -23,7 +23,7 @@ type reconciler struct {
 	// sets both.
 	stored *row.Row
 	cover  row.Deletion
-	// patient makes pull return errLookAgain instead of writing a guessed tombstone or row marker.
+	// patient postpones guesses. If it is set, the method pull returns errLookAgain instead of writing a guessed tombstone or row marker.
 	patient bool
 }
 
@@ -71,8 +71,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 		}
 		found := fingerprint(k.table, ours, theirs)
 		// After the switch, a write may still be on its way to the origin, and reconciling now would apply an increment or an append
-		// twice. So the row is changed only in two cases: clients' writes are paused and it is this node's turn to reconcile, or the same
-		// difference is found a second time.
+		// twice. So the row is then changed in only two cases. One is that clients' writes are paused and it is this node's turn to
+		// reconcile. The other is that the same difference is found a second time.
 		safe := m.originDecides || r.open.draining.Load() > 0 || found == k.last && !record.Held
 		if reconciled || !safe {
 			return found, nil
@@ -87,8 +87,9 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 			return found, nil
 		}
 		if err = m.readTombstones(ctx); err == nil && m.originDecides {
-			// A write that is still on its way to this cluster also looks like a difference. After an exact copy from snapshots, compare
-			// the row again before guessing, so that such a write does not make the row inexact.
+			// A write that is still on its way to this cluster also looks like a difference, and reconciling it could need a guess, which
+			// makes the row inexact. If the copy came from snapshots, and so was exact, the row is therefore compared once more before any
+			// guess.
 			m.patient = record.Snapshots != nil && found != k.last && r.open.draining.Load() == 0 && !r.guesses.areMany()
 			err = m.pull(ctx, ours, theirs)
 		} else if err == nil {

@@ -120,8 +120,8 @@ func (x *roleCopy) copyRow(ctx context.Context, m *reconciler, ours, theirs *row
 	return m.writeHere(ctx, ms)
 }
 
-// stampRoom bounds how far above origin.Unstamped a copied cell's timestamp can be. Unstamped stands in for a timestamp that the origin
-// does not report, and each reconciliation of the cell adds 1 to it.
+// stampRoom helps to recognize a copied cell whose timestamp the origin did not report. Such a cell gets the timestamp origin.Unstamped,
+// and each reconciliation of the cell adds 1. stampRoom bounds the sum of those additions.
 const stampRoom = 1 << 20
 
 // wasCopied reports whether a row names at least one role, and all the roles that it names were copied by an earlier call of copyRoles.

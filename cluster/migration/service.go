@@ -1,7 +1,7 @@
 // Package migration moves keyspaces into this cluster from a running cluster, called the origin, while clients continue to read and write.
 // DESIGN.md explains why no write is lost.
 //
-// Floor: below cluster/instance, above the node and cluster/internal/origin.
+// The package builds on the node (package cluster) and on cluster/internal/origin. It must not import cluster/instance, which uses it.
 package migration
 
 import (
@@ -60,15 +60,16 @@ type run struct {
 	originClock originClock
 	open        openKeys
 	guesses     guesses
-	// leaving is the version that the migration record had when this node last agreed, during a pause of clients' writes, to switch back
-	// to the origin.
+	// leaving records that this node has agreed to switch back to the origin. It holds the version that the migration record had at that
+	// moment, while clients' writes were paused.
 	leaving atomic.Uint64
 	// retry wakes the work that is pausing after an error which needs the operator.
 	retry chan struct{}
 	// verified is the number of the last comparison of all rows (Migration.Pass) that this node has finished for its ranges.
 	verified atomic.Uint64
-	// doubts counts the events on this node that call for a new comparison pass. announced counts how many of them a new pass in the
-	// metadata log already covers. The node does not count as verified while the two differ.
+	// doubts counts the events on this node that make a new comparison of all rows necessary. announced counts how many of those events
+	// are covered by a comparison that the metadata log has started since. While the two numbers differ, the node does not report its
+	// ranges as verified.
 	doubts, announced atomic.Uint64
 	reconciled        atomic.Int64
 	progress          progress
@@ -185,7 +186,8 @@ func (s *Service) Run(ctx context.Context) {
 
 // takePart does this node's work in a migration.
 func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
-	// The node may have lost writes while it was down, so the origin's lists and counters must no longer be overwritten.
+	// The node may have lost writes while it was down, and the origin may then have the only copy of those writes. So the operator's
+	// permission to overwrite the origin's lists and counters (--keep helenus) is withdrawn.
 	if !persist(ctx, &s.starting, func() error { return s.stopOverwriting(ctx) }) {
 		return
 	}

@@ -108,7 +108,8 @@ func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, err
 		return sender == n.ID.String() || sender == n.Native.Addr().String() || sender == "" && len(nodes) == 1
 	})
 	if sender == "" && i < 0 {
-		// The sender uses the snapshot's tag to find the snapshot, reads its own host id from it, and then asks again.
+		// The sender has not said which node it is, so it gets only the snapshot's tag. It finds the snapshot by that tag, reads its own
+		// host id from the snapshot, and asks again.
 		return out, nil
 	}
 	if i < 0 {

@@ -264,8 +264,9 @@ func answers(ctx context.Context, c source) bool {
 	return err == nil
 }
 
-// finishAlone ends the migration without the origin's help. Before the switch this may lose writes, so it is allowed only if the origin
-// does not answer. If the copy has not ended, the operator must also have accepted that rows are missing, which the last parameter says.
+// finishAlone ends the migration without the origin's help. Before the switch this may lose writes, so it is then allowed only if the
+// origin does not answer. If the copy has not ended, the parameter incomplete must also be true, which means that the operator accepts the
+// missing rows.
 func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomplete bool) (notes []string, err error) {
 	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
 		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))

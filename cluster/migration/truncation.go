@@ -14,8 +14,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A TRUNCATE at the origin leaves no tombstones. A comparison would delete this cluster's rows with tombstones, and those would hide later
-// writes that the origin accepts. So this cluster truncates the table too, and copies it again.
+// A TRUNCATE at the origin leaves no tombstones there. An ordinary comparison would find the rows missing, and would delete them in this
+// cluster with tombstones. Those tombstones would hide later writes that the origin accepts. So this cluster truncates the table too, and
+// copies it again.
 
 var errTruncated = errors.New("the origin has truncated a table")
 
@@ -90,7 +91,8 @@ func (r *run) followTruncations(ctx context.Context) error {
 	}
 	var found error
 	_, err = r.update(ctx, was.ID, func(m *metadata.Migration) error {
-		// If another node has updated the truncations meanwhile, its answer from the origin may be newer than this node's answer.
+		// Another node may have updated the record's truncations meanwhile, from a newer answer of the origin. This node's answer must not
+		// overwrite that.
 		if !maps.Equal(m.Truncations, was.Truncations) || m.Phase == metadata.Aborting {
 			return errChanged
 		}
@@ -121,7 +123,8 @@ func (s *Service) awaitIdle(ctx context.Context) error {
 	if !s.copiers.awaitRequests(ctx) {
 		return errors.New("it is still copying rows")
 	}
-	// Bar fails while SSTables are being imported.
+	// Bar is called only to find out whether SSTables are still being imported, in which case it fails. The block that it sets is lifted
+	// again below.
 	if err := s.port.Bar(ctx, s.record().Keyspaces, inFlightTime); err != nil {
 		return err
 	}
@@ -138,7 +141,8 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 		if _, err := r.askAll(ctx, question{Ask: askIdle}); err != nil {
 			return err
 		}
-		// A write that the origin received before its truncation may still be on its way to this cluster.
+		// Wait before truncating, because a write that the origin received before its own truncation may still be on its way to this
+		// cluster.
 		if m.Snapshots == nil {
 			if err := backoff.Sleep(ctx, inFlightTime); err != nil {
 				return err

@@ -50,8 +50,9 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 }
 
 // compare compares the rows that a read selects in both clusters. A row may differ only because it is being written, so a differing row is
-// read again before it is reconciled. The callback receives progress reports, and is set only for a comparison of all rows. Only with a
-// callback is the read throttled.
+// read again before it is reconciled.
+//
+// The callback is set only during a comparison of all rows. It then receives progress reports, and the read from the origin is throttled.
 func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
 	j, err := r.judgeOf(ctx, rd.Table)
 	if err != nil {
