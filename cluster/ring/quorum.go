@@ -15,7 +15,7 @@ func (p *Placement) Replicas(tok token.Token) []*Node {
 	return p.replicas[p.Topology.first(tok)]
 }
 
-// Sets returns the distinct replica lists of the ring. A full scan must ask a node of each list. The slice is shared.
+// Sets returns the distinct replica lists of the ring. A full scan must ask a node from each list. The slice is shared.
 func (p *Placement) Sets() [][]*Node { return p.sets }
 
 // BlockFor returns how many answers a level needs, for a coordinator in data center dc. It uses the replication factor,

@@ -2,7 +2,8 @@
 // and how many replicas a consistency level needs. It does no I/O and its values are immutable: a change of the cluster makes a new
 // Topology.
 //
-// Floor: above cql, cql/schema, cql/token. Source: org.apache.cassandra.locator; db.ConsistencyLevel.
+// Within this module, the package may import only cql, cql/schema, cql/token, and small utilities such as cql/lists. Source:
+// org.apache.cassandra.locator; db.ConsistencyLevel.
 package ring
 
 import (

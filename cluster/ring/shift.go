@@ -23,9 +23,10 @@ func sameNodes(a, b []*Node) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *Node) bool { return !Has(b, n.ID) })
 }
 
-// Beside returns a copy of p for the time in which data move between p and another placement. Reads use p. A write must meet its
-// consistency level in both placements, so that a read from either placement finds it. The second parameter lists dead nodes, which will
-// never answer again and so are not required in the other placement.
+// Beside returns a copy of p that is used while data move between p and the placement other. Reads use p. A write must meet its
+// consistency level in both placements, so that a read from either placement finds it.
+//
+// The parameter lost lists dead nodes. They will never answer again, so a write does not need their answers in the other placement.
 func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
 	q := *p
 	q.other, q.lost = other, lost
@@ -183,8 +184,8 @@ func (s *Shift) Swap() bool {
 }
 
 // Takers returns the nodes that must copy data for the range. Usually these are the new replicas. If a data center loses more replicas
-// than it gains, the remaining replicas must copy too: a departing replica may have a write that they lack, and that a smaller quorum must
-// still find.
+// than it gains, its remaining replicas must copy too. A departing replica may have a write that they lack, and reads must still find that
+// write with the smaller quorum.
 func (s *Shift) Takers() []*Node {
 	gainers, losers := s.Gainers(), s.Losers()
 	if slices.ContainsFunc(losers, func(n *Node) bool { return len(InDC(losers, n.DC)) > len(InDC(gainers, n.DC)) }) {

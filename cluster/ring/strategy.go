@@ -108,7 +108,8 @@ type Placement struct {
 	// sets holds each distinct list of replicas once.
 	sets  [][]*Node
 	other *Placement
-	// lost holds the dead nodes from which writes need no answer in the move's second placement. See Beside.
+	// lost holds dead nodes. During a move, a write must also meet its level in a second placement, but it needs no answers from these
+	// nodes there (see Beside).
 	lost []*Node
 	// shifted caches the latest result of the function Shifts for a change away from this placement. Copies of the placement share the
 	// cache.
