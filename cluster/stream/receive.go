@@ -143,7 +143,7 @@ func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, part
 			committed(table)
 		}
 		if slices.Max(missing) == 0 {
-			// Let the next session start now. It need not wait for this session's last answers.
+			// All files have arrived, so another session may begin to receive now. It need not wait for this session's last answers.
 			r.endTurn()
 		}
 		return err

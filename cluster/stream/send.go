@@ -143,8 +143,8 @@ func (c *Conn) takeSlot() error {
 	select {
 	case c.service.slots <- struct{}{}:
 		return nil
-	// First try to take a free place without waiting. The simulator's links have a keep-alive period of 0, so the select below could
-	// choose the timeout at random.
+	// Try to take a free slot first, without a timeout. In the simulator the keep-alive period is 0, so the select below could choose the
+	// timeout although a slot is free.
 	default:
 	}
 	select {
@@ -178,7 +178,8 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 			return nil, err
 		}
 		x.tables[i], parts[i] = out, out.Parts
-		// Check for lost rows only now, when the session holds the files.
+		// Lost rows are checked for only now, when the session holds the files, so that the check also covers a loss from just before the
+		// files were listed.
 		if o.Whole != nil {
 			if err := o.Whole(w); err != nil {
 				return nil, err

@@ -1,14 +1,16 @@
 // Package stream copies SSTables from one node to another. The receiver leads a session through four phases:
 //
-//  1. Connect: it opens a control connection and some for data, and sends INIT on each.
-//  2. Prepare: it waits for its turn, and names tables and ranges. The sender waits for a slot, flushes, holds its
-//     SSTables and lists them. The receiver checks that they fit on its disk. A session with a slot never waits for a
-//     turn, so nodes cannot wait for each other in a circle.
-//  3. Files: it asks for many files ahead, writes each and sends RECEIVED. After a wrong checksum it asks again. The
+//  1. Connect: the receiver opens a control connection and some data connections, and sends INIT on each.
+//  2. Prepare: the receiver names the tables and ranges that it wants. The sender flushes, holds its SSTables and lists them. The
+//     receiver checks that they fit on its disk.
+//  3. Files: the receiver asks for many files ahead, writes each one and sends RECEIVED. After a wrong checksum it asks again. The
 //     files of a table are synced, and become live together.
-//  4. Complete, or FAILED with a reason that says whether another try makes sense.
+//  4. The session completes, or ends with FAILED and a reason that says whether another try makes sense.
 //
-// The sender only answers, and connections are injected, so the simulator can run a session. Source:
+// Each node limits how many sessions it receives at once, and how many it sends at once. In the phase Prepare, a session first waits
+// for its turn on the receiver, and only then for a slot on the sender. So nodes cannot wait for each other in a circle.
+//
+// The sender only answers, and the caller supplies the connections, so the simulator can run a session. Source:
 // org.apache.cassandra.streaming.
 package stream
 
