@@ -4,6 +4,7 @@
 // system_virtual_schema) are computed when they are read. Stored tables (system_traces, system_auth, system_distributed) are kept by the
 // storage engine like any other table.
 //
-// Floor: above cql, cql/schema, cql/types, cql/token, storage/row, storage/request. Source: org.apache.cassandra.db.SystemKeyspace,
+// The package builds on the types of cql and storage, and on the types in which cluster/admin, cluster/stream and cluster/internal/gossip
+// report their state. It must not import the package cluster, which uses it. Source: org.apache.cassandra.db.SystemKeyspace,
 // schema.SchemaKeyspace, tracing.TraceKeyspace, auth.AuthKeyspace, schema.SystemDistributedKeyspace, db.virtual.
 package system

@@ -11,7 +11,7 @@ var units = map[string]int64{
 	"B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "B/s": 1, "KiB/s": 1 << 10, "MiB/s": 1 << 20,
 }
 
-// oldSuffixes maps each suffix that the names of settings had before Cassandra 4.1 to the size of the unit that the suffix stands for.
+// oldSuffixes gives the size of the unit for each suffix that the names of settings had before Cassandra 4.1, such as _in_ms.
 var oldSuffixes = map[string]int64{
 	"_in_ms": 1, "_ms": 1, "_in_secs": 1e3, "_in_bytes": 1, "_in_kb": 1 << 10, "_in_mb": 1 << 20, "_mb": 1 << 20,
 	"_mb_per_sec": 1 << 20, "_megabits_per_sec": 125_000,

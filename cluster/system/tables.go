@@ -351,8 +351,8 @@ func batchMetrics(s Source, yield func(record)) {
 	}
 }
 
-// addTruncations fills in system.local.truncated_at only if the read needs that column. The value can be large, and drivers read other
-// columns of this row after every schema change.
+// addTruncations fills in the column system.local.truncated_at, but only if the read needs it. The value can be large, and drivers read
+// other columns of this row after every schema change.
 func addTruncations(s Source, r *request.Read, local Row) {
 	c := r.Table.ByName["truncated_at"]
 	if r.Columns == nil || len(r.Filter) > 0 || slices.Contains(r.Columns, c.ID) {
