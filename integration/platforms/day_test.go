@@ -127,6 +127,8 @@ func TestDay(t *testing.T) {
 	}
 	u.tool("compact")
 	u.search(20)
+	u.tool("snapshot -t nightly")
+	u.tool("clearsnapshot -t nightly")
 	u.run("is complete", "", "backup", "my backups/", "--host", "127.0.0.1:"+u.admin, "--jobs", "1")
 	u.run("", "", "backup", "verify", "./my backups")
 

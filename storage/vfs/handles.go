@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"sync"
 	"syscall"
 )
@@ -35,6 +36,16 @@ func (p *Handles) Count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.open)
+}
+
+// restAll closes all descriptors that are not in use.
+func (p *Handles) restAll() {
+	p.mu.Lock()
+	open := slices.Clone(p.open)
+	p.mu.Unlock()
+	for _, h := range open {
+		h.Rest()
+	}
 }
 
 // Witness decides whether a file whose size or modification time has changed still has the content that its reader knows. The content is

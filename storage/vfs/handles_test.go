@@ -96,3 +96,28 @@ func TestHandleOfReplacedFile(t *testing.T) {
 		}
 	}
 }
+
+// lingering is a file system that keeps the names of deleted files while any file is open.
+type lingering struct {
+	FS
+	open *atomic.Int64
+}
+
+func (l lingering) RemoveDir(dir string) error {
+	if l.open.Load() > 0 {
+		return &fs.PathError{Op: "rmdir", Path: dir, Err: syscall.ENOTEMPTY}
+	}
+	return l.FS.RemoveDir(dir)
+}
+
+// TestRemoveLinkOfOpenFile removes a folder with a hard link to an open file, as the end of a restore and clearsnapshot do.
+func TestRemoveLinkOfOpenFile(t *testing.T) {
+	mem, list, open := handlesOn(t, ProcessHandles(), 1, 1, nil)
+	defer list[0].Close()
+	if err := errors.Join(mem.MkdirAll("/snapshot"), mem.Link("/0", "/snapshot/0"), RemoveAll(lingering{mem, open}, "/snapshot")); err != nil {
+		t.Error(err)
+	}
+	if _, err := firstByte(list[0]); err != nil {
+		t.Error("the open file cannot be read afterwards:", err)
+	}
+}

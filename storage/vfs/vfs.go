@@ -107,7 +107,22 @@ func RemoveAll(fsys FS, dir string) error {
 			return err
 		}
 	}
-	return fsys.RemoveDir(dir)
+	return removeEmptied(fsys, dir)
+}
+
+// removeEmptied removes a folder whose files were just deleted. Some systems keep the name of a deleted file while the file is open, even
+// if it is open under another hard link. Wine does so, and so does Windows on a volume without POSIX deletion. So if the folder is not empty,
+// removeEmptied closes the descriptors that the process can open again, and retries.
+func removeEmptied(fsys FS, dir string) error {
+	const retries, pause = 3, 20 * time.Millisecond
+	err := fsys.RemoveDir(dir)
+	for try := 0; try < retries && errors.Is(err, fs.ErrExist); try++ {
+		// A descriptor cannot be closed during a read, so later attempts give the reads some time.
+		time.Sleep(time.Duration(try) * pause)
+		ProcessHandles().restAll()
+		err = fsys.RemoveDir(dir)
+	}
+	return err
 }
 
 // InOrder implements FS.Together by making one call after the other. It stops at the first error.
