@@ -45,8 +45,8 @@ type Options struct {
 	// Log receives the database's log. If nil, warnings and errors go to [slog.Default] and the rest is dropped.
 	Log *slog.Logger
 	// Settings maps the names of cassandra.yaml settings to values, written as in that file, such as "read_request_timeout": "2s". An
-	// unknown name is an error. The setting memory_limit bounds memtables, caches and requests. Its default is 512MiB, or half of the
-	// machine's memory if that is less.
+	// unknown name is an error. The setting memory_limit limits the memory of memtables, caches and requests. Its default is 512MiB, or
+	// half of the machine's memory if that is less.
 	Settings map[string]string
 }
 
