@@ -8,7 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 )
 
-// nodetoolCommand is the client of a node's admin endpoint. Its command line is nodetool's own.
+// nodetoolCommand returns the command `helenus nodetool`, a client of a node's admin endpoint. It takes the same arguments as Cassandra's
+// nodetool.
 func nodetoolCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:                "nodetool [-h HOST] [-p PORT] [-u USER] [-pw PASSWORD | -pwf FILE] VERB",

@@ -46,8 +46,8 @@ func (v *variables) logins() {
 	v.set("PASSWORD", "superuser_password", password)
 }
 
-// isNodeModule reports whether Testcontainers for Node.js has started the container. That module always sets a password, which Cassandra's
-// official image ignores.
+// isNodeModule reports whether the Cassandra module of Testcontainers for Node.js has started the container. That module always sets a
+// password, although Cassandra's official image ignores the password.
 func isNodeModule() bool {
 	return os.Getenv(containerPrefix+"USERNAME") != "" && os.Getenv(containerPrefix+"SNITCH") != "" &&
 		strings.Contains(os.Getenv("JVM_EXTRA_OPTS"), "-Dcassandra.initial_token=0")
@@ -104,7 +104,8 @@ func (v *variables) inImage() {
 			}
 		}
 	}
-	// These variables are marked as read, so that they cause no warning. See imageDefaults.
+	// These variables take effect elsewhere, mostly in imageDefaults. Mark them as read, so that they cause no warning about an unused
+	// variable.
 	for _, name := range []string{"MOUNTED_CONF_DIR", "JMX_PORT_NUMBER", "IGNORE_INITDB_SCRIPTS", "HOST", "CFG_ENV_JMX_PORT"} {
 		v.read[name] = true
 	}

@@ -19,8 +19,8 @@ const (
 	cassandraConf = "/etc/cassandra"
 )
 
-// cassandraCommand starts a node as Cassandra's own program is called: with its flags, its configuration file and its folders.
-// Source: bin/cassandra.
+// cassandraCommand returns the command `helenus cassandra`. It starts a node with the same flags, configuration file and folders as
+// Cassandra's own start script. Source: bin/cassandra.
 func cassandraCommand() *cobra.Command {
 	var f startFlags
 	cmd := nodeCommand(&f)

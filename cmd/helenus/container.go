@@ -52,8 +52,8 @@ func (v *variables) official() {
 	known := cmp.Or(given["broadcast_address"], given["listen_address"])
 	if given["seeds"] == "" {
 		given["seeds"] = known
-		// The configuration file may come from another container. With that container's broadcast address, this node would not recognize
-		// itself as its seed.
+		// Override the broadcast address of the configuration file, because the file may have been copied from another container. With
+		// that container's address, this node would not recognize itself as its seed.
 		if v.cfg.BroadcastAddress != "" {
 			given["broadcast_address"] = known
 		}
@@ -68,7 +68,8 @@ func (v *variables) official() {
 	if on := given["start_rpc"]; on != "" && !strings.EqualFold(on, "false") {
 		v.warn("CASSANDRA_START_RPC has no effect: Cassandra has removed Thrift")
 	}
-	// Testcontainers sets both CASSANDRA_SNITCH and CASSANDRA_ENDPOINT_SNITCH, so an equal value causes no warning.
+	// Testcontainers sets both CASSANDRA_SNITCH and CASSANDRA_ENDPOINT_SNITCH. If the two agree, do not warn that CASSANDRA_SNITCH is
+	// unused.
 	if os.Getenv(containerPrefix+"SNITCH") == given["endpoint_snitch"] {
 		v.read["SNITCH"] = true
 	}
@@ -90,7 +91,7 @@ func (v *variables) place(at *string, dir, name, flag string, names ...string) {
 	case reads && value != "":
 		*at = value
 	case reads && dir == "" && os.Getenv(containerPrefix+"ENDPOINT_SNITCH") != "":
-		// The cassandra-rackdc.properties of Cassandra's image has the values dc1 and rack1.
+		// Default to dc1 or rack1, which are the values in the cassandra-rackdc.properties of Cassandra's image.
 		*at = name + "1"
 	case value != "" && value != *at:
 		v.warn(fmt.Sprintf("%s has no effect with %s, as in Cassandra: set CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch, or give --%s %s",

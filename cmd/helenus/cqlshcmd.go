@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh"
 )
 
-// cqlshCommand is the shell. Its command line is cqlsh's own.
+// cqlshCommand returns the command `helenus cqlsh`, the CQL shell. It takes the same arguments as Cassandra's cqlsh.
 func cqlshCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:                "cqlsh [OPTIONS] [HOST [PORT]]",

@@ -29,7 +29,8 @@ type curlOptions struct {
 	silent, showError, fail, insecure           bool
 }
 
-// curl is the image's curl. It makes one request without a body, and refuses all other options.
+// curl stands in for the program curl in the container image. It makes one request without a body, and refuses the options that
+// curlOptions does not have.
 func curl(args []string) int {
 	var o curlOptions
 	fs := pflag.NewFlagSet("curl", pflag.ContinueOnError)

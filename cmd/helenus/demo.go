@@ -157,7 +157,7 @@ func (d *demo) fill(ctx context.Context) error {
 	return d.flush(ctx)
 }
 
-// flush flushes the sample data on every node, so that the data count in the load that the nodes report to each other.
+// flush writes the sample data to SSTables on every node, so that the load which the nodes report to each other includes these data.
 func (d *demo) flush(ctx context.Context) (err error) {
 	for _, x := range d.ring.Nodes {
 		err = errors.Join(err, x.Flush(ctx, "shop"))

@@ -59,9 +59,9 @@ func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
 	return c, nil
 }
 
-// follow chooses the node to which the console's requests go. A node holds the page's session, so the current node is kept while it runs
-// and is not cut off. Otherwise follow takes the first such node, or else any node that runs. It never chooses leaving, the node that is
-// about to leave the ring, which may be nil.
+// follow chooses the node to which the console's requests go. It keeps the current node as long as that node runs and is not cut off from
+// the network, because the node holds the web page's session. Otherwise it prefers the first node that runs and is not cut off, and falls
+// back to any node that runs. The parameter leaving, which may be nil, is a node that is about to leave the ring and is never chosen.
 func (c *demoConsole) follow(nodes []*localring.Node, leaving *localring.Node) {
 	if c == nil {
 		return

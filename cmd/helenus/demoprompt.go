@@ -61,7 +61,8 @@ func (d *demo) connect(ctx context.Context) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", d.ring.Nodes[i].Address().String())
 }
 
-// checkWhole returns an error if a node is dead or cut off. A command that moves data would wait for that node.
+// checkWhole returns an error if a node is dead or cut off from the network, because a command that moves data would then wait for that
+// node.
 func (d *demo) checkWhole() error {
 	for _, x := range d.ring.Nodes {
 		if !x.Runs() {

@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
-// chosenByDemo lists the settings that would make the nodes of a demo collide, or hide them from its prompt.
+// chosenByDemo lists the settings that a demo always chooses itself. A user's values could make the nodes collide with each other, or keep
+// the demo's prompt from reaching them.
 var chosenByDemo = strings.Fields(`rpc_address rpc_interface broadcast_rpc_address native_transport_port native_transport_port_ssl start_native_transport
 	listen_address listen_interface broadcast_address storage_port seed_provider initial_token join_ring replace_address_first_boot stable_name
 	data_file_directories commitlog_directory hints_directory saved_caches_directory cdc_raw_directory client_encryption_options admin_encryption_options`)

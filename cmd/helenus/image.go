@@ -58,8 +58,8 @@ func replaceProcess(name string, args []string) int {
 	return 127
 }
 
-// imageEnvironment returns the variables that the entry point sets. An empty variable stays empty, so the configuration
-// file applies. root is where the container's folders are.
+// imageEnvironment returns the environment variables that the container's entry point sets. A variable that the user has set to "" gets no
+// default, so that the value in the configuration file applies. root is the folder under which the container's paths are looked up.
 func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	set := map[string]string{}
 	for name, value := range imageDefaults(root) {
@@ -69,7 +69,7 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	}
 	if isManaged() && exists(root, operatorConf, "cassandra.yaml") {
 		set[containerPrefix+"CONF"] = operatorConf
-		// With this variable set, the node would become its own seed.
+		// Do not set a default for CASSANDRA_LISTEN_ADDRESS under cass-operator, because the node would then become its own seed.
 		delete(set, containerPrefix+"LISTEN_ADDRESS")
 	} else if dir := mountedConfiguration(root); dir != "" {
 		set[containerPrefix+"CONF"] = dir

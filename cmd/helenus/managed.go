@@ -67,7 +67,8 @@ func serveManaged(ctx context.Context, cfg *config.Config, f *startFlags, log *s
 	return nil
 }
 
-// listenForOperator opens the port of the management API: on loopback if clients are served only there, or else everywhere.
+// listenForOperator opens the port of the management API. If the node serves CQL clients only on loopback, the port is on loopback too.
+// Otherwise it is open on all addresses.
 func listenForOperator(cfg *config.Config, log *slog.Logger) (net.Listener, error) {
 	var secure *tls.Config
 	authority, certificate, key := os.Getenv("MGMT_API_TLS_CA_CERT_FILE"), os.Getenv("MGMT_API_TLS_CERT_FILE"), os.Getenv("MGMT_API_TLS_KEY_FILE")

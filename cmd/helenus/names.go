@@ -2,8 +2,8 @@ package main
 
 import "strings"
 
-// calledAs dispatches on the program's name, so that links can stand in for Cassandra's programs and its image's entry
-// point.
+// calledAs chooses what to run by the name under which the program was called. Links to the program can thus replace Cassandra's programs
+// and the entry point of its container image.
 func calledAs(name string, args []string) int {
 	switch name = strings.TrimSuffix(name, ".exe"); name {
 	case "nodetool", "cassandra", "cqlsh":

@@ -55,7 +55,7 @@ func serveProbes(l net.Listener, ready func() error) {
 	}
 }
 
-// readyProbe is the image's health check, /ready-probe.sh.
+// readyProbe implements /ready-probe.sh, the health check of the container image.
 func readyProbe() int {
 	answer := []byte("the node has not started")
 	if c, err := net.DialTimeout("unix", probeAddress(), probeTime); err == nil {
@@ -72,8 +72,8 @@ func readyProbe() int {
 	return 0
 }
 
-// netcat is the image's nc. It implements nc -z, which health checks use and the nc of Debian's busybox lacks. It passes every other call
-// on to busybox.
+// netcat stands in for the program nc in the container image. It implements the option -z, because health checks use that option and the
+// nc of Debian's busybox does not have it. Every other call is passed on to busybox.
 func netcat(args []string) int {
 	fs := pflag.NewFlagSet("nc", pflag.ContinueOnError)
 	fs.Usage = func() {}
@@ -101,7 +101,8 @@ func netcat(args []string) int {
 // resetTime is how long the function accepts waits to see whether the node resets a new connection.
 const resetTime = 100 * time.Millisecond
 
-// accepts returns an error unless a port takes connections. A node that is not ready resets them at once.
+// accepts returns nil if the port at address accepts a connection and does not reset it. A node that is not ready resets each new
+// connection at once.
 func accepts(address string, wait time.Duration) error {
 	c, err := net.DialTimeout("tcp", address, wait)
 	if err != nil {

@@ -29,8 +29,8 @@ var propertySettings = map[string]string{
 	"cassandra.expiration_date_overflow_policy": "expiration_date_overflow_policy",
 }
 
-// propertyRefusals are system properties for unsupported features, which must not be ignored. Each maps to its one
-// harmless value.
+// propertyRefusals lists the system properties that turn on features which Helenus does not support. A node refuses to start with such a
+// property, unless the property has the harmless value that this map gives.
 var propertyRefusals = map[string]string{"cassandra.write_survey": "false", "cassandra.replace_token": ""}
 
 // optionProperties returns the system properties in a variable with options for the JVM. Compose files often leave
@@ -100,8 +100,8 @@ func (f *startFlags) define(flags *pflag.FlagSet, properties []string) error {
 		case name == "cassandra-pidfile":
 			f.pidFile = value
 		case name == "cassandra.initial_token":
-			// Older versions of Helenus ignored this property in these environment variables and chose tokens themselves. Such a node
-			// keeps its tokens.
+			// Older versions of Helenus ignored -Dcassandra.initial_token in JVM_OPTS and in Bitnami's variables, and chose tokens
+			// themselves. KeepTokens lets a node that was set up by such a version keep the tokens that it has.
 			f.KeepTokens = slices.Contains(append(optionProperties("JVM_OPTS"), bitnamiProperties()...), p)
 			count := strconv.Itoa(1 + strings.Count(value, ","))
 			f.properties = append(f.properties, property{name, "num_tokens", count}, property{name, setting, value})

@@ -23,7 +23,8 @@ type refusal struct{ error }
 
 func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
 
-// checkFinalSize refuses a shrink whose last step would fail, so that it takes no node out of the ring in vain.
+// checkFinalSize returns an error if the nodes that stay would have too little disk space, or be too few for a keyspace's replication.
+// Without this check, a shrink could take some nodes out of the ring and then fail at the last one.
 func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	var cluster admin.Cluster
 	if err := n.call(ctx, v.through, admin.DescribeClusterVerb.Spec, admin.Nothing{}, &cluster); err != nil {
@@ -59,12 +60,14 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	return nil
 }
 
-// restartPatience is how long a rolling restart waits for pods that are down, as a multiple of the duration numbered.calm.
+// restartPatience limits how long awaitCalm waits for pods that are down. The limit is restartPatience times the duration numbered.calm.
 const restartPatience = 6
 
-// awaitCalm returns nil when a rolling restart can begin without stopping a second replica. The controller of a StatefulSet with parallel
-// pods restarts the pod with the highest number first, and does not check the pods below it. So no pod may be down while a pod with a
-// higher number is up. This must hold for the duration n.calm, because an earlier rolling restart might just be between two pods.
+// awaitCalm waits until a rolling restart can begin without having two replicas down at once.
+//
+// In a StatefulSet with parallel pod management, Kubernetes restarts the pod with the highest number first, and does not check the pods
+// with lower numbers. A restart is therefore unsafe while a pod is down and a pod with a higher number is up. The ring must stay safe for
+// the duration n.calm, because an earlier rolling restart might just be between two pods.
 func (n *numbered) awaitCalm(ctx context.Context, out io.Writer) error {
 	began, since, last := time.Now(), time.Now(), -1
 	for {

@@ -38,7 +38,8 @@ type numbered struct {
 	from int
 	// noDecommission makes the command fail instead of decommissioning a node that has data.
 	noDecommission bool
-	// calm is not 0 if the pods are about to restart. It is how long the ring must be safe for a rolling restart first; see awaitCalm.
+	// calm is how long the ring must have been safe for a rolling restart before the command returns; see awaitCalm. It is 0 if the pods
+	// are not about to restart.
 	calm      time.Duration
 	isUnknown func(ctx context.Context, host string) bool
 }
@@ -94,9 +95,9 @@ func (n *numbered) call(ctx context.Context, i int, verb *admin.Spec, arguments,
 func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	for {
 		v, err := n.look(ctx)
-		// An upgrade that fixes a broken ring must not wait for that ring, unless the upgrade removes pods. An unknown host name alone
-		// does not prove that it removes none, because a member whose pod is missing has no address either. So the former size is checked
-		// too.
+		// Stop when no pod that is to be removed is a member. If the ring cannot be read, stop too if this upgrade removes no pods,
+		// because the upgrade may be what fixes the ring. It removes no pods if the former size was at most n.keep and the host name of
+		// pod n.keep is unknown. The host name alone would not prove this, because a member whose pod is missing has no address either.
 		if v.last < n.keep && (err == nil || n.from > 0 && n.from <= n.keep && n.isUnknown(ctx, n.name(n.keep))) {
 			fmt.Fprintf(out, "No pod from %s on is in the ring\n", n.name(n.keep))
 			return nil
@@ -165,9 +166,8 @@ type ringView struct {
 	last int
 }
 
-// look asks the pods that stay for their views of the ring, and returns the view that has the member with the highest number. If none of
-// these pods reaches a majority of the members, it returns an error as well, because the ring may then have members that the pods do not
-// know.
+// look asks each pod that stays for its view of the ring, and returns the view that contains the highest pod number. If none of these pods
+// reaches a majority of the members, look also returns an error, because the ring may then have members that the pods do not know.
 func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	best := &ringView{last: -1}
 	var doubts []error
@@ -186,8 +186,8 @@ func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	return best, errors.Join(doubts...)
 }
 
-// viewOf returns the ring as pod i sees it. It returns a view even with an error, but the ring may then have a member with a higher number
-// than the view shows.
+// viewOf returns the ring as pod i sees it. It also returns a view together with an error. Such a view may be incomplete: the ring may
+// have a member with a higher pod number than the view shows.
 func (n *numbered) viewOf(ctx context.Context, i int) (*ringView, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTime)
 	defer cancel()

@@ -21,7 +21,8 @@ type usageError struct {
 	cmd *cobra.Command
 }
 
-// advice returns the error and a pointer to help: the list of verbs if one is missing, otherwise the --help command.
+// advice returns the text of the error, followed by help. For a command with subcommands, the help is the usage text that lists them. For
+// any other command, it is a hint to call --help.
 func (e usageError) advice() string {
 	if e.cmd.HasAvailableSubCommands() {
 		return fmt.Sprintf("%v\n\n%s", e.error, e.cmd.UsageString())
