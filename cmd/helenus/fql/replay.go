@@ -29,7 +29,7 @@ type Options struct {
 	TLS     *tls.Config
 	// Results is a folder that gets a file for each target; "" keeps no results.
 	Results string
-	// Keyspace skips the requests that had another keyspace in use; "" skips none.
+	// Keyspace, unless it is "", skips the requests that were sent while another keyspace was in use.
 	Keyspace string
 	// DDL also replays schema changes and TRUNCATE.
 	DDL bool
@@ -43,8 +43,8 @@ func (o *Options) skips(e *audit.Entry) bool {
 	return !wanted || e.Params().PagingState != nil || o.Keyspace != "" && e.Keyspace != "" && e.Keyspace != o.Keyspace
 }
 
-// Replay sends the requests of logs to each target, one after the other. It prints the requests that fail or whose
-// results differ between targets, and then returns an error.
+// Replay sends the requests in the full query logs at paths to each target, one request after the other. It prints the requests that fail
+// or whose results differ between targets. If there were any, it returns an error at the end.
 func Replay(ctx context.Context, paths []string, o Options, out io.Writer) (err error) {
 	var targets []*target
 	for _, text := range o.Targets {
