@@ -138,7 +138,7 @@ func (s shape) same(other shape, keyspaces []string) bool {
 	return lists.All(keyspaces, func(name string) bool { return s[name] == other[name] })
 }
 
-// shapeOn returns the shape of the cluster with the schema that one node has.
+// shapeOn returns a hash for each keyspace. The hash covers the keyspace's schema as node n knows it, and the token ranges of all nodes.
 func (c *Cluster) shapeOn(n *node) (shape, error) {
 	s, err := decodeSchema(n.Schema)
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 // ownedSpans returns the token ranges of which the Cassandra node n is a replica. Rows that n has outside these ranges are leftovers of a
 // change of the ring, and may have been deleted since.
 //
-// A peer counts as part of the ring only if its folders are given, or if all given nodes know it. A ring with fewer nodes has larger
-// ranges, so a stale entry among one node's peers cannot cause a row to be left out.
+// The ring is rebuilt from the nodes whose data folders the operator has given. A peer without a given folder counts only if all of those
+// nodes know it, because one node's list of peers may have stale entries. Leaving a peer out is safe: the ranges of n only become larger,
+// so no row is lost.
 func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]string) []admin.Span {
 	strategy, err := ring.ParseStrategy(replication)
 	if err != nil || n.Self == nil {

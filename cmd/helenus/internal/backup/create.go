@@ -38,9 +38,10 @@ type Options struct {
 }
 
 const (
-	// snapshotTTL is how long the nodes keep the snapshot of a backup that nobody continues.
+	// snapshotTTL is how long the nodes keep the snapshot of an interrupted backup, in case the backup is continued.
 	snapshotTTL = 7 * 24 * time.Hour
-	// snapshotTries limits the attempts to take a snapshot without a change of its keyspaces or of the ring.
+	// snapshotTries limits the attempts to take a snapshot. An attempt is repeated if the schema of the backup's keyspaces or the ring has
+	// changed meanwhile.
 	snapshotTries = 5
 )
 
@@ -170,7 +171,7 @@ func (c *Cluster) snapshot(ctx context.Context, m *Manifest) error {
 	for i, list := range lists {
 		m.add(c.nodes[i].Host, list, tables)
 	}
-	// This order spreads the copying over the nodes.
+	// Sort the SSTables by size, largest first. This mixes the SSTables of different nodes, so that the copying is spread over the nodes.
 	slices.SortStableFunc(m.SSTables, func(a, b SSTable) int { return cmp.Compare(b.size(), a.size()) })
 	return cmp.Or(m.check(), m.account())
 }
@@ -223,8 +224,8 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	return putJSON(ctx, s, m.key(manifestFile), m)
 }
 
-// listSSTables returns the sizes of the files of a store's SSTables. The keys are in lower case, because a directory that
-// ignores case lists a folder as it was first spelled.
+// listSSTables returns the size of each SSTable file in the store, by its key in lower case. Lower case is used because a file system that
+// ignores case lists a folder in the spelling with which the folder was created.
 func listSSTables(ctx context.Context, s Store) (map[string]int64, error) {
 	objects, err := s.List(ctx, sstablesFolder)
 	folded := make(map[string]int64, len(objects))

@@ -92,7 +92,8 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 		return err
 	}
 	defer d.reader.Close()
-	// Warn only for a restore from a backup store. Migrate, which has no store, has warned already.
+	// Warn about data that expire after 2038 only when restoring from a backup store. Migrate has no store, and prints this warning
+	// earlier.
 	if d.store != nil && d.reader.ExpiresLate() && !d.cluster.keepsLateExpiry() {
 		d.Report.warnOnce(fmt.Sprintf("some data of %s.%s %s", d.table.Keyspace, d.table.Name, sstable.LateExpiry))
 	}

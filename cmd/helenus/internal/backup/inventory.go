@@ -59,7 +59,8 @@ func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.T
 	for _, x := range list.SSTables {
 		if t := byID[x.TableID]; t != nil {
 			x.Keyspace, x.Table = t.Keyspace, t.Name
-			// An SSTable without a fingerprint gets the backup's id instead, so that no other backup shares it.
+			// Backups share the SSTables whose fingerprints, which identify the content, are equal. If an SSTable has no fingerprint, use
+			// the backup's id instead, so that no other backup shares the SSTable.
 			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID)
 			m.SSTables = append(m.SSTables, SSTable{SSTable: x, Host: host})
 		}

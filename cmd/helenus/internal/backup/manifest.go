@@ -208,7 +208,7 @@ func load(ctx context.Context, s Store, name string) (*Manifest, error) {
 	return m, cmp.Or(err, m.check())
 }
 
-// decodeSchema returns the schema that encoded changes create.
+// decodeSchema decodes a list of schema changes, and returns the result of applying them to the schema of a new node.
 func decodeSchema(encoded [][]byte) (s *schema.Snapshot, err error) {
 	changes := make([]schema.Change, len(encoded))
 	for i, b := range encoded {

@@ -19,7 +19,7 @@ import (
 // MigrateOptions say what to take from a Cassandra cluster.
 type MigrateOptions struct {
 	RestoreOptions
-	// CompareOnly copies nothing.
+	// CompareOnly makes Migrate compare the rows without copying any.
 	CompareOnly bool
 }
 
@@ -103,8 +103,8 @@ func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings
 	return append(coverage(from, keyspaces), warnings...), nil
 }
 
-// listFolder returns the SSTables in a table's folder, except for the ones that sstable.Void names. It calls check for each, and fails if
-// check does.
+// listFolder returns the SSTables in a table's folder, except for the ones that Cassandra's transaction logs mark as obsolete. It calls
+// check for each SSTable, and fails if check returns an error.
 func listFolder(dir string, t *schema.Table, check func(*sstable.Reader) error) (out []SSTable, err error) {
 	void, err := sstable.Void(vfs.OS{}, dir)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// restoresFolder has a record for each cluster that RestoreOnce has filled, under the id of that cluster.
+// restoresFolder is the folder of the store in which RestoreOnce records each cluster that it has restored. A record is named by the
+// cluster's id.
 const restoresFolder = "restores"
 
 // restoreRecord records from which backup a cluster was restored.

@@ -26,8 +26,8 @@ type S3Options struct {
 	Region string
 	// SessionToken is only needed for temporary keys.
 	AccessKey, SecretKey, SessionToken string
-	// VirtualHost puts the bucket's name into the host name instead of the path. If it is false, that is done only for the stores that are
-	// known to want it.
+	// VirtualHost puts the bucket's name into the host name instead of the URL's path. If VirtualHost is false, the name goes into the
+	// host name only for S3 providers that are known to expect it there.
 	VirtualHost bool
 	transport   http.RoundTripper // for tests
 }
