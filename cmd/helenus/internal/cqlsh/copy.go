@@ -71,7 +71,7 @@ func readsInput(st script.Statement) bool {
 	return ok && p.direction == "from" && p.file == ""
 }
 
-// inlineRows reads the rows of COPY FROM STDIN from the shell's input. They end at a line that has only a point.
+// inlineRows reads the rows of COPY FROM STDIN from the shell's input. The rows end at a line that contains only "." or "\.".
 type inlineRows struct {
 	in           *input
 	begun, ended bool

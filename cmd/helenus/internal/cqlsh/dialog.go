@@ -141,7 +141,8 @@ func (d *dialog) turn(ctx context.Context) {
 	}
 	if before == "" && d.intercept != nil && d.intercept(ctx, line) {
 		d.remember(line)
-		// The command may have stopped the server, so the next statement must reconnect.
+		// The embedding program has handled the line as its own command, which may have stopped the server. Close the session, so that the
+		// next statement reconnects.
 		d.session.Close()
 		return
 	}

@@ -17,7 +17,7 @@ type input struct {
 	// name is the file in error messages; line is the number of lines read.
 	name string
 	line int
-	// read returns a line with its end, or io.EOF. Scripts ignore the prompt.
+	// read returns the next line including its line ending, or io.EOF. The prompt is ignored if the input is a script.
 	read func(ctx context.Context, prompt string) (string, error)
 	// editor is nil unless the lines come from a terminal.
 	editor *editor

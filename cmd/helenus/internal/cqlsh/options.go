@@ -32,7 +32,7 @@ type settings struct {
 	// fieldLimit bounds a field of a CSV file, in bytes.
 	fieldLimit int
 	rc         *rcFile
-	// folder is where relative paths begin; "" is the working directory.
+	// folder is the folder against which relative paths are resolved. "" means the working directory.
 	folder string
 	// check, unless nil, can refuse a file before it is sourced.
 	check func(ctx context.Context, path string) error
