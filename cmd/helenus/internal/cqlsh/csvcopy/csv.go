@@ -45,7 +45,7 @@ func (d *dialect) protect(dst []byte, from int) []byte {
 	return append(dst[:from], field...)
 }
 
-// appendRow appends n fields, which field appends, and a line end.
+// appendRow appends one CSV row of n fields, and a line ending. It calls the function field to append the text of each field.
 func (d *dialect) appendRow(dst []byte, n int, field func(dst []byte, i int) []byte) []byte {
 	start := len(dst)
 	for i := range n {
@@ -183,7 +183,8 @@ func (r *recordReader) readQuoted(rest string) (record, error) {
 	}
 }
 
-// escapeAdvice names the likely cause of a bad row that has the escape character.
+// escapeAdvice returns a hint for the error message about a bad row, if the row's text raw contains the escape character. The file
+// probably does not use that character for escaping.
 func (d *dialect) escapeAdvice(raw string) string {
 	if d.escape == d.quote || !strings.Contains(raw, d.escape) {
 		return ""

@@ -32,7 +32,8 @@ var (
 // pythonOptions lists the COPY options that only tune the processes and the driver of Cassandra's Python cqlsh.
 var pythonOptions = []string{"childtimeout", "maxbackoffattempts", "maxinflightmessages", "maxpendingchunks", "minbatchsize", "preparedstatements"}
 
-// maxChunk keeps the requests of a chunk within the stream ids of a connection.
+// maxChunk is the highest number of rows in a chunk. The requests of a chunk are sent at once on one connection, which has only this many
+// stream ids.
 const maxChunk = 1 << 15
 
 // options holds the options of both COPY TO and COPY FROM, as in cqlsh. A negative limit means no limit.

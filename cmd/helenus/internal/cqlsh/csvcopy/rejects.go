@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/remote"
 )
 
-// badRow is a row that was not written. attempts is 0 if it could not be read.
+// badRow is a row that was not written. attempts is the number of times that the row was sent, and is 0 if the row could not be parsed.
 type badRow struct {
 	*record
 	err      error

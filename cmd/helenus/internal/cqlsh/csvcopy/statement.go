@@ -15,7 +15,7 @@ type statement struct {
 	// where the key columns come last.
 	listed  []string
 	markers []remote.Column
-	// counts says that the statement adds to counters. appends says that it sets a list that is not frozen.
+	// counts is true if the statement increments counters. appends is true if the statement sets a list that is not frozen.
 	counts, appends bool
 }
 

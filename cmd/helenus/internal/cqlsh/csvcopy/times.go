@@ -119,7 +119,7 @@ func (c converter) timestamp(s string) (int64, error) {
 	}
 	ms, err := types.ParseTimestamp(s)
 	if err != nil {
-		// This accepts milliseconds with a leading plus.
+		// Unlike the CQL parser, ParseInt accepts a number of milliseconds with a leading plus sign.
 		if ms, err := strconv.ParseInt(s, 10, 64); err == nil {
 			return ms, nil
 		}

@@ -205,7 +205,7 @@ func (w *writer) convert(c *chunk) []row {
 	return w.rows
 }
 
-// addValue appends the value of a marker to w.values.
+// addValue converts a CSV field to the value for the bind marker with the given index, and appends the value to w.values.
 func (w *writer) addValue(marker int, field string) error {
 	column, t, from := &w.markers[marker], w.prepared.Variables.Columns[marker].Type, len(w.bytes)
 	if field == w.format.Null || !t.IsString() && strings.TrimSpace(field) == "" {
