@@ -80,7 +80,7 @@ func (c clause) with(term string, value []byte) clause {
 
 func (c clause) asWhere() string { return " WHERE " + strings.Join(c.terms, " AND ") }
 
-// where selects a partition, and in it the rows that begin with some clustering values.
+// where returns the WHERE clause for the rows of the partition key whose first clustering values equal prefix.
 func (t *target) where(key []byte, prefix [][]byte) clause {
 	return t.rowsOf(key, request.Prefix(t.table, prefix))
 }
