@@ -1,9 +1,9 @@
 // Package management serves the HTTP API by which cass-operator starts, watches and removes a node.
 //
-// The API has no login, and it makes superusers. Whoever reaches its port owns the cluster, unless the port asks for a
+// The API has no login, and it can create superusers. So anybody who reaches its port controls the cluster, unless the port requires a
 // client certificate.
 //
-// Floor: above cluster. Source: k8ssandra/cass-operator, pkg/httphelper/client.go.
+// The package may import cluster, but no other package of cmd. Source: k8ssandra/cass-operator, pkg/httphelper/client.go.
 package management
 
 import (
@@ -54,7 +54,7 @@ type Options struct {
 	// StartMark is the path of a file that records the operator's order to start the node. The file lasts as long as the pod. The operator
 	// gives that order only once for each pod, so a container that restarts after a crash reads it from this file.
 	StartMark string
-	// LeaveMark is a file on the node's volume. It says that the operator has asked the node to leave.
+	// LeaveMark is the path of a file on the node's volume. The file exists once the operator has asked the node to leave the ring.
 	LeaveMark string
 	Log       *slog.Logger
 }
@@ -70,7 +70,7 @@ type Server struct {
 	// node is the running node, or nil.
 	node    Node
 	started bool
-	// leaving says that LeaveMark exists. gone says that the node could not start, because it has left.
+	// leaving is true if the file Options.LeaveMark exists. gone is true if the node could not start because it has left the ring.
 	leaving, gone bool
 }
 
@@ -168,7 +168,8 @@ func (s *Server) running() (Node, error) {
 	return s.node, nil
 }
 
-// start answers before the node is up, because the operator deletes the pod after an error or a time-out.
+// start handles the operator's order to start the node. It answers without waiting for the node, because the operator deletes the pod if
+// this call fails or times out.
 func (s *Server) start(w http.ResponseWriter, r *http.Request) error {
 	replace := r.URL.Query().Get("replace_ip")
 	if _, err := netip.ParseAddr(replace); replace != "" && err != nil {

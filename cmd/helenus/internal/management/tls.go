@@ -6,8 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// TLS returns a configuration that admits only clients with a certificate of the authority. It reads the three PEM
-// files for each connection, so renewed ones count at once.
+// TLS returns a configuration that admits only clients whose certificate is signed by the given authority. The parameters are the paths of
+// PEM files. The files are read again for each connection, so that renewed certificates take effect at once.
 func TLS(authority, certificate, key string) (*tls.Config, error) {
 	read := func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		roots, err := certs.ReadRoots(authority)
