@@ -1,6 +1,6 @@
 // Package progressbar shows in a terminal how far a long command has come, and how long it will take.
 //
-// Floor: below the tools; it imports nothing of Helenus.
+// It imports no other package of Helenus.
 package progressbar
 
 import (
@@ -39,7 +39,8 @@ func Bytes(n int64) string { return humanize.IBytes(uint64(n)) }
 // Count formats a number of things.
 func Count(n int64) string { return humanize.Comma(n) }
 
-// New returns a bar that appears once it has a total. Close it before anything else writes to out.
+// New returns a progress bar that is drawn on out as soon as Set has given it a total. The function amount formats the amounts of work.
+// Close the bar before anything else writes to out.
 func New(out io.Writer, amount func(int64) string) *Bar {
 	b := &Bar{out: out, amount: amount}
 	if !isTerminal(out) {
