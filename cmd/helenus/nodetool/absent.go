@@ -18,7 +18,8 @@ var absent = reasons(map[string]string{
 	"the caches get their share of memory_limit at the start: set key_cache_size or row_cache_size, and restart": `setcachecapacity`,
 })
 
-// reasons turns lists of verbs by reason into reasons by verb.
+// reasons inverts a map. In lists, each key is a reason and its value names the verbs that are unsupported for that reason. The result
+// maps each verb to its reason.
 func reasons(lists map[string]string) map[string]string {
 	m := map[string]string{}
 	for why, verbs := range lists {

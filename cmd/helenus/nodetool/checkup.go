@@ -8,7 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// The exit codes of checkup differ from exitFailed, so that a script can tell a verdict from a node that does not answer.
+// These are the exit codes of checkup for the verdicts "unsafe" and "unknown". They differ from exitFailed, so that a script can
+// distinguish a verdict from a node that does not answer.
 const (
 	exitUnsafe  = 3
 	exitUnknown = 4

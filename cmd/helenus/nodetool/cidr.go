@@ -21,7 +21,7 @@ var cidrVerbs = map[string]verb{
 	}},
 }
 
-// confirm prints a line unless there is an error, which it returns.
+// confirm prints line if err is nil and the output is not JSON. It returns err.
 func (c *call) confirm(err error, line string) error {
 	if err == nil && !c.json {
 		c.printf("%s\n", line)

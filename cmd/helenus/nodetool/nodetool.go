@@ -1,10 +1,10 @@
-// Package nodetool is a client of a node's admin endpoint with the command line and the output of Cassandra's nodetool: the
-// flags -h, -p, -u, -pw and -pwf, the verbs that a node of this kind can answer, and -F json and -F yaml on each of them.
+// Package nodetool is a client of a node's admin endpoint, with the same command line and output as Cassandra's nodetool. It has the flags
+// -h, -p, -u, -pw and -pwf, and the verbs that apply to a Helenus node. Every verb also accepts -F json and -F yaml.
 //
-// Exit codes are nodetool's: 0, 1 for a call that makes no sense, 2 for one that the node could not carry out. The verb
-// checkup has two more.
+// The exit codes are the same as in Cassandra: 0 for success, 1 for an invalid command line, and 2 for a call that the node could not
+// carry out. The verb checkup has two more exit codes.
 //
-// Floor: above cluster/admin. Source: org.apache.cassandra.tools.NodeTool and nodetool.*.
+// Of the packages in cluster, this package may import only cluster/admin. Source: org.apache.cassandra.tools.NodeTool and nodetool.*.
 package nodetool
 
 import (
@@ -44,7 +44,7 @@ type call struct {
 	*parsed
 	client *Client
 	out    io.Writer
-	// json and yaml select those formats for the raw answer.
+	// json and yaml are set by the option -F. The node's answer is then printed in that format instead of as nodetool's text.
 	json, yaml bool
 	// ports says that nodes are shown with their ports.
 	ports bool

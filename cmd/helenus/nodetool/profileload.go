@@ -21,7 +21,7 @@ var profileLoadVerb = verb{
 	},
 }
 
-// sampleHeads are the title and the columns for each of admin.Samplers.
+// sampleHeads[i] holds the title and the column names of the table that is printed for admin.Samplers[i].
 var sampleHeads = [][]string{
 	{"Frequency of reads by partition", "Table", "Partition", "Count", "+/-"},
 	{"Frequency of writes by partition", "Table", "Partition", "Count", "+/-"},

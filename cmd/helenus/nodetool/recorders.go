@@ -19,7 +19,8 @@ var recorderVerbs = map[string]verb{
 	admin.SetTraceProbabilityVerb.Name: {summary: "Set the share of requests that are traced, from 0 to 1", params: "<value>", run: setTraceProbability},
 }
 
-// enableLog returns a verb with a flag for each option that can be set at run time.
+// enableLog returns the command that enables the audit log or the full query log. The command has a flag for each of the given settings
+// that can be overridden at run time.
 func enableLog(name admin.Verb[audit.Options, admin.Nothing], summary string, settings []string) verb {
 	var options []option
 	for _, s := range settings {

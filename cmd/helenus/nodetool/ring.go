@@ -49,7 +49,7 @@ func onKeyspace[R any](ctx context.Context, c *call, verb admin.Verb[admin.Keysp
 	return r, done, err
 }
 
-// byDataCenter returns the nodes of each data center, sorted by its name.
+// byDataCenter groups the nodes by data center. The groups are sorted by the names of the data centers.
 func byDataCenter(members []admin.Member) [][]admin.Member {
 	members = slices.Clone(members)
 	slices.SortStableFunc(members, func(a, b admin.Member) int { return cmp.Compare(a.DataCenter, b.DataCenter) })

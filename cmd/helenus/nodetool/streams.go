@@ -72,7 +72,8 @@ func setStreamThroughput(interDC bool) func(context.Context, *call) error {
 	}
 }
 
-// printStreams prints the sessions of netstats. The line with the speed is not Cassandra's.
+// printStreams prints the streaming sessions for nodetool netstats. It adds a line with each session's speed, which Cassandra does not
+// print.
 func (c *call) printStreams(list []admin.Stream) {
 	if len(list) == 0 {
 		c.printf("Not sending any streams.\n")

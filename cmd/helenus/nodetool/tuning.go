@@ -56,7 +56,8 @@ func setTo(name string, value int) func(context.Context, *call) error {
 	}
 }
 
-// setter sets a setting to the parameter, which error messages call param.
+// setter returns a command that sets the setting called name to the command's integer argument. param is the name of that argument in
+// error messages.
 func setter(summary, name, param string) verb {
 	return verb{summary: summary, params: "<value>", run: func(ctx context.Context, c *call) error {
 		if len(c.params) == 0 {

@@ -243,7 +243,7 @@ func (c *call) number(name, called string) (int64, error) {
 	return n, nil
 }
 
-// onTables returns a verb that takes tables and prints nothing.
+// onTables returns the implementation of a verb that takes a keyspace and tables, and prints nothing.
 func onTables(name admin.Verb[admin.Names, admin.Nothing]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error { return act(ctx, c, name, c.names()) }
 }
