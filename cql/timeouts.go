@@ -25,8 +25,8 @@ func (t Timeouts) WithDefaults() Timeouts {
 	return t
 }
 
-// timed is the context of a statement with USING TIMEOUT. It does not use context.WithDeadline, because its Err must call the parent's
-// Err: that call is where a scan gives way to other reads.
+// timed is the context of a statement with USING TIMEOUT. Its Err method always calls Err on the parent context, because a long scan
+// yields to other reads inside that call. A context from context.WithDeadline would not call the parent.
 type timed struct {
 	context.Context
 	end  time.Time
