@@ -53,7 +53,8 @@ type files struct {
 	file *os.File
 }
 
-// start creates the first file, so that an unusable folder is an error at once.
+// start begins writing the log, and returns the queue for its records. It creates the first file right away, so that an unusable folder is
+// reported to the caller.
 func (f *files) start() (*queue, error) {
 	if err := f.create(); err != nil {
 		return nil, err
@@ -71,7 +72,7 @@ func (f *files) create() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.began, f.size = time.Now(), 0
-	// With a coarse clock the name may already exist. The next nanosecond is then tried.
+	// The file's name contains the time, so with a coarse clock the name may already exist. In that case, try the next nanosecond.
 	for at := f.began.UTC(); ; at = at.Add(1) {
 		var err error
 		f.file, err = os.OpenFile(filepath.Join(f.dir, f.prefix+at.Format(nameTime)+f.suffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)

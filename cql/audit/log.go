@@ -23,7 +23,7 @@ const (
 	Auth    = "AUTH"
 	Error   = "ERROR"
 	Prepare = "PREPARE"
-	// Transaction is from Cassandra 6.0.
+	// Transaction is the category that Cassandra 6.0 adds for transactions.
 	Transaction = "TRANSACTION"
 )
 
@@ -62,7 +62,8 @@ func (f *filter) passes(s string) bool {
 	return !slices.Contains(f.excluded, s) && (f.included == nil || slices.Contains(f.included, s))
 }
 
-// Open starts an audit log. FileAuditLogger writes Cassandra's lines, BinAuditLogger a JSON object per line.
+// Open starts an audit log. If the option logger is FileAuditLogger, the log has lines in Cassandra's format. If it is BinAuditLogger, the
+// log has one JSON object per line.
 func Open(o Options, env Env) (l *Log, err error) {
 	by := func(what string) filter { return filter{split(o["included_"+what]), split(o["excluded_"+what])} }
 	l = &Log{

@@ -20,7 +20,8 @@ import (
 const (
 	queryMagic  = "helenus fql 1\n"
 	headerBytes = 8
-	// maxRecord limits a record. A small batch can name a long prepared statement many times.
+	// maxRecord limits the size of a record, in bytes. Without a limit, a small batch that executes a long prepared statement many times
+	// would make a huge record.
 	maxRecord = 64 << 20
 )
 
@@ -42,7 +43,7 @@ type QueryLog struct{ *queue }
 // ErrNoFolder says that log_dir is not set.
 var ErrNoFolder = errors.New("you might have forgotten to specify a directory to save logs")
 
-// OpenQueryLog starts a full query log. It keeps the files of earlier ones.
+// OpenQueryLog starts a full query log. The files of earlier logs in the same folder are kept.
 func OpenQueryLog(o Options, env Env) (*QueryLog, error) {
 	if o["log_dir"] == "" {
 		return nil, ErrNoFolder

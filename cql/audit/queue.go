@@ -15,7 +15,7 @@ const (
 	// Queued records are written after flushDelay, or as soon as they add up to flushBytes.
 	flushDelay = 100 * time.Millisecond
 	flushBytes = 256 << 10
-	// maxQueue limits max_queue_weight, whose default is more than the memory of a small node.
+	// maxQueue caps the setting max_queue_weight, in bytes. Cassandra's default for that setting is more than the memory of a small node.
 	maxQueue = 16 << 20
 )
 
