@@ -36,9 +36,10 @@ type Settings struct {
 	Caches [CacheCount]CachePolicy
 	// ReadLevel and WriteLevel are the consistency levels for system_auth.
 	ReadLevel, WriteLevel cql.Consistency
-	// CheckDatacenters enables CassandraNetworkAuthorizer, and CheckCIDRs CassandraCIDRAuthorizer.
+	// CheckDatacenters enables CassandraNetworkAuthorizer. CheckCIDRs enables CassandraCIDRAuthorizer.
 	CheckDatacenters, CheckCIDRs bool
-	// EnforceCIDRs refuses other addresses instead of logging them. SuperuserCIDRs also checks superusers.
+	// EnforceCIDRs refuses a client whose address is outside the CIDR groups of its role. Without it, such a client is only logged.
+	// SuperuserCIDRs applies the CIDR check to superusers too.
 	EnforceCIDRs, SuperuserCIDRs bool
 	// CIDRRefresh is how often the CIDR groups are read.
 	CIDRRefresh time.Duration
