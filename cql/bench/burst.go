@@ -48,8 +48,8 @@ const (
 	outcomes
 )
 
-// Burst sends o.Rate requests per second, whether or not the server keeps up. Run cannot do that: with a goroutine per
-// request, it is no faster than a server.
+// Burst sends o.Rate requests per second, whether or not the server keeps up. The function Run cannot overload a server in this way,
+// because it needs a goroutine for each request in flight and so is no faster than the server.
 func Burst(ctx context.Context, o Options) (*BurstReport, error) {
 	o.Workers = o.Connections
 	l := &load{o: o.withDefaults()}

@@ -1,7 +1,8 @@
-// Package bench is the load generator of `helenus bench`. It runs prepared writes and reads against any CQL server. It
-// also has the floor server, which does the least possible work and serves as a baseline.
+// Package bench is the load generator of `helenus bench`. It runs prepared writes and reads against any CQL server. It also has a baseline
+// server, ServeFloor, which does the least possible work.
 //
-// Floor: above cql/wire, below cmd/helenus. It speaks protocol v4 by itself: no driver stands between clock and socket.
+// The package speaks protocol v4 itself, so that the measured times include no driver. It may import cql/wire and cql/types, but nothing
+// outside the folder cql.
 package bench
 
 import (
@@ -81,7 +82,7 @@ func dial(ctx context.Context, addr string, streams int) (*conn, error) {
 	return c, nil
 }
 
-// close ends the connection and its successors. No worker may be running.
+// close ends the connection, and the connections that have replaced it after a failover. No worker may be running.
 func (c *conn) close() {
 	for ; c != nil; c = c.successor {
 		c.fail(net.ErrClosed)

@@ -61,7 +61,7 @@ func serveFloor(c net.Conn, row []byte) {
 		op, answer := wire.OpResult, void
 		switch wire.Opcode(h[4]) {
 		case wire.OpExecute:
-			// The id of a prepared SELECT begins with r.
+			// floorPrepared gives each prepared SELECT an id that begins with r, so this request is a read.
 			if body[2] == 'r' {
 				answer = row
 			}
@@ -89,8 +89,8 @@ func serveFloor(c net.Conn, row []byte) {
 	}
 }
 
-// floorPrepared answers PREPARE with an id that starts with r for a SELECT and with w for anything else. The markers
-// are the first columns of the load's table.
+// floorPrepared answers PREPARE with an id that starts with r for a SELECT and with w for anything else. It describes the statement's bind
+// markers as the first columns of the benchmark's table.
 func floorPrepared(body []byte) []byte {
 	columns := []wire.ColumnSpec{{Name: "pk", Type: types.TBigint}, {Name: "ck", Type: types.TBigint}, {Name: "v", Type: types.TBlob}}
 	p := wire.Prepared{ID: []byte("w-floor"), Variables: wire.NewMetadata(columns[:min(bytes.Count(body[4:], []byte("?")), len(columns))])}
