@@ -13,7 +13,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// The first bytes of the binary formats. Like Java, the node goes by the content and not by store_type.
+// These are the first bytes of a keystore in each binary format. Like Java, the node detects the format from the content and ignores the
+// setting store_type.
 const (
 	magicJKS    = "\xfe\xed\xfe\xed"
 	magicJCEKS  = "\xce\xce\xce\xce"

@@ -40,7 +40,8 @@ func (p jksPassword) signs(store []byte) bool {
 	return bytes.Equal(p.digest([]byte("Mighty Aphrodite"), store[:end]), store[end:])
 }
 
-// key decrypts the key with an alias. Its entry begins with a tag, the alias, a time and a length.
+// key finds the private key with the given alias in store, and decrypts it. In the key's entry, a tag, the alias, a time and a length come
+// before the encrypted key.
 func (p jksPassword) key(store []byte, alias string) ([]byte, error) {
 	_, entry, _ := bytes.Cut(store, append(binary.BigEndian.AppendUint16([]byte{0, 0, 0, 1}, uint16(len(alias))), alias...))
 	var info struct {
