@@ -20,7 +20,8 @@ const DefaultTimeFormat = "%Y-%m-%d %H:%M:%S.%f%z"
 // Format says how values are printed. All string fields except ThousandsSep and Null must be set.
 type Format struct {
 	Color bool
-	// Data is for files that are read again: text is not escaped, and timestamps have milliseconds.
+	// Data formats values for a file that a program will read, such as a CSV file. Text is then not escaped, and timestamps have
+	// milliseconds.
 	Data                            bool
 	FloatPrecision, DoublePrecision int
 	TimeFormat                      string // as for strftime
