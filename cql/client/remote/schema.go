@@ -31,8 +31,8 @@ type Column struct {
 // IsKey reports whether c is part of the primary key.
 func (c Column) IsKey() bool { return c.Kind == PartitionKey || c.Kind == Clustering }
 
-// Names returns the sorted names in a table of the schema, such as table_name in tables. keyspace "" means all. Virtual
-// keyspaces are included where the server has them.
+// Names returns the sorted values of a column of a schema table, such as the column table_name of system_schema.tables. If keyspace is not
+// "", only the rows of that keyspace count. Virtual keyspaces are included if the server has them.
 func (s *Session) Names(ctx context.Context, column, table, keyspace string) (names []string) {
 	for _, schema := range []string{"system_schema", "system_virtual_schema"} {
 		text, values := "SELECT "+column+" FROM "+schema+"."+table, []string(nil)
@@ -92,8 +92,9 @@ func (s *Session) isCompact(ctx context.Context, keyspace, table string) bool {
 	return err == nil && !slices.Contains(flags, "compound")
 }
 
-// AwaitSchema waits up to ten seconds until the other nodes have this node's schema, and reports whether they do.
-// Cassandra answers a schema change before that. Nodes that cannot be reached are given up on after a second.
+// AwaitSchema waits up to ten seconds until the other nodes have this node's schema, and reports whether they do. The wait is needed
+// because Cassandra answers a schema change before all nodes have it. After one second, AwaitSchema stops waiting for nodes that cannot be
+// reached.
 func (s *Session) AwaitSchema(ctx context.Context) bool {
 	for began := time.Now(); time.Since(began) < 10*time.Second; {
 		behind := s.behind(ctx)

@@ -18,7 +18,8 @@ import (
 // Target says where and how to connect.
 type Target struct {
 	Host, Port string
-	// Client.Timeout limits connecting, RequestTimeout each request. A Client.Version of 0 is negotiated.
+	// Client.Timeout is the timeout for connecting, and RequestTimeout is the timeout of each request. If Client.Version is 0, the
+	// protocol version is negotiated.
 	Client         client.Options
 	RequestTimeout time.Duration
 	// Connect, unless nil, is used in place of Host and Port.
