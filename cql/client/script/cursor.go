@@ -10,7 +10,7 @@ import (
 // Cursor reads the arguments of a command. A method that reports false has consumed nothing.
 type Cursor struct{ rest []Token }
 
-// Arguments returns a cursor behind the first word of a statement.
+// Arguments returns a cursor that points just after the first word of a statement.
 func Arguments(st Statement) *Cursor {
 	tokens := Tokens(st.Text)
 	if last := len(tokens) - 1; last > 0 && tokens[last].Is(";") {
@@ -22,7 +22,7 @@ func Arguments(st Statement) *Cursor {
 // Done reports whether all arguments are consumed.
 func (c *Cursor) Done() bool { return len(c.rest) == 0 }
 
-// Accept consumes a sequence of keywords and marks.
+// Accept consumes the given sequence of keywords and punctuation marks if it comes next, and reports whether it did.
 func (c *Cursor) Accept(words ...string) bool {
 	if len(c.rest) < len(words) {
 		return false
@@ -54,7 +54,7 @@ func (c *Cursor) Take(kind Kind) (string, bool) {
 	return t.Value(), true
 }
 
-// Joined consumes words, minus signs and points that have no blank between them, such as -0.5 or a UUID.
+// Joined consumes a run of words, minus signs and dots with no blank between them, such as -0.5 or a UUID, and returns its text.
 func (c *Cursor) Joined() string {
 	var text strings.Builder
 	for end := -1; !c.Done(); c.rest = c.rest[1:] {

@@ -9,7 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/textfile"
 )
 
-// Lines reads a script as people save it. Lines keep their ends (LF, CRLF or CR), which are data inside a string.
+// Lines reads a script line by line, in any encoding that package textfile detects. Each line keeps its ending (LF, CRLF or CR), because
+// inside a CQL string the ending is data.
 type Lines struct{ scanner *bufio.Scanner }
 
 // NewLines returns the lines of r.

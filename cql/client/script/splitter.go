@@ -119,7 +119,8 @@ func (s *Splitter) Add(line string, number int) error {
 	return nil
 }
 
-// inBatch reports whether the statement is a batch or a transaction that still lacks its last words.
+// inBatch reports whether the current statement is a batch that still lacks APPLY BATCH, or a transaction that still lacks COMMIT
+// TRANSACTION.
 func (s *Splitter) inBatch() bool {
 	committed := strings.EqualFold(s.last[0], "COMMIT") && strings.EqualFold(s.last[1], "TRANSACTION")
 	return strings.EqualFold(s.current.First, "BEGIN") && !strings.EqualFold(s.last[0], "APPLY") && !committed
