@@ -34,7 +34,8 @@ type Disks func(keyspace string, key []byte) Disk
 // diskNotice is the time between two warnings about disk usage.
 const diskNotice = 30 * time.Minute
 
-// LocalDisk returns the state of a disk with used of total bytes taken, and logs a violation.
+// LocalDisk returns the state of the node's disk, given the disk's used and total bytes. It logs a violation if the usage is above a
+// threshold.
 func (r *Rails) LocalDisk(used, total int64) Disk {
 	g := r.Request(nil)
 	if n := g.config.DiskSize(); n > 0 {

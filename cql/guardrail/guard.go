@@ -50,7 +50,7 @@ func (g *Guard) Rewind(mark int) {
 	}
 }
 
-// Take returns the warnings for the client and forgets them. A failure is also a warning.
+// Take returns the warnings for the client and forgets them. A violation that made the request fail is among the warnings too.
 func (g *Guard) Take() (warnings []string) {
 	if g != nil {
 		warnings, g.warnings = g.warnings, nil
@@ -127,7 +127,8 @@ func (g *Guard) limit(r Rule, n int64, what string) error {
 // Use checks that the feature which the guardrail r can disable is enabled.
 func (g *Guard) Use(r Rule) error { return g.UseAs(r, rules[r].text) }
 
-// UseAs checks that the feature of the flag r is enabled, and calls it feature in the warning or error.
+// UseAs checks that the feature which the guardrail r can disable is enabled. The parameter feature is the feature's name in the warning
+// or error.
 func (g *Guard) UseAs(r Rule, feature string) error {
 	switch {
 	case !g.On(r):

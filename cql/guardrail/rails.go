@@ -65,7 +65,7 @@ func (r *Rails) Change(edit func(*Config) error) error {
 // Request returns the Guard for a request.
 func (r *Rails) Request(c Client) Guard { return Guard{rails: r, config: r.Config(), client: c} }
 
-// SSTable returns the Guard for writing an SSTable. It returns nil if r is nil or no such guardrail is set.
+// SSTable returns the Guard for writing an SSTable. It returns nil if r is nil, or if no guardrail on partitions or collections is set.
 func (r *Rails) SSTable() *Guard {
 	if r == nil || !slices.ContainsFunc([]Rule{PartitionSize, PartitionTombstones, CollectionSize, CollectionItems}, r.Config().On) {
 		return nil

@@ -6,7 +6,8 @@ package guardrail
 // Rule identifies a guardrail.
 type Rule uint8
 
-// The thresholds, followed by the flags and the lists of values.
+// These are the guardrails. The ones with thresholds come first, then the ones that disable a feature, and then the ones with lists of
+// values.
 const (
 	Keyspaces Rule = iota
 	Tables
@@ -74,8 +75,8 @@ type rule struct {
 	stem, name string
 	// help describes what the rule applies to. The text is printed in the manual.
 	help string
-	// text is the message. For a threshold, $what, $value, $limit and $level are replaced, and failText, if set, is the
-	// message of a failure.
+	// text is the message for a violation. In the message of a threshold, the placeholders $what, $value, $limit and $level are replaced.
+	// failText, if set, is used instead of text when the failure threshold is exceeded.
 	text, failText string
 	reason         string
 }
