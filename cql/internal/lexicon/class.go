@@ -23,7 +23,7 @@ const (
 	// unspaced is the class of the letters of scripts that put no blanks between words.
 	unspaced
 	unspacedMark // both mark and unspaced
-	// No character has the class closed. It is the state after a Hebrew abbreviation has ended.
+	// closed is not the class of any character. The scanner uses it as its state after the end of a Hebrew abbreviation.
 	closed
 	// The classes from here on are punctuation that may lie within a word.
 	midLetter
@@ -33,7 +33,8 @@ const (
 	doubleQuote
 )
 
-// listed holds, by class, the characters whose class in Unicode 6.3 cannot be derived from their category and script in today's Unicode.
+// listed holds the characters that are assigned to each class explicitly. Their classes in Unicode 6.3 cannot be derived from the category
+// and script that they have in today's Unicode.
 var listed = [...]string{
 	other:        "\u200b\u3006",
 	letter:       "\u05f3\u1885\u1886\u3005\u303b",

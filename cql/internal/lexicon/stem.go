@@ -58,7 +58,8 @@ func Stem(language, word string) string {
 	return env.Current()
 }
 
-// Snowball 2.0 marks a French diaeresis with an H before the vowel. After that H, it does not remove the ending of a verb in -ir.
+// These variables imitate the French stemmer of Snowball 2.0. That stemmer replaces a diaeresis with an H before the vowel, and does not
+// remove the ending of an -ir verb if the ending follows that H.
 var (
 	markDiaeresis    = strings.NewReplacer("ë", "He", "ï", "Hi")
 	unmarkDiaeresis  = strings.NewReplacer("He", "ë", "Hi", "ï", "H", "")

@@ -21,8 +21,8 @@ const maxWord = 255
 // Unicode has added since 6.3. Here they make words.
 func Words(s string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		// Before the offset bare, no word begins with a connector such as the underscore. Remembering that offset keeps a long run of
-		// underscores from being scanned again and again.
+		// bare is the offset up to which wordEnd has scanned. A connector, such as an underscore, before this offset is known not to begin
+		// a word. Skipping those connectors keeps a long run of underscores from being scanned again and again.
 		bare := 0
 		for at := 0; at < len(s); {
 			r, size := utf8.DecodeRuneInString(s[at:])
@@ -83,7 +83,7 @@ func wordEnd(s string, start int) (end, read int) {
 	}
 }
 
-// unit returns the class of the character at an offset, and the end of the marks that follow the character.
+// unit returns the class of the character at the offset at, and the offset just after that character and its combining marks.
 func unit(s string, at int) (c class, end int) {
 	if at == len(s) {
 		return other, at
