@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// windowStep is the minimum time between two marks, the saved states of a histogram. Recent values are counted from the older of the last
-// two marks, so they cover at least windowStep once there are two.
+// windowStep is the minimum time between two marks. A mark is a saved copy of a histogram's counts. The "recent" values of a Summary are
+// the values added since the older of the last two marks. Once two marks exist, the recent values therefore cover at least windowStep.
 const windowStep = time.Minute
 
 // Summary is a histogram as a monitoring system wants it: totals since the start, and the distribution of recent values.
