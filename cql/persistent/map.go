@@ -1,7 +1,7 @@
-// Package persistent has a Map that is never changed: an edit returns a new map that shares the rest with the old one.
-// So an edit, and the difference of two versions, cost what has changed and not what the map holds.
+// Package persistent provides an immutable Map. An edit returns a new map, which shares all unchanged parts with the old map. So the cost
+// of an edit, or of comparing two versions, depends on the size of the change and not on the size of the map.
 //
-// Floor: it imports nothing of ours. Source: P. Bagwell, "Ideal Hash Trees", with small lists as leaves.
+// The package imports no other package of Helenus. Source: P. Bagwell, "Ideal Hash Trees", with small lists as leaves.
 package persistent
 
 import (
@@ -32,7 +32,8 @@ const (
 	// A branch chooses one of fan children by the next levelBits of the hash.
 	levelBits = 5
 	fan       = 1 << levelBits
-	// A leaf with more than maxLeaf entries becomes a branch, while their hashes have bits left.
+	// maxLeaf is the number of entries above which a leaf is split into a branch. A leaf is not split once all bits of the hash are used
+	// up.
 	maxLeaf = 8
 )
 
