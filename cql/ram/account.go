@@ -15,7 +15,8 @@ const (
 	// allowance is the number of bytes that a request may use without taking them from the pool, so that small requests work when the pool
 	// is empty.
 	allowance = 32 << 10
-	// A Tab charges its account in multiples of step bytes. It charges nothing until it uses slack bytes more than it has paid for.
+	// step and slack, both in bytes, keep a Tab from charging its account too often. A Tab charges in multiples of step, and only when it
+	// uses slack bytes more than it has already charged.
 	step, slack = 8 << 10, 4 << 10
 	// largeShare says which requests are large: a request that usually needs more than 1/largeShare of the pool reserves its memory before
 	// it begins.
@@ -160,13 +161,13 @@ func (a Account) Err() error {
 	return a.l.refusal
 }
 
-// Refused reports whether a charge has failed that may succeed after Await.
+// Refused reports whether a charge has failed only because the pool was busy. The request may then succeed after Await.
 func (a Account) Refused() bool {
 	e, ok := errors.AsType[*cql.Error](a.Err())
 	return ok && e.Code == cql.CodeOverloaded
 }
 
-// Peak returns the most that was charged at a time since the account was opened or has waited.
+// Peak returns the highest total of the account's charges since the account was opened, or since the last call of Await.
 func (a Account) Peak() int {
 	if !a.lock() {
 		return 0
@@ -175,13 +176,15 @@ func (a Account) Peak() int {
 	return int(a.l.peak)
 }
 
-// Await drops all charges and waits until the pool has room for the request to start again. The minimum that it waits for is the parameter
-// least, or one and a half times the total that was refused, whichever is more. At the deadline it returns Overloaded.
+// Await drops all charges, and waits until the pool has enough free memory for the request to start again. At the deadline it returns
+// Overloaded.
 //
-// If requests start again with too little memory, they make each other fail once more, and possibly none ever finishes. So a refused
-// request waits for all the memory that it is likely to need. The parameter usual, the Peak of a similar request, is that estimate. If
-// usual is below the refused total, the estimate is four times that total. The request falls back to the minimum if the queue of waiting
-// requests makes no progress.
+// Await tries to get all the memory that the request is likely to need. Requests that start again with too little memory would make each
+// other fail once more, and possibly none would ever finish. The estimate is the parameter usual, which is the Peak of a similar request.
+// If usual is less than the total that was refused, the estimate is four times that total, but at most half of the pool.
+//
+// If the queue of waiting requests makes no progress, Await accepts a smaller amount. That amount is the parameter least, or one and a
+// half times the refused total, whichever is more.
 func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time) error {
 	if !a.lock() {
 		return a.closed()
@@ -287,7 +290,7 @@ func (t *Tab) Rewind(mark int) {
 	}
 }
 
-// Close returns to the account what the tab has paid. A tab that lives as long as its request need not be closed.
+// Close takes back the charges that the tab has made to its account. A tab that lives as long as its request need not be closed.
 func (t *Tab) Close() {
 	t.account.give(t.paid)
 	t.used, t.paid = 0, 0

@@ -5,7 +5,7 @@
 // A charge never waits, so no request waits while it holds memory or a lock. A request whose charge is refused releases all its memory,
 // waits with Await, and starts again.
 //
-// Floor: above cql.
+// Every package may import this one, so it imports only the package cql.
 package ram
 
 import (
