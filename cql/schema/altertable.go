@@ -166,7 +166,8 @@ func (a *alteration) addColumn(d ColumnDef, typ *types.Type) error {
 	return nil
 }
 
-// checkReadd returns an error if a column cannot read the cells of the dropped one with the same name.
+// checkReadd returns an error if the new column c cannot be added in place of the dropped column was, which had the same name. The new
+// column must be able to read the old column's cells.
 func checkReadd(c, was *Column) error {
 	kinds := map[ColumnKind]string{Static: "STATIC", Regular: "REGULAR"}
 	switch {
@@ -385,7 +386,7 @@ func (a *alteration) with(p properties) error {
 	return nil
 }
 
-// changeOptions applies properties to the options of a table that is not shared yet.
+// changeOptions applies the properties p of a WITH clause to the options of t. It changes t in place, so t must not be in a Snapshot yet.
 func changeOptions(env *Env, p properties, t *Table) error {
 	if err := setOptions(env, p, &t.Options, false); err != nil {
 		return err

@@ -19,13 +19,15 @@ type Attached struct {
 	Similarity string
 }
 
-// isAttached reports whether a class name means a storage-attached index. Only the short names ignore case.
+// isAttached reports whether a class name means a storage-attached index. The short names "sai" and "StorageAttachedIndex" match in any
+// case, but the full class name must match exactly.
 func isAttached(class string) bool {
 	return strings.EqualFold(class, "sai") || strings.EqualFold(class, "StorageAttachedIndex") ||
 		class == "org.apache.cassandra.index.sai.StorageAttachedIndex"
 }
 
-// derive sets the properties that follow from the options, which were validated when the index was created.
+// derive sets x.Attached, x.SASI and x.Analysis from the index's options. It does not check the options, because they were validated when
+// the index was created.
 func (x *Index) derive() {
 	x.Attached, x.SASI, x.Analysis = nil, nil, nil
 	switch class := x.Options["class_name"]; {

@@ -45,14 +45,15 @@ func (c *Catalog) Rows(s *Snapshot) (all [][][]byte) {
 	return all
 }
 
-// Groups is a sequence of groups of rows, which are made when they are taken. The zero value is empty.
+// Groups is a sequence of groups of rows of a schema table. The rows of a group are computed only when Next returns the group. The zero
+// value is empty.
 type Groups struct {
 	start, end int
 	rows       func(i int) [][][]byte
 }
 
-// Next removes the first group and returns its rows, or the last group if last is set. A group may have no rows. ok is false if no group
-// is left.
+// Next removes one group from the sequence and returns its rows. It takes the last group if the parameter last is true, and otherwise the
+// first. A group may have no rows. ok is false if no group is left.
 func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	switch {
 	case g.start >= g.end:

@@ -11,7 +11,7 @@ import (
 // Check is a constraint on the values that statements write to a column. Source:
 // org.apache.cassandra.cql3.constraints of 6.0.
 type Check struct {
-	// Rule is what is compared or tested.
+	// Rule says what the constraint tests, such as the value itself or its length.
 	Rule Rule
 	// Op is =, !=, <, <=, > or >=, and Term the constant as written. Both are empty for RuleJSON and RuleNotNull.
 	Op, Term string
@@ -182,7 +182,7 @@ func (x Check) validate(c *Column) error {
 // maxChecks limits the number of constraints, because every write has to evaluate them.
 const maxChecks = 256
 
-// setChecks gives constraints to a column that is not shared yet.
+// setChecks sets the constraints of c and validates them. It changes c in place, so c must not be in a Snapshot yet.
 func setChecks(c *Column, checks []Check) error {
 	if c.Checks = checks; len(checks) > maxChecks {
 		return cql.Invalidf("Column '%s' cannot have more than %d constraints", c.Name, maxChecks)

@@ -14,9 +14,11 @@ import (
 // Numbers are varints; strings and lists begin with their length; map entries are sorted by key, so that equal changes
 // have equal encodings.
 
-// FormatOf returns the first version of storage/format that can represent c. This is also the version byte of the encoded change. A new
-// kind of schema object must return its version here. Data folders are then raised to that version when it is first used, and a cluster
-// refuses the change while one of its nodes is too old.
+// FormatOf returns the lowest format version (see package storage/format) that can represent c. That version is also the first byte of the
+// encoded change.
+//
+// When you add a kind of schema object, return its format version here. A data folder is then upgraded to that version when the object is
+// first used. A cluster refuses the change as long as one of its nodes is too old for that version.
 func FormatOf(c Change) byte {
 	switch c := c.(type) {
 	case *PutFunction, *RemoveFunction:
@@ -389,7 +391,7 @@ func (d *decoder) stringMap() map[string]string {
 	return m
 }
 
-// typ never returns nil, so callers need not check the result.
+// typ decodes a type. It returns a type even after an error, so callers need not check for nil.
 func (d *decoder) typ(depth int) *types.Type {
 	t := &types.Type{Kind: types.Kind(d.byte())}
 	t.Frozen = d.bool()
@@ -553,7 +555,8 @@ func (d *decoder) tables() []*Table {
 	return all
 }
 
-// place adds c to the columns of its kind. Its position must be the next one.
+// place appends the decoded column c to the list of t for the column's kind. It marks the input as invalid if c.Position does not fit: a
+// primary key column must have its index in that list, and any other column must have -1.
 func (d *decoder) place(t *Table, c *Column) {
 	lists := [...]*[]*Column{&t.PartitionKey, &t.Clustering, &t.Static, &t.Regular}
 	list := lists[c.Kind]

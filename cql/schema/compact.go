@@ -17,18 +17,19 @@ type Compact uint8
 // The layouts.
 const (
 	NotCompact Compact = iota
-	// StaticCompact was declared without clustering columns. Its declared columns are static.
+	// StaticCompact is the layout of a table that was declared without clustering columns. Its declared columns are stored as static
+	// columns.
 	StaticCompact
 	// Dense has one clustering column, whose value cannot be empty.
 	Dense
-	// DenseCompound has several clustering columns. A row may have null in the last of them.
+	// DenseCompound is the layout of a table with several clustering columns. The trailing clustering values of a row may be null.
 	DenseCompound
 )
 
 // IsDense reports whether c is Dense or DenseCompound.
 func (c Compact) IsDense() bool { return c >= Dense }
 
-// Hidden reports whether statements cannot name c.
+// Hidden reports whether c is one of the hidden columns of a compact table, which statements cannot name.
 func (t *Table) Hidden(c *Column) bool {
 	if t.Compact == StaticCompact {
 		return c.Kind == Clustering || c.Kind == Regular
@@ -147,7 +148,8 @@ func (a *alteration) dropCompact() error {
 	return nil
 }
 
-// inLegacyComment returns the description of a compact table. Cassandra puts its statement into a comment.
+// inLegacyComment returns the output of DESCRIBE for a compact table. As in Cassandra, the CREATE TABLE statement is wrapped in a comment
+// with a warning.
 func inLegacyComment(name, statement string) string {
 	return "/*\nWarning: Table " + name + " omitted because it has constructs not compatible with CQL (was created via legacy API).\n" +
 		"Approximate structure, for reference:\n(this should not be used to reproduce this schema)\n\n" + statement + "\n*/"

@@ -135,7 +135,7 @@ type suboptions struct {
 	err error
 }
 
-// refuseIf returns the text if bad is true, else "".
+// refuseIf returns the formatted error message if bad is true, and otherwise "".
 func refuseIf(bad bool, format string, args ...any) string {
 	if !bad {
 		return ""
@@ -162,7 +162,8 @@ func (c *suboptions) int(name string, check func(int64) string) {
 	c.fail(check(n))
 }
 
-// double reads a number. unparsable is the error for an invalid one, with x in place of the value.
+// double validates the floating-point option called name, if it is given. If the value is not a number, the error message is unparsable,
+// with its first letter x replaced by the value. Otherwise check gets the number and its text, and returns an error message or "".
 func (c *suboptions) double(name, unparsable string, check func(float64, string) string) {
 	v, ok := c.m[name]
 	if !ok {
@@ -202,8 +203,8 @@ func (c *suboptions) sizeTiered() {
 	c.int("min_sstable_size", func(n int64) string { return refuseIf(n < 0, "min_sstable_size must be non negative: %d", n) })
 }
 
-// leveled implements LeveledCompactionStrategy.validateOptions, whose error for an invalid fanout_size contains the
-// SSTable size instead.
+// leveled implements LeveledCompactionStrategy.validateOptions. As in Cassandra, the error for an unparsable fanout_size wrongly quotes
+// the value of sstable_size_in_mb.
 func (c *suboptions) leveled() {
 	size := "1"
 	c.int("sstable_size_in_mb", func(n int64) string {

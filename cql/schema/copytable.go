@@ -16,7 +16,7 @@ import (
 type CopyDef struct {
 	Keyspace, Name, FromKeyspace, From string
 	IfNotExists, Indexes               bool
-	// Notes says which kinds of notes are copied.
+	// Notes, indexed by NoteKind, says whether the comments and the security labels are copied.
 	Notes [2]bool
 	With  []Property
 }

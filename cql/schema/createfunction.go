@@ -65,7 +65,8 @@ func checkUnfrozen(what, keyspace string, refs ...*TypeRef) error {
 	for _, r := range refs {
 		if r.Frozen && !r.isTuple() && !r.isVector() {
 			name := r.String()
-			// At this point Cassandra has resolved only the state type, so only that type is printed with its keyspace.
+			// Imitate Cassandra's message: it prints the keyspaces of user types for the state type of an aggregate, but not for other
+			// types.
 			if what == "State type" {
 				name = r.written(keyspace)
 			}
@@ -116,7 +117,7 @@ func validRoutineName(name string) bool {
 	return !strings.ContainsAny(name, "/[]") && len(name) <= 0xffff
 }
 
-// written prints a type as the statement has it, with the keyspace of its user types.
+// written prints a type as it is written in the statement, but puts keyspace before the name of each user type.
 func (r *TypeRef) written(keyspace string) string {
 	name := r.Name
 	switch {
@@ -188,7 +189,7 @@ func CreateFunction(s *Snapshot, d FunctionDef) (Result, error) {
 	case !f.Returns.IsCompatibleWith(old.Returns):
 		return Result{}, cql.Invalidf("Cannot replace function '%s', the new return type %s is not compatible with the return type %s of existing function",
 			d.Name, f.Returns, old.Returns)
-	// Cassandra allows this change, which breaks the aggregates that use the function.
+	// Refuse a new return type while aggregates use the function. Cassandra allows that change, but it breaks those aggregates.
 	case !f.Returns.Equal(old.Returns) && k.aggregatesOn(old) != nil:
 		return Result{}, cql.Invalidf("Cannot change the return type of function '%s': it is referenced by aggregates %s", d.Name, join(k.aggregatesOn(old)))
 	case !f.Returns.Equal(old.Returns) && len(k.tablesMaskedBy(old)) > 0:

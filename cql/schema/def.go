@@ -2,8 +2,8 @@ package schema
 
 import "github.com/helenusdb/helenus/cql"
 
-// Env holds everything besides the schema that a schema statement depends on. So the functions of this package have no
-// side effects.
+// Env holds everything besides the schema that a schema statement depends on. Because the caller passes these values in, the functions of
+// this package have no side effects.
 type Env struct {
 	// DataCenters maps each known data center to its number of nodes.
 	DataCenters map[string]int

@@ -4,7 +4,7 @@ import "github.com/helenusdb/helenus/cql"
 
 // Defaults holds the settings of a node for new tables and indexes.
 type Defaults struct {
-	// Compaction is default_compaction as the function Compaction returns it; nil means size-tiered.
+	// Compaction is the setting default_compaction, normalised by the function Compaction. nil means size-tiered compaction.
 	Compaction map[string]string
 	// Memtables lists the names of the memtable configurations. "default" always exists.
 	Memtables []string

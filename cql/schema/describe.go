@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// DescribeDef is DESCRIBE. Full means FULL SCHEMA, Only means ONLY KEYSPACE, and Internals means WITH INTERNALS.
-// Keyspace and Name are
-// the target as written; the name of a keyspace can be in either. Current is the session's keyspace or "".
+// DescribeDef is a DESCRIBE statement. Full means FULL SCHEMA, Only means ONLY KEYSPACE, and Internals means WITH INTERNALS. Keyspace and
+// Name hold the name of the described object as it is written. If that object is a keyspace, its name can be in either field. Current is
+// the session's keyspace, or "".
 type DescribeDef struct {
 	Kind                  cql.DescribeKind
 	Full, Only, Internals bool
@@ -55,7 +55,8 @@ func Describe(s *Snapshot, d DescribeDef) ([]Description, error) {
 	return rows, err
 }
 
-// longDescription is the number of rows from which the result of a DESCRIBE is cached for its further pages.
+// longDescription is the minimum number of rows for which the result of a DESCRIBE is cached. The cache serves the requests for the later
+// pages.
 const longDescription = 32
 
 func describe(s *Snapshot, d DescribeDef) ([]Description, error) {

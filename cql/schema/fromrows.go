@@ -410,7 +410,8 @@ func (f *fromRecords) indexes(t *Table) error {
 		if inner, ok := strings.CutPrefix(column, `"`); ok {
 			column = strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `""`, `"`)
 		}
-		// Only compact tables have KEYS indexes. The kind can be changed, because indexes are rebuilt from the rows.
+		// Convert a KEYS index, which only compact tables have, to a COMPOSITES index. That is safe, because the index is rebuilt from the
+		// table's rows.
 		if x.Column = t.ByName[column]; x.Kind == "KEYS" {
 			x.Kind = "COMPOSITES"
 		}

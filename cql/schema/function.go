@@ -182,7 +182,8 @@ func (f *Function) uses(u *UserType) bool {
 	return slices.ContainsFunc(f.allTypes(), func(t *types.Type) bool { return t.ReferencesUserType(u.Keyspace, u.Name) })
 }
 
-// renewed returns a copy of f that is not compiled yet, with the new version u of a user type. u may be nil.
+// renewed returns a copy of f without its compiled body. If u is not nil, it is the new version of a user type, and replaces the old
+// version in the copy's types.
 func (f *Function) renewed(u *UserType) *Function {
 	g := *f
 	if g.compiled = new(compiled); u == nil {

@@ -44,8 +44,8 @@ func createFunction(f *Function) string {
 	return t.statement("")
 }
 
-// statement returns the CREATE statement, with a condition before the name. Source: UDFunction.toCqlString,
-// UDAggregate.toCqlString.
+// statement returns the CREATE FUNCTION or CREATE AGGREGATE statement. The text condition, such as "IF NOT EXISTS ", is put before the
+// name. Source: UDFunction.toCqlString, UDAggregate.toCqlString.
 func (t *functionText) statement(condition string) string {
 	name := condition + types.QuoteIdent(t.keyspace) + "." + types.QuoteIdent(t.name)
 	if t.stateFunc != "" {
@@ -68,7 +68,7 @@ func (t *functionText) statement(condition string) string {
 	return fmt.Sprintf("CREATE FUNCTION %s(%s)\n    %s\n    RETURNS %s\n    LANGUAGE %s\n    AS %s;", name, join(args), t.onNull, t.returns, t.language, body)
 }
 
-// FunctionStatement is a statement that recreates a function or aggregate of a Cassandra.
+// FunctionStatement is a CQL statement that recreates a function or aggregate from the schema of a Cassandra cluster.
 type FunctionStatement struct{ Name, Text string }
 
 // FunctionsFromRecords returns the statements that recreate the functions and aggregates in the rows of Cassandra's system_schema, with

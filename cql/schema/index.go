@@ -12,14 +12,15 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// legacyIndex is the default index implementation, unless a setting changes it.
+// legacyIndex is Cassandra's name for the classic secondary index. CREATE INDEX uses it unless the setting default_secondary_index names
+// another implementation.
 const legacyIndex = "legacy_local_table"
 
 var targetNames = [...]string{
 	TargetSimple: "", TargetValues: "values", TargetKeys: "keys", TargetEntries: "entries", TargetFull: "full",
 }
 
-// String returns the function around the column in CREATE INDEX, or "".
+// String returns the word that wraps the column in CREATE INDEX, such as "keys" in keys(c). It returns "" for a simple column.
 func (t IndexTarget) String() string { return targetNames[t] }
 
 // CreateIndex executes CREATE INDEX.

@@ -18,11 +18,12 @@ type Mask struct {
 	// Types and Values describe the arguments after the column's value.
 	Types  []*types.Type
 	Values [][]byte
-	// Secret encrypts paging states, which hold the primary key of a row. No client sees it.
+	// Secret is the key that encrypts paging states. A paging state holds the primary key of a row, and so could reveal a masked value. No
+	// client sees the secret.
 	Secret [16]byte
 }
 
-// MaskDef finds the function of MASKED WITH for a column of s.
+// MaskDef is a callback that resolves the MASKED WITH clause of the column c in the schema s.
 type MaskDef func(s *Snapshot, c *Column) (*Mask, error)
 
 // NewMask returns a mask with a new secret.
@@ -123,7 +124,7 @@ func maskRows(k *Keyspace, t *Table) (rows [][][]byte) {
 	return rows
 }
 
-// masks adds the masks of a Cassandra's table to its columns.
+// masks sets the masks of t's columns from the rows of Cassandra's system_schema.column_masks.
 func (f *fromRecords) masks(t *Table) error {
 	for _, r := range f.of("column_masks", t) {
 		c := t.ByName[r.text("column_name")]

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// NoteKind says whether a text is a comment or a security label. Neither has an effect. Source:
-// org.apache.cassandra.cql3.statements.schema.SchemaDescriptionStatement of 6.0.
+// NoteKind says whether a note on a schema element is a comment or a security label. Both are only stored, and do not change the node's
+// behavior. Source: org.apache.cassandra.cql3.statements.schema.SchemaDescriptionStatement of 6.0.
 type NoteKind uint8
 
 // The kinds.
@@ -199,8 +199,8 @@ func (k *Keyspace) describeType(u *UserType) string {
 	return s
 }
 
-// NoteTables are system_views.schema_comments and schema_security_labels, by NoteKind. They are in no snapshot, because
-// only the dialect 6.0 has them.
+// NoteTables holds the definitions of system_views.schema_comments and system_views.schema_security_labels, indexed by NoteKind. They are
+// not part of any Snapshot, because they exist only if cql_dialect is 6.0.
 var NoteTables = [...]*Table{noteTable("comment"), noteTable("security_label")}
 
 func noteTable(what string) *Table {

@@ -47,8 +47,8 @@ func DefaultOptions() Options {
 	}
 }
 
-// setOptions applies p to o. created says that the table is new and o has the defaults; otherwise o has the old
-// options. Source: org.apache.cassandra.cql3.statements.schema.TableAttributes.build.
+// setOptions applies the properties p of a WITH clause to the table options o. If created is true, the table is new and o holds the
+// defaults. Otherwise o holds the table's current options. Source: org.apache.cassandra.cql3.statements.schema.TableAttributes.build.
 func setOptions(env *Env, p properties, o *Options, created bool) error {
 	var err error
 	check := func(e error) {

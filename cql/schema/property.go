@@ -25,7 +25,8 @@ func newProperties(list []Property) (properties, error) {
 	return p, nil
 }
 
-// allow returns an error for names that are not in the list, which has a space around each name.
+// allow returns an error if p has a property that is not in list. The string list holds the allowed names, each with a space before and
+// after it.
 func (p properties) allow(list string) error {
 	for _, name := range sortedKeys(p) {
 		if !listed(list, name) {

@@ -19,7 +19,7 @@ const (
 // SASI holds the properties of an SSTable-attached secondary index. Source: org.apache.cassandra.index.sasi.conf.IndexMode.
 type SASI struct {
 	Mode Mode
-	// Literal says that the values count as texts: the index serves LIKE, and no ranges.
+	// Literal is true if the index treats the values as texts. It then serves LIKE, but no range queries.
 	Literal bool
 }
 
@@ -33,7 +33,8 @@ const (
 	ModeSparse   Mode = "SPARSE"
 )
 
-// truth returns an option as Java reads a boolean.
+// truth returns the value of a boolean index option, or the parameter otherwise if the option is missing. As in Java, any text other than
+// "true", in any case, is false.
 func (x *Index) truth(option string, otherwise bool) bool {
 	if v, ok := x.Options[option]; ok {
 		return strings.EqualFold(v, "true")

@@ -121,7 +121,8 @@ type Table struct {
 	ByID   map[ColumnID]*Column
 	// Dropped holds the columns that were dropped and not added again, by name.
 	Dropped map[string]DroppedColumn
-	// Readded holds the columns that were dropped and added again, by name. Column is the dropped version.
+	// Readded holds, by name, the columns that were dropped and later added again. Each entry describes the column as it was when it was
+	// dropped.
 	Readded map[string]DroppedColumn
 	// NextColumn is the id for the next new column.
 	NextColumn ColumnID
@@ -202,8 +203,8 @@ type Keyspace struct {
 	// Virtual says that all tables of the keyspace are virtual.
 	Virtual bool
 
-	// sorted caches the tables in the order of their names, and is replaced when Tables changes. rest is a pointer whose identity changes
-	// when anything else in the keyspace changes. Apply sets both.
+	// sorted caches the tables in the order of their names, and is replaced when Tables changes. rest gets a new pointer value when
+	// anything other than the tables changes, so that comparing pointers detects such a change. Apply sets both fields.
 	sorted *lazy[[]*Table]
 	rest   *byte
 }

@@ -41,8 +41,9 @@ func (s *Snapshot) successor(epoch uint64) *Snapshot {
 	return &Snapshot{Epoch: epoch, Keyspaces: s.Keyspaces, ByID: s.ByID, byTrait: s.byTrait, digest: s.digest}
 }
 
-// Apply returns the snapshot after c, with the next epoch. s stays unchanged, and both share everything that c does not
-// affect. An error means that c was not created for s. It is not meant for clients.
+// Apply returns the snapshot that results from the change c, with the next epoch. s stays unchanged, and the two snapshots share
+// everything that c does not affect. An error means that c was computed for a different snapshot. The error's text is not meant for
+// clients.
 func Apply(s *Snapshot, c Change) (*Snapshot, error) {
 	return Restore(s, []Change{c}, s.Epoch+1)
 }
@@ -162,7 +163,7 @@ func (s *Snapshot) apply(c Change) error {
 	return nil
 }
 
-// put adds or replaces tables in k, and links views and their tables.
+// put adds or replaces tables in the keyspace k, and updates the list of views of each affected base table.
 func (s *Snapshot) put(k *Keyspace, tables ...*Table) {
 	touched := slices.Clone(tables)
 	for _, t := range tables {
@@ -266,7 +267,8 @@ func (t *Table) edit(f func(*Column) *Column) (changed bool) {
 	return changed
 }
 
-// withUDT returns t with a new version of a user type in all columns that use it, or t itself.
+// withUDT returns a copy of t whose columns and masks use u, the new version of a user type. It returns t itself if t does not use that
+// type.
 func (t *Table) withUDT(u *UserType) *Table {
 	n := t.clone()
 	changed := n.edit(func(c *Column) *Column {

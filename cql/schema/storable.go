@@ -8,11 +8,12 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// maxStored bounds the encoded schema in bytes after a change of a type. The metadata log keeps a schema in one record.
+// maxStored is the size, in bytes, that the encoded schema may reach through a change of a user type. The limit is needed because the
+// metadata log stores the whole schema in one record.
 const maxStored = 32 << 20
 
-// CheckStorable returns an error for the client unless a change, and all that follows from it, can be stored and read
-// back. A small ALTER TYPE changes every type and table that contains the type.
+// CheckStorable returns an error for the client if the change c, or the schema that results from it, could not be stored and read back.
+// The result must be checked too, because even a small ALTER TYPE changes every type and table that contains the altered type.
 func CheckStorable(s *Snapshot, c Change) error {
 	if _, err := DecodeChange(AppendChange(nil, c)); errors.Is(err, errTooDeep) {
 		return cql.Invalidf("Types may not be nested more than %d deep", maxTypeDepth)

@@ -9,7 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// trait is a property by which a Snapshot finds tables without looking at the others.
+// trait is a property of a table, such as being a view. A Snapshot indexes its tables by their traits, so that it finds the tables with a
+// trait without a scan of all tables.
 type trait struct {
 	kind           traitKind
 	keyspace, name string

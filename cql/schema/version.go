@@ -7,16 +7,16 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// digest is a hash of the schema on which all nodes must agree, which is every keyspace except the virtual keyspaces and the two local
-// ones. It is the sum of the hashes of the schema's elements. So it depends only on the content, and a change has to hash only the
-// elements that it touches.
+// digest is a hash of the part of the schema on which all nodes must agree. That part is every keyspace except the virtual keyspaces and
+// the two node-local system keyspaces. The digest is the sum of the hashes of the schema's elements. So it depends only on the content,
+// and a change has to hash only the elements that it touches.
 type digest struct {
 	sum [2]uint64
 	// bytes is the length of the elements' encodings.
 	bytes int
 }
 
-// add adds an encoded element with sign 1, and removes it with -1.
+// add adds the hash of an encoded schema element to the digest if sign is 1, and subtracts it if sign is -1.
 func (d *digest) add(sign int, encoded []byte) {
 	h := md5.Sum(encoded)
 	d.sum[0] += uint64(sign) * binary.BigEndian.Uint64(h[:])

@@ -18,9 +18,9 @@ type View struct {
 	BaseName string
 	// All says that the view has all columns of its base table, including those added later.
 	All bool
-	// Strict says that the view's primary key has a column that is not in the base table's primary key. A row of the view then exists only
-	// while that column has the row's value in the base table. The row marker records this, so a row without a live marker is dead even if
-	// it has live cells. Source: TableMetadata.enforceStrictLiveness.
+	// Strict is true if the view's primary key has a column that is not in the base table's primary key. A view row then exists only as
+	// long as the base row has the matching value in that column. The view row's marker records whether it does, so a view row without a
+	// live marker is dead even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
 	Strict bool
 	Where  []ViewTerm
 }
@@ -35,8 +35,8 @@ type ViewTerm struct {
 	Tuple   bool
 	// Text is the CQL text after the columns.
 	Text string
-	// Filters are the conditions of the term on base rows. It is empty for IS NOT NULL, which the view's primary key
-	// implies.
+	// Filters holds the conditions that the term puts on the rows of the base table. It is empty for IS NOT NULL, because the view's
+	// primary key already excludes nulls.
 	Filters []ViewFilter
 }
 
@@ -52,7 +52,8 @@ type ViewFilter struct {
 // IsStrict reports whether rows of t exist only as long as their row markers are live.
 func (t *Table) IsStrict() bool { return t.View != nil && t.View.Strict }
 
-// ViewDef is CREATE MATERIALIZED VIEW. Columns is empty for *. Terms prepares the WHERE clause for the base table.
+// ViewDef is a CREATE MATERIALIZED VIEW statement. Columns is empty for SELECT *. The callback Terms resolves the WHERE clause against the
+// base table.
 type ViewDef struct {
 	Keyspace, Name string
 	IfNotExists    bool
