@@ -10,16 +10,18 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// Short requests run on their connection's goroutine, so during a burst they wait in the sockets, where no limit sees them. If a client
-// has set THROW_ON_OVERLOAD, its connection therefore reads everything that has arrived. These requests are called a backlog. The
-// connection serves the backlog for a limited time, and refuses the requests that are left.
+// These constants control how a connection refuses requests during a burst. Short requests run one after another on their connection's
+// goroutine, so a burst of them waits in the socket's buffer, where the server's limits cannot count them. If the client has set
+// THROW_ON_OVERLOAD, the connection therefore reads all requests that have arrived. These requests are called a backlog. The connection
+// serves the backlog for a limited time, and refuses the requests that are left.
 const (
-	// backlogBytes is the size from which a read starts a backlog. So a client with few requests in flight is never refused.
+	// backlogBytes is the number of bytes that one read must return to start a backlog. A client with few requests in flight stays below
+	// it, and so is never refused.
 	backlogBytes = 4 << 10
 	maxBacklog   = 8 << 20
 	readingTime  = 5 * time.Millisecond
-	// patience is how long the requests of a backlog are served before the rest is refused. For pressedTime after any connection has
-	// refused requests, new backlogs get only pressedPatience.
+	// patience is how long the requests of a backlog are served before the rest are refused. If any connection has refused requests within
+	// the last pressedTime, a new backlog is served only for pressedPatience.
 	patience        = 30 * time.Millisecond
 	pressedPatience = 10 * time.Millisecond
 	pressedTime     = 100 * time.Millisecond

@@ -43,8 +43,8 @@ func (d draft) give() { d <- struct{}{} }
 // take counts n bytes, even beyond the limit.
 func (b *budget) take(n int64) { b.used.Add(n) }
 
-// tryTake counts n bytes unless that would exceed the limit. A refusal wakes no waiter, because a waiter that calls tryTake would
-// otherwise wake itself.
+// tryTake counts n bytes unless that would exceed the limit, and reports whether it did. A failed call does not wake the goroutines that
+// wait for the budget. They call tryTake themselves, and so would wake each other forever.
 func (b *budget) tryTake(n int64) bool {
 	for used := b.used.Load(); used+n <= b.limit; used = b.used.Load() {
 		if b.used.CompareAndSwap(used, used+n) {

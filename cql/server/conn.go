@@ -39,7 +39,7 @@ type Conn struct {
 	remote netip.AddrPort
 	ctx    context.Context
 	cancel context.CancelFunc
-	// born is when the connection was accepted, in the server's coarse time.
+	// born is when the connection was accepted, according to the coarse clock Server.now.
 	born  int64
 	group *address
 
@@ -61,13 +61,14 @@ type Conn struct {
 	active       int64
 	activeServed uint64
 
-	// flying is the number of requests that other goroutines are handling, and flyingBytes is their total size. When the connection ends,
-	// it waits for these requests with async.
+	// flying is the number of this connection's requests that other goroutines are handling, and flyingBytes is their total size. When the
+	// connection ends, it waits for these requests on the WaitGroup async.
 	flying, flyingBytes atomic.Int64
 	queued              atomic.Int64 // bytes in queue or being written from it
 	waiting             atomic.Bool
 	gated               atomic.Bool // requests are waiting at gate
-	// room receives a value when flying, flyingBytes or queued decreases while waiting is true.
+	// room wakes the connection's goroutine while that goroutine waits because of a limit (the field waiting is then true). It receives a
+	// value when the running requests or the queued answers have become fewer.
 	room    chan struct{}
 	async   sync.WaitGroup
 	watches watches

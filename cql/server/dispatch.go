@@ -120,15 +120,15 @@ func (c *Conn) admit(r *Request) bool {
 	return ok
 }
 
-// HasRoom reports whether the running requests and unread answers of all connections leave memory for a large answer to
-// the detached request r. The requests that wait in AwaitRoom do not count, or they would wait for each other.
+// HasRoom reports whether the server has memory for a large answer to the detached request r. It counts the running requests and unread
+// answers of all connections. It leaves out the requests that are waiting in AwaitRoom, because they would otherwise wait for each other.
 func (r *Request) HasRoom() bool {
 	b := &r.conn.srv.budget
 	return b.used.Load()-b.parked.Load()-r.cost() < b.limit
 }
 
-// AwaitRoom waits until HasRoom is true, and returns an error for the client at the deadline. It does not wait for a
-// client that prefers a refusal.
+// AwaitRoom waits until HasRoom is true, and returns an Overloaded error at the deadline. If the client has set THROW_ON_OVERLOAD, it
+// returns that error at once instead of waiting.
 func (r *Request) AwaitRoom(deadline time.Time) error {
 	c, b := r.conn, &r.conn.srv.budget
 	switch {

@@ -1,8 +1,8 @@
 package server
 
-// Memory for a message that is being received counts against a common budget if it has at least largeMemory bytes.
-// Smaller amounts are limited by the number of connections. This budget is separate, so that connections with
-// incomplete large messages cannot block those with small ones.
+// largeMemory is the size, in bytes, from which the buffer for an incoming message counts against the server's budget for large messages.
+// Smaller buffers need no budget, because the number of connections limits their total. Large messages have their own budget so that
+// connections with incomplete large messages cannot block the connections with small ones.
 const largeMemory = frameStep
 
 // holding is the memory for large messages that a connection holds. It belongs to the connection's goroutine.
@@ -12,8 +12,8 @@ type holding struct {
 	draft          bool  // has exceeded the budget
 }
 
-// holdChunk counts n bytes for the chunk and waits until they are available. It returns false if the connection has
-// ended.
+// holdChunk counts a read buffer of n bytes against the budget for large messages, and waits until the budget allows that. A small buffer
+// counts as 0. It returns false if the connection has ended.
 func (c *Conn) holdChunk(n int) bool {
 	if n <= largeMemory {
 		n = 0
@@ -61,9 +61,11 @@ func (c *Conn) hold(chunk, decoder int64) bool {
 	return true
 }
 
-// awaitMemory takes n bytes from the budget for large messages. It waits until they are free, or until this connection may be the single
-// one that exceeds the budget. The wait is not the client's fault, so the timeout of its message restarts whenever another large message
-// is complete. A waiting connection is therefore closed only if all connections that hold memory stall for FrameTimeout.
+// awaitMemory takes n bytes from the budget for large messages. It waits until the bytes are free, or until this connection gets the
+// permission to exceed the budget, which one connection at a time can have.
+//
+// The wait is not the client's fault, so the timeout for receiving its message restarts whenever any other large message is complete. A
+// waiting connection is therefore closed only if all connections that hold memory stall for FrameTimeout.
 func (c *Conn) awaitMemory(n int64) bool {
 	if !c.flush() {
 		return false

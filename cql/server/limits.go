@@ -31,8 +31,9 @@ type Limits struct {
 	// MaxConnections.
 	MaxConnections           int
 	MaxConnectionsPerAddress int
-	// MaxHandshakes limits the connections that are not READY; one more closes the oldest. MaxHandshakesPerAddress
-	// limits the concurrent handshakes of one address; further ones wait. Defaults 1024 and 64.
+	// MaxHandshakes limits the connections that have not completed their handshake. If one more arrives, the oldest of them is closed.
+	// MaxHandshakesPerAddress limits the concurrent handshakes from one client address, and further connections from that address wait.
+	// The defaults are 1024 and 64.
 	MaxHandshakes           int
 	MaxHandshakesPerAddress int
 	// MaxEventBytes limits the unread events of one client; beyond it the client is disconnected. Default 1 MiB.

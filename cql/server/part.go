@@ -15,11 +15,13 @@ import (
 const (
 	// restTime is how long a connection must have been silent, without unanswered requests.
 	restTime = 2 * time.Millisecond
-	// silenceTime is how long all connections from the client's address must have been silent before one is closed. A client that gets an
-	// answer on one connection may send its next request on another. After othersTime, the other connections no longer need to be silent.
+	// silenceTime is how long all connections from the client's address must have been silent before one of them is closed. The other
+	// connections matter because a client that gets an answer on one connection may send its next request on another. Once a connection
+	// has waited for othersTime, only its own silence counts.
 	silenceTime = 10 * time.Millisecond
 	othersTime  = 100 * time.Millisecond
-	// partTime is how long a connection that is never silent is still served.
+	// partTime is the longest time that a connection is still served during a shutdown. A connection that never falls silent is closed
+	// after this time.
 	partTime = 500 * time.Millisecond
 )
 

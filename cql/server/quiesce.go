@@ -1,11 +1,11 @@
 package server
 
-// quiesceBytes is the amount of queued answers from which a connection's answers are no longer held back by Quiesce. A client that reads
-// that much rarely sends requests.
+// quiesceBytes limits how much Server.Quiesce holds back. Once a connection has this many bytes of queued answers, they are sent anyway. A
+// client that reads such large answers rarely sends requests, so it does not need to be paused.
 const quiesceBytes = 64 << 10
 
-// Quiesce with true holds back all answers, until it is called with false. Clients that wait for an answer send nothing, so another node can
-// use this pause to close its own client connections without losing requests.
+// Quiesce(true) holds back all answers until Quiesce(false) is called. Clients that wait for an answer send no new requests, so another
+// node can use this pause to close its own client connections without losing requests.
 func (s *Server) Quiesce(on bool) {
 	if s.quiesced.Swap(on); on {
 		return

@@ -41,8 +41,8 @@ func (c *Conn) fill() error {
 		if !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
-		// The janitor or drain has interrupted the read by setting a deadline. The interruption may also have been meant for the previous
-		// read, which had just ended.
+		// The read was interrupted on purpose: the goroutine that checks timeouts, or Conn.drain, has set a deadline. The deadline may
+		// also have been meant for the previous read. In either case, remove the deadline and go on.
 		if err := c.net.SetReadDeadline(noDeadline); err != nil {
 			return err
 		}
@@ -98,8 +98,8 @@ func (c *Conn) read() (int, error) {
 	return n, err
 }
 
-// makeRoom makes free space in the input buffer after c.w. If the next message does not fit, the buffer grows to at most twice the size of
-// the data received so far, or of the previous message.
+// makeRoom makes free space in the input buffer after the offset c.w. If the next message does not fit, the buffer grows. It grows to at
+// most twice the data received so far or twice the previous message, whichever is larger.
 func (c *Conn) makeRoom() error {
 	need := c.dec.Need()
 	if c.in == nil {

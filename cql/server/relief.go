@@ -10,8 +10,9 @@ type shift struct {
 	// hand the connection to a new goroutine.
 	mu       sync.Mutex
 	relieved bool // guarded by mu
-	// open says that the shift's goroutine does not hold mu. passedOn says that the handler has detached the request after the connection
-	// was handed to a new goroutine, so another goroutine will end the request. Only the shift's goroutine uses these fields.
+	// open is true while the goroutine of this shift has unlocked mu because its request may stall. passedOn is true if the handler has
+	// detached the request after a new goroutine took over the connection; the request is then ended by whichever goroutine answers it.
+	// Only the goroutine of this shift uses these fields.
 	open, passedOn bool
 }
 
@@ -21,8 +22,8 @@ func newShift() *shift {
 	return s
 }
 
-// MayStall says that r, which is expected to be quick, might have to wait for a disk. Until r is answered or detached,
-// Server.Relieve can then let the connection go on with its next requests. For the handler nothing else changes.
+// MayStall declares that r, which is expected to be quick, might have to wait for a disk. From then until r is answered or detached,
+// Server.Relieve may start a new goroutine that serves the connection's next requests. The handler goes on with r as usual.
 func (r *Request) MayStall() {
 	if !r.detached && !r.done && r.stalling == nil {
 		s := r.conn.shift.Load()

@@ -23,8 +23,8 @@ type Request struct {
 	Flags   wire.Flags
 	Stream  int16
 	Body    []byte
-	// Arrived is the time of the read that completed the request. Requests from the same read have the same time. If the client had
-	// already received some answer when it sent the request, Arrived is not earlier than that answer.
+	// Arrived is the time of the socket read that completed the request. Requests from the same read have the same time. If the client
+	// sent this request after it had received an answer, Arrived is not earlier than the time at which that answer was sent.
 	Arrived time.Time
 	// Scratch is for the handler. It keeps its value when the Request is reused for another message, on any connection.
 	Scratch any
@@ -34,7 +34,8 @@ type Request struct {
 	prefix wire.Prefix
 	chunk  *chunk // held while detached; nil if the body is elsewhere
 	copied bool   // the body is in the decoder's memory
-	// ledger is kept when the Request is reused, because work may outlive its request.
+	// ledger holds the state of the request's memory account. It is kept when the Request is reused, because background work may still
+	// refer to the account of an earlier request.
 	ledger   *ram.Ledger
 	account  ram.Account
 	detached bool
@@ -42,11 +43,13 @@ type Request struct {
 	moved   bool
 	watched *watched
 	done    bool
-	// stalling is the connection's current shift from MayStall until resume, while a new goroutine may take over the connection. relieved
-	// is set to that shift once the request knows that this has happened. The request is then detached, and stays on its goroutine.
+	// stalling and relieved track a handover of the connection to a new goroutine. A shift is the period in which one goroutine serves the
+	// connection. stalling is the current shift while a handover is allowed, from MayStall until resume. If resume finds that a handover
+	// has happened, it sets relieved to that shift. The request then counts as detached, but keeps running on the old goroutine.
 	stalling, relieved *shift
-	// mixed says that out is the buffer that the connection used before a new goroutine took it over. The buffer begins with earlier
-	// answers, which the connection now sends from a copy. The request's own body begins at bodyStart.
+	// mixed is true if the buffer out was the connection's own buffer before a new goroutine took over the connection. The buffer then
+	// begins with the answers to earlier requests, which the new goroutine sends from a copy. This request's answer begins at the offset
+	// bodyStart.
 	mixed     bool
 	bodyStart int
 }
@@ -177,8 +180,8 @@ func (r *Request) DropAnswer() {
 	r.prefix.Warnings = r.prefix.Warnings[:0]
 }
 
-// Flush sends the connection's earlier answers, before a request waits on the connection's goroutine. It invalidates
-// Begin's buffer.
+// Flush sends the answers to the connection's earlier requests. Call it before r waits for something on the connection's goroutine, so
+// that those answers are not delayed. It invalidates the buffer that Begin has returned.
 func (r *Request) Flush() {
 	if r.resume(); !r.detached {
 		r.out = nil
@@ -230,7 +233,7 @@ func (c *Conn) letGo(r *Request) {
 func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
 // Go detaches r and runs f in another goroutine, once the client has read enough of its pending answers. f must answer r. If f panics, the
-// client gets a server error. If f shows no progress for w.Limit, the client gets the error of w.Late.
+// client gets a server error. If f makes no progress for the duration w.Limit, the client gets the error that w.Late returns.
 func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true

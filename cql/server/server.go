@@ -38,8 +38,8 @@ type Options struct {
 	MirrorPayloads bool
 	// History records connections and logins. It may be nil.
 	History *History
-	// FlushLog, unless nil, is called before anything is sent. It must make sure that a kill of the process does not lose
-	// data that clients are told about. If it returns an error, the connection is closed instead.
+	// FlushLog, unless nil, is called before any answer is sent. It must make sure that the writes which the answers acknowledge would
+	// survive a kill of the process. If it returns an error, the connection is closed and the answers are not sent.
 	FlushLog func() error
 	// Logger receives messages about connections; nil discards them.
 	Logger *slog.Logger

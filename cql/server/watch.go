@@ -38,7 +38,8 @@ type watched struct {
 	next, prev *watched
 }
 
-// The states of a watched request. Whoever changes it from unanswered sends the answer.
+// These are the states of a request that has a timeout. The goroutine that changes the state from unanswered to another value is the one
+// that sends the answer.
 const (
 	unanswered = iota
 	answered
@@ -50,7 +51,8 @@ func (w *watched) Err() error {
 	if w.end.Load() == late {
 		return errLate
 	}
-	// Store only a changed time, because several cores may call Err for every partition that they read.
+	// Record the progress, but write only if the coarse time has advanced. Several cores may call Err for every partition that they read,
+	// and writing each time would make them contend for this field.
 	if now := w.srv.now(); w.seen.Load() != now {
 		w.seen.Store(now)
 	}

@@ -114,7 +114,8 @@ func (c *Conn) AwaitReader() {
 		}
 		gate := c.gate
 		c.mu.Unlock()
-		// Check again, because the method written may have looked at c.gated before it was set above.
+		// Check again before waiting. The method written, which wakes this goroutine, may have run before c.gated was set above, and would
+		// then have woken nobody.
 		if !c.Clogged() {
 			return
 		}
@@ -260,7 +261,7 @@ func (c *Conn) writeVector() bool {
 	return err == nil
 }
 
-// writeBytes writes b in steps. The janitor allows WriteTimeout for each.
+// writeBytes writes b in pieces of at most writeStep bytes, so that Limits.WriteTimeout applies to each piece and not to all of b.
 func (c *Conn) writeBytes(b []byte) bool {
 	for len(b) > 0 {
 		n := min(len(b), writeStep)
