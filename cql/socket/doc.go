@@ -1,7 +1,7 @@
-// Package socket reads and writes TCP connections without telling Go's scheduler of each system call.
+// Package socket reads and writes TCP connections with raw system calls, which bypass Go's scheduler.
 //
-// Go's sockets never block, but package net treats each call as if it might. That wakes the runtime's monitor thread,
-// which then polls every 20 µs and hands processors to other threads. On a ring this takes about a tenth of the time.
+// Go's sockets never block, but package net treats each system call as if it might. That wakes the runtime's monitor thread, which then
+// polls every 20 µs and hands processors to other threads. On the nodes of a cluster, this overhead takes about a tenth of the time.
 //
-// A connection that always has data also takes turns with the others.
+// The package also makes a connection that always has data to read yield to the other connections.
 package socket

@@ -13,7 +13,8 @@ import (
 	"unsafe"
 )
 
-// mostBytes bounds a raw call, because the garbage collector has to wait for its end.
+// mostBytes limits the bytes that one raw system call reads or writes, because the garbage collector has to wait until such a call
+// returns.
 const mostBytes = 256 << 10
 
 // Quick returns a connection that behaves like c. If c is not plain TCP, it returns c.

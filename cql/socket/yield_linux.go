@@ -15,7 +15,8 @@ import (
 // its next requests ready, would delay the others: Go polls the other sockets only when a processor is idle, or after 10 ms.
 const turn = 500 * time.Microsecond
 
-// yield lets the goroutines run whose sockets are ready. runtime.Gosched alone does not find them.
+// yield gives other goroutines a chance to run if their sockets have become ready. runtime.Gosched alone is not enough, because it does
+// not poll the sockets.
 func yield() {
 	awaitPoll()
 	runtime.Gosched()
