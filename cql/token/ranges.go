@@ -55,7 +55,8 @@ func (rs Ranges) Without(others Ranges) (out Ranges) {
 // Within returns the part of rs that is in others too.
 func (rs Ranges) Within(others Ranges) Ranges { return rs.Without(rs.Without(others)) }
 
-// MarshalText encodes a token of any partitioner for messages between nodes. Users see Partitioner.Format.
+// MarshalText encodes a token of any partitioner for messages between nodes. Tokens that are shown to users are printed with
+// Partitioner.Format instead.
 func (a Token) MarshalText() ([]byte, error) {
 	return hex.AppendEncode(nil, append(binary.BigEndian.AppendUint64(nil, a.Prefix), a.Rest...)), nil
 }

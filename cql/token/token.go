@@ -63,7 +63,7 @@ type Partitioner interface {
 	Random(r *rand.Rand) Token
 	// Share returns the fraction of the ring that r covers, between 0 and 1.
 	Share(r Range) float64
-	// At returns the token at which the given fraction of r ends, between 0 and 1.
+	// At returns the token that lies the fraction part of the way through r. part is between 0 and 1.
 	At(r Range, part float64) Token
 }
 
