@@ -13,8 +13,8 @@ import (
 //go:embed defaults.txt
 var defaultsText string
 
-// Defaults returns system_views.settings of a node that was given only what is mandatory; a nil value is null. The
-// caller owns the map.
+// Defaults returns the contents of system_views.settings for a node whose configuration has only the mandatory settings. A nil value means
+// null. The caller owns the map.
 func Defaults() map[string]*string { return maps.Clone(defaults()) }
 
 var defaults = sync.OnceValue(func() map[string]*string {
