@@ -48,8 +48,9 @@ func (t *Type) IsCompatibleWith(prev *Type) bool {
 	return t.Equal(prev)
 }
 
-// collectionCompatible compares collection types. Set elements and map keys must be compatible including their order;
-// other elements must satisfy values. Multi-cell collections have stricter rules.
+// collectionCompatible reports whether the collection type t can replace prev. Set elements and map keys must be compatible and also sort
+// in the same order. List elements and map values are checked with the function values if the collection is frozen, and otherwise with
+// IsSerializationCompatibleWith.
 func (t *Type) collectionCompatible(prev *Type, values func(t, prev *Type) bool) bool {
 	if t.Kind != prev.Kind || t.Frozen != prev.Frozen {
 		return false
@@ -93,8 +94,8 @@ func (t *Type) IsSerializationCompatibleWith(prev *Type) bool {
 	return true
 }
 
-// AssignableFrom says how well a term of type from fits a receiver of type t. A frozen term can be assigned to a
-// non-frozen type, but not vice versa. Source: AbstractType.testAssignment.
+// AssignableFrom says how well a value of type from fits a column or parameter of type t. A frozen value can be assigned to a non-frozen
+// type, but not vice versa. Source: AbstractType.testAssignment.
 func (t *Type) AssignableFrom(from *Type) Assignability {
 	if from.Frozen && !t.Frozen {
 		t = t.Freeze()

@@ -28,8 +28,8 @@ var constNames = [...]string{"STRING", "INTEGER", "UUID", "FLOAT", "BOOLEAN", "H
 // String returns Cassandra's name of the kind in error messages.
 func (k ConstKind) String() string { return constNames[k] }
 
-// Assignability says how well a term fits a receiver. It decides between overloaded functions. Source:
-// org.apache.cassandra.cql3.AssignmentTestable.TestResult.
+// Assignability says how well a value fits the type of the column or parameter that it is assigned to. It is used to choose between
+// overloaded functions. Source: org.apache.cassandra.cql3.AssignmentTestable.TestResult.
 type Assignability uint8
 
 // The degrees, worst first.
@@ -39,8 +39,8 @@ const (
 	ExactMatch
 )
 
-// preferredTypes holds the type of each kind of constant if nothing else determines it. Only this type is an exact
-// match. As in Cassandra, it is tinyint for a hex constant, although blob would be right.
+// preferredTypes holds the default type of each kind of constant. A constant is an exact match only for its default type. As in Cassandra,
+// the default type of a hex constant is tinyint, although blob would be right.
 var preferredTypes = [...]Kind{
 	ConstString: Ascii, ConstInteger: Int, ConstUUID: UUID, ConstFloat: Double, ConstBoolean: Boolean, ConstHex: Tinyint,
 	ConstDuration: Duration, ConstNull: Invalid,

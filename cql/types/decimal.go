@@ -163,8 +163,8 @@ func decimalDigits(n uint64) int {
 	return digits
 }
 
-// compareLarge orders the absolute values of two non-zero decimals. If their magnitudes differ, these decide. Otherwise
-// one is converted to the scale of the other, which then cannot make it much longer.
+// compareLarge orders the absolute values of two non-zero decimals. It first compares their orders of magnitude. Only if those are close
+// does it convert one number to the scale of the other, so the conversion never creates a much longer number.
 func compareLarge(a *big.Int, scaleA int64, b *big.Int, scaleB int64) int {
 	const log10Of2, slack = 0.30102999566398120, 1e-3
 	lowA := float64(a.BitLen()-1)*log10Of2 - float64(scaleA)
@@ -176,7 +176,8 @@ func compareLarge(a *big.Int, scaleA int64, b *big.Int, scaleB int64) int {
 		return 1
 	}
 	if diff := scaleB - scaleA; diff > maxNumberDigits || diff < -maxNumberDigits {
-		// The scales are too far apart to convert. Numbers this long and this close have an arbitrary but fixed order.
+		// The scales differ too much to convert one number to the other's scale. This happens only for very long numbers of similar
+		// magnitude, and these get an arbitrary but consistent order.
 		return cmp.Or(cmp.Compare(lowA, lowB), cmp.Compare(scaleA, scaleB))
 	}
 	if scaleA < scaleB {

@@ -52,8 +52,8 @@ func (b *durationBuilder) add(digits string, unit int) error {
 	return addLimited(&b.nanos, n, u.nanos, math.MaxInt64, "nanoseconds")
 }
 
-// addLimited adds n*per to total and returns an error beyond limit. Cassandra's message always names the limit of an
-// int.
+// addLimited adds n*per to *total, or returns an error if the sum would exceed limit. As in Cassandra, the message always gives the
+// maximum of a 32-bit int, whatever the limit is.
 func addLimited(total *int64, n, per, limit int64, name string) error {
 	if n > (limit-*total)/per {
 		return cql.Invalidf("Invalid duration. The total number of %s must be less or equal to 2147483647", name)
@@ -191,7 +191,7 @@ func (d DurationValue) Append(dst []byte) []byte {
 	months, days, nanos := d.Months, d.Days, d.Nanos
 	if d.IsNegative() {
 		dst = append(dst, '-')
-		// The lowest numbers have no positive counterpart, stay negative, and are then left out, as in Java.
+		// Negating the lowest possible integer overflows, so that value stays negative. appendUnit then leaves it out, as Cassandra does.
 		months, days, nanos = max(months, -months), max(days, -days), max(nanos, -nanos)
 	}
 	dst = appendUnit(dst, int64(months/12), "y")

@@ -142,8 +142,8 @@ func (t *Type) appendJSONFields(dst, v []byte) []byte {
 	return append(dst, brackets[1])
 }
 
-// AppendJSONName appends the name of a column or field as a JSON key. If it has capitals, it has CQL quotes within the
-// JSON quotes. JSONName is the inverse.
+// AppendJSONName appends the name of a column or field as a JSON key. A name with capital letters gets an additional pair of CQL quotes
+// inside the JSON string. JSONName is the inverse.
 func AppendJSONName(dst []byte, name string) []byte {
 	if name != strings.ToLower(name) {
 		name = `"` + name + `"`

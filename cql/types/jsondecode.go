@@ -57,9 +57,9 @@ func (e *JSONError) JavaError() string {
 	return "com.fasterxml.jackson." + class + ": " + e.Error()
 }
 
-// DecodeJSON decodes the JSON value at the start of s. It ignores the rest if a blank comes before it. The value is
-// nil, bool, string, int64, *big.Int (beyond 64 bits), float64 (with a point or exponent, infinite if out of range),
-// []any or *JSONObject. The error is a *JSONError.
+// DecodeJSON decodes the JSON value at the start of s, and ignores any text after that value. A number must be separated from such text by
+// white space. The result is nil, bool, string, int64, *big.Int (beyond 64 bits), float64 (with a point or exponent, infinite if out of
+// range), []any or *JSONObject. The error is a *JSONError.
 //
 // Source: JsonUtils.decodeJson, which converts numbers with a point to Java doubles, so decimals lose digits.
 func DecodeJSON(s string) (any, error) {

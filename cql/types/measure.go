@@ -11,7 +11,7 @@ type Measure struct {
 	JSON int
 }
 
-// Measure walks a value without allocating. An invalid one counts as a blob.
+// Measure estimates the memory needed to split or print the value v. It does not allocate. An invalid value is measured like a blob.
 func (t *Type) Measure(v []byte) Measure {
 	switch {
 	case len(t.Elems) > 0 && v != nil:

@@ -6,10 +6,12 @@ import (
 	"slices"
 )
 
-// Normalize validates v like Validate and returns it in stored form: sets and maps are sorted and without duplicates,
-// at every depth where Cassandra does so. Of equal map keys, the first key and the last value remain. If v is already
-// in stored form, it is returned unchanged. Unlike Validate, it accepts null elements in an outermost list, as
-// Cassandra does for frozen lists, and converts its empty elements to null if empty has no meaning for their type.
+// Normalize validates v and returns it in the form in which it is stored. In that form, sets and maps are sorted and have no duplicates,
+// at every depth at which Cassandra sorts them. If a map has several equal keys, the first key and the last value are kept. If v is
+// already in stored form, it is returned unchanged.
+//
+// Unlike Validate, Normalize accepts null elements if v itself is a list, as Cassandra does for frozen lists. It also converts the empty
+// elements of that list to null, if an empty value has no meaning for the element type.
 //
 // Source: Lists, Sets and Maps.Value.fromSerialized.
 func (t *Type) Normalize(v []byte) ([]byte, error) {

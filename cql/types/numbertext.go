@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// appendFloat appends f like Java 17's Float.toString (size 32) or Double.toString (size 64): without an exponent
-// between 0.001 and 10^7, with at least one digit after the point, and with as few digits as identify f. Whole numbers
-// of up to 63 bits have all digits that the mantissa determines.
+// appendFloat appends f like Java 17's Float.toString (if size is 32) or Double.toString (if size is 64). Numbers from 0.001 up to 10^7
+// are printed without an exponent. There is at least one digit after the point, and otherwise there are only as many digits as are needed
+// to identify f. The exception is a whole number below 2^63, which is printed with all digits that its mantissa determines.
 func appendFloat(dst []byte, f float64, size int) []byte {
 	switch {
 	case f != f:
@@ -54,7 +54,7 @@ func floatDigits(f float64, size int) (digits string, exponent int) {
 	}
 	s := strconv.FormatFloat(f, 'e', -1, size)
 	if s[1] != '.' {
-		// Instead of one digit, Java uses the two closest ones: 4.9E-324.
+		// Where one digit would be enough, Java prints the closest number with two digits, such as 4.9E-324 instead of 5E-324.
 		s = strconv.FormatFloat(f, 'e', 1, size)
 	}
 	mantissa, exp, _ := strings.Cut(s, "e")

@@ -18,10 +18,10 @@ var nativeNames = map[string]*Type{
 // Native returns the native type with a lower-case CQL name, including "varchar", or nil.
 func Native(name string) *Type { return nativeNames[name] }
 
-// Parse parses a CQL type as in system_schema.columns.type: "frozen<map<text, int>>", "list<frozen<\"My Type\">>",
-// "vector<float, 3>", "'org.apache.cassandra.db.marshal.CompositeType(...)'". udt returns user types; ks is "" if no
-// keyspace is given, and nil means the InvalidRequest `Unknown type x`. Invalid syntax is a SyntaxException. Parse does
-// not check whether a required frozen<> is missing.
+// Parse parses a CQL type as in system_schema.columns.type: "frozen<map<text, int>>", "list<frozen<\"My Type\">>", "vector<float, 3>",
+// "'org.apache.cassandra.db.marshal.CompositeType(...)'". It calls udt to look up a user type, with ks set to "" if the text gives no
+// keyspace. If udt returns nil, the error is the InvalidRequest `Unknown type x`. Invalid syntax is a SyntaxException. Parse does not
+// check whether a required frozen<> is missing.
 func Parse(s string, udt func(ks, name string) *Type) (*Type, error) {
 	p := &nameParser{s: s}
 	t, err := p.cqlType(udt, 0)

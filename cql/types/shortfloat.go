@@ -2,8 +2,9 @@ package types
 
 import "math"
 
-// parseShortFloat parses a float32 such as -0.0123, with at most 19 significant digits and no exponent, in a third of
-// the time of strconv.ParseFloat: vectors have hundreds. ok is false for other texts, and where it could round wrongly.
+// parseShortFloat parses a float32 such as -0.0123, with at most 19 significant digits and no exponent. It takes a third of the time of
+// strconv.ParseFloat, which matters because a vector has hundreds of floats. ok is false for any other text, and for a number that this
+// function might round wrongly.
 func parseShortFloat(s string) (f float32, ok bool) {
 	negative := s != "" && s[0] == '-'
 	if negative {

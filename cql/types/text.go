@@ -119,8 +119,8 @@ func (t *Type) appendTupleText(dst, v []byte) []byte {
 // tupleEscapes escapes the characters with a special meaning in appendTupleText.
 var tupleEscapes = strings.NewReplacer(":", `\:`, "@", `\@`)
 
-// AppendCQL appends v as a CQL literal for DESCRIBE and traces: strings in quotes, blobs with 0x, null and empty values
-// without meaning as null. Invalid values are appended as blobs. Source:
+// AppendCQL appends v as a CQL literal, for DESCRIBE and traces. Strings get quotes, and blobs get the prefix 0x. An empty value that has
+// no meaning for its type is printed as null, like a null value. Invalid values are appended as blobs. Source:
 // org.apache.cassandra.cql3.CQL3Type.toCQLLiteral.
 func (t *Type) AppendCQL(dst, v []byte) []byte {
 	if v == nil {

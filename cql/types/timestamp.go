@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// zoneRegions maps abbreviations to the region that Java 17 assumes. The region determines the daylight saving time,
-// not the abbreviation. Some are surprising: BST is Bougainville.
+// zoneRegions maps each time zone abbreviation to the region that Java 17 assumes for it. Daylight saving time then follows the rules of
+// the region, whatever the abbreviation says. Some entries are surprising: BST is Bougainville.
 var zoneRegions = map[string]string{
 	"UTC": "UTC", "GMT": "UTC", "UT": "UTC", "PST": "America/Los_Angeles", "PDT": "America/Los_Angeles", "PT": "America/Los_Angeles",
 	"MST": "America/Denver", "MDT": "America/Denver", "CST": "America/Chicago", "CDT": "America/Chicago", "CT": "America/Chicago",
@@ -168,14 +168,14 @@ func (c civil) inZone(zone string) (ms int64, ok bool) {
 	return t.UnixMilli(), true
 }
 
-// inLocation returns the time at which clocks in loc show the same as local does in UTC. If clocks are set back and the
-// time occurs twice, it returns the first. If it is skipped, it moves forward by as much as the clocks do. Source:
-// java.time.ZonedDateTime.ofLocal.
+// inLocation interprets the date and time of day of local, which is given in UTC, as a wall-clock time in loc. If that wall-clock time
+// occurs twice because clocks are set back, it returns the first occurrence. If the time is skipped because clocks are set forward, the
+// result is later by the length of the gap. Source: java.time.ZonedDateTime.ofLocal.
 func inLocation(local time.Time, loc *time.Location) time.Time {
 	if loc == time.UTC {
 		return local
 	}
-	// at converts the local time with the offset that is valid at the time given as its argument.
+	// at converts the wall-clock time with the UTC offset that loc has at the time near.
 	at := func(near time.Time) time.Time {
 		_, offset := near.In(loc).Zone()
 		return local.Add(time.Duration(-offset) * time.Second)

@@ -52,7 +52,7 @@ func NewUUID(random [16]byte) [16]byte {
 	return random
 }
 
-// TimeuuidAt returns the version 1 UUID with these TimeuuidTicks and these last eight bytes.
+// TimeuuidAt returns a version 1 UUID. ticks is its time in units of 100 ns since 1970-01-01, and low holds its last eight bytes.
 func TimeuuidAt(ticks int64, low uint64) (u [16]byte) {
 	t := uint64(ticks) + gregorianOffset
 	binary.BigEndian.PutUint32(u[:], uint32(t))
