@@ -77,7 +77,8 @@ func (b *Batch) readItem(r *Reader, v cql.Version) {
 	b.Items = append(b.Items, it)
 }
 
-// share sets the items' values to parts of the common array, which may have moved while growing.
+// share points each item's Values at its part of b.values, the array that holds the values of all items. It must run after all items are
+// decoded, because that array may be reallocated while it grows.
 func (b *Batch) share() {
 	at := 0
 	for i := range b.Items {

@@ -44,8 +44,8 @@ func ParseCompression(name string, v cql.Version) (Compression, error) {
 // lz4Compressors pools compressors, because their hash tables are too large (136 KiB) for each connection to have one.
 var lz4Compressors = sync.Pool{New: func() any { return new(lz4.Compressor) }}
 
-// lz4Smallest is the minimum size for an LZ4 block with matches. Smaller ones can only have literals, because of the
-// rules for the end of a block.
+// lz4Smallest is the smallest input, in bytes, that LZ4 can compress. LZ4's rules for the end of a block leave no room for a match in a
+// shorter input.
 const lz4Smallest = 13
 
 // appendLZ4Block appends src as an LZ4 block, without a length before it. Incompressible data becomes a single run of
@@ -127,8 +127,9 @@ func dropLarge(b []byte) {
 	}
 }
 
-// lz4Ratio and snappyRatio are the maximum compression ratios: one byte of an LZ4 match stands for at most 255 bytes,
-// and a Snappy copy of 3 bytes for 64. A message that declares a longer length is refused before memory is allocated.
+// lz4Ratio and snappyRatio are the highest compression ratios that these formats can reach. In LZ4, one byte of a match expands to at most
+// 255 bytes. In Snappy, a copy instruction of 3 bytes expands to at most 64 bytes. A message that declares a higher ratio is refused
+// before memory is allocated for it.
 const (
 	lz4Ratio    = 255
 	snappyRatio = 22
@@ -142,8 +143,8 @@ func lz4Size(src []byte, size int) *cql.Error {
 	return nil
 }
 
-// decodeLZ4Block decompresses src into the first size bytes of dst, and fails unless it fills them exactly. It returns
-// the memory to use instead of dst from now on, even if it fails.
+// decodeLZ4Block decompresses src, and fails unless the result has exactly size bytes. It reuses dst if dst is large enough. The caller
+// must use the returned slice instead of dst from now on, even after an error.
 func decodeLZ4Block(dst, src []byte, size int) ([]byte, *cql.Error) {
 	if err := lz4Size(src, size); err != nil {
 		return dst, err

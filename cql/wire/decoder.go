@@ -31,7 +31,8 @@ type Fault struct {
 	Version cql.Version
 	// Legacy is 1 or 2 if the answer needs the 8-byte header of that version (AppendLegacyError), else 0.
 	Legacy cql.Version
-	// Usual says that correct clients cause this error too: drivers that support DSE first try its versions 65 and 66.
+	// Usual is true for an error that correct clients cause too. Drivers that support DataStax Enterprise first try its protocol versions
+	// 65 and 66.
 	Usual bool
 }
 
@@ -77,8 +78,8 @@ type Decoder struct {
 	empties int    // consecutive empty segments
 }
 
-// SetReady switches to the format agreed on in STARTUP: segments from v5 on, and compression. It applies from the first
-// byte after the STARTUP, or READY, that Next returned last.
+// SetReady switches the decoder to the format that STARTUP has negotiated: the compression c and, from v5 on, segments. The new format
+// applies to all bytes after the message that Next returned last, which is the STARTUP or READY.
 func (d *Decoder) SetReady(v cql.Version, c Compression) {
 	d.version, d.compression, d.framed = v, c, v >= cql.V5
 }
@@ -92,7 +93,8 @@ func (d *Decoder) Held() int { return cap(d.large) + cap(d.scratch) }
 // InFrame reports whether an incomplete message was partly consumed from the input.
 func (d *Decoder) InFrame() bool { return len(d.large) > 0 || d.skip > 0 || d.dropped > 0 }
 
-// Abandon passes the memory of an envelope with Copied set to the caller. The decoder does not use it any more.
+// Abandon gives the caller the ownership of the decoder's buffer that holds the body of the last envelope, if that envelope has Copied
+// set. The decoder does not use that buffer any more.
 func (d *Decoder) Abandon() { d.scratch = nil }
 
 // Trim releases memory above keep bytes for other decoders. Call it between messages.
@@ -113,9 +115,9 @@ func (d *Decoder) maxFrame() int {
 	return DefaultMaxFrame
 }
 
-// Next returns the next envelope in in, and the number of bytes consumed. The error is ErrMore or a *Fault. After a
-// Fault without Close, the faulty message has been skipped. The envelope's body, and later results, may be in the
-// consumed bytes, so these must not change until Next returns ErrMore.
+// Next decodes the next envelope from the input in, and also returns the number of bytes consumed. The error is ErrMore or a *Fault. If a
+// Fault does not have Close set, the faulty message has been skipped and decoding can go on. The bodies of this envelope and of later ones
+// may point into the consumed bytes, so the caller must not change those bytes until Next returns ErrMore.
 func (d *Decoder) Next(in []byte) (e Envelope, n int, err error) {
 	if d.skip > 0 {
 		n = min(len(in), d.skip)
@@ -192,7 +194,8 @@ func (d *Decoder) fromStream(in []byte) (e Envelope, n int, err error) {
 	return e, end, d.open(&e)
 }
 
-// skipBody returns f after the body of h was skipped.
+// skipBody discards the body of the faulty message with the header h, and returns the fault f. If the body has not arrived completely, it
+// returns ErrMore, and Next returns f once the rest is skipped.
 func (d *Decoder) skipBody(in []byte, h Header, f *Fault) (Envelope, int, error) {
 	end := HeaderSize + int(h.Length)
 	if len(in) >= end {
@@ -202,8 +205,9 @@ func (d *Decoder) skipBody(in []byte, h Header, f *Fault) (Envelope, int, error)
 	return Envelope{}, len(in), d.more(1)
 }
 
-// checkVersion only needs the first byte, like Cassandra: an old client, or one with another protocol, may never send a
-// complete header. If the stream id is already there, it is used in the answer.
+// checkVersion returns a Fault if the message at the start of in has a protocol version that is not accepted. Like Cassandra, it needs
+// only the first byte, because an old client or a client of another protocol may never send a complete header. If the stream id has
+// already arrived, the answer uses it.
 func (d *Decoder) checkVersion(in []byte) *Fault {
 	v := cql.Version(in[0] & 0x7f)
 	if v.Supported() && v >= d.Oldest {

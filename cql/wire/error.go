@@ -179,7 +179,8 @@ func DecodeError(body []byte, v cql.Version) (e *cql.Error, err error) {
 	return e, nil
 }
 
-// maxFailures limits the number of failed replicas in a v4 body, because there they take no bytes.
+// maxFailures limits the number of failed replicas in a v4 error body. v4 sends only their number, so the size of the body does not limit
+// what the decoder allocates for them.
 const maxFailures = 1 << 16
 
 func readFailures(r *Reader, v cql.Version) []cql.Failure {

@@ -50,8 +50,8 @@ type Event struct {
 	Change string
 	// Address is the node's address and port for clients, in a TopologyChange or StatusChange.
 	Address netip.AddrPort
-	// In a SchemaChange: Target, Keyspace, Name, and ArgTypes with the CQL argument types of a FUNCTION or AGGREGATE.
-	// Name is empty for a KEYSPACE.
+	// Target, Keyspace, Name and ArgTypes are set in a SchemaChange. Name is empty if the target is a KEYSPACE. ArgTypes holds the CQL
+	// argument types of a FUNCTION or AGGREGATE.
 	Target, Keyspace, Name string
 	ArgTypes               []string
 }

@@ -128,8 +128,8 @@ type Envelope struct {
 	Payload string
 }
 
-// versionError returns the answer to an unsupported version, or to one that is below oldest and therefore disabled in
-// the settings. The Java, Python and Node.js drivers look for the first text.
+// versionError returns the error for a protocol version v that is unsupported, or that the settings disable because it is lower than
+// oldest. Do not change the text for an unsupported version, because the Java, Python and Node.js drivers search for it.
 func versionError(v, oldest cql.Version) *cql.Error {
 	if v.Supported() {
 		return cql.Protocolf("Rejecting Protocol Version %s < %s.", v, oldest)

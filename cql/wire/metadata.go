@@ -60,7 +60,7 @@ const (
 
 // RowsOptions holds the metadata of a ROWS result besides the columns.
 type RowsOptions struct {
-	// SkipMetadata omits the columns. NewMetadataID overrides it.
+	// SkipMetadata omits the descriptions of the columns. In v5 it is ignored if NewMetadataID is set.
 	SkipMetadata bool
 	// PagingState is the start of the next page, or nil if there is none.
 	PagingState []byte
@@ -117,9 +117,9 @@ func (md *Metadata) columns(v cql.Version) []byte {
 	return b
 }
 
-// MetadataID returns the id of a result with these columns: the MD5 of, for each column, its name, 00, its Java class,
-// 00, 00. If md is nil, for a statement without rows, it is the MD5 of an empty text. Source:
-// ResultSet.ResultMetadata.computeResultMetadataId.
+// MetadataID returns the id of a result with these columns, which is an MD5 hash. For each column, the hashed data hold the column's name,
+// a zero byte, the Java class of its type, and two zero bytes. If md is nil, as for a statement without rows, the id is the MD5 of an
+// empty text. Source: ResultSet.ResultMetadata.computeResultMetadataId.
 func MetadataID(md *Metadata) [16]byte {
 	if md == nil {
 		return md5.Sum(nil)

@@ -61,7 +61,7 @@ func (o *Output) CopyTo(dst *Output) {
 	dst.b, dst.raw = append(dst.b[:0], o.b...), append(dst.raw[:0], o.raw...)
 }
 
-// Len returns the number of bytes collected, with the open segment uncompressed.
+// Len returns the number of bytes collected. A v5 segment that is still being filled counts with its uncompressed size.
 func (o *Output) Len() int { return len(o.b) + len(o.raw) }
 
 // Cap returns the memory of the buffers in bytes.
@@ -206,8 +206,8 @@ func (o *Output) seal() {
 	o.seg = -1
 }
 
-// split closes the open segment before the envelope at env, which does not fit into it, and puts that envelope into one
-// or more segments of its own.
+// split handles an envelope that does not fit into the v5 segment that is being filled. env is the envelope's offset in the buffer. split
+// closes the segment just before that offset, and puts the envelope into one or more segments of its own.
 func (o *Output) split(env int) {
 	if o.compression == LZ4 {
 		if env > o.seg {
@@ -237,7 +237,8 @@ func (o *Output) split(env int) {
 	if size <= MaxPayload {
 		return
 	}
-	// Move the parts starting with the last, because each moves further than the previous one.
+	// Spread the parts out to make room for the segment headers and checksums between them. Begin with the last part, so that no part
+	// overwrites one that has not been moved yet.
 	parts := (size + MaxPayload - 1) / MaxPayload
 	o.b = slices.Grow(o.b, (parts-1)*gap+trailerSize)
 	o.b = o.b[:len(o.b)+(parts-1)*gap+trailerSize]

@@ -36,8 +36,8 @@ type Prepared struct {
 	ID []byte
 	// ResultMetadataID is sent in v5; see MetadataID.
 	ResultMetadataID [16]byte
-	// Variables are the bind markers. PartitionKey holds the index of the marker for each partition key column. It is
-	// empty if a column has no marker, and before v4.
+	// Variables describes the bind markers. PartitionKey holds the index of the marker for each partition key column. PartitionKey is
+	// empty if a partition key column has no marker, and in protocol versions before v4.
 	Variables    *Metadata
 	PartitionKey []uint16
 	// Result describes the columns of the rows. It is nil if the statement returns none, or if they are only known

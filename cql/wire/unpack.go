@@ -18,13 +18,13 @@ type unpacked struct {
 	b    []byte // has the final length
 	n    int    // bytes written so far
 	last int    // position of the last pause
-	// A match that was not copied yet. A long run consists of many short matches with the same offset, which are copied
-	// as one.
+	// offset and more describe a match that has not been copied yet: it repeats the data from offset bytes back, and is more bytes long.
+	// The copy is delayed because a long run consists of many short matches with the same offset, which can be copied as one.
 	offset, more int
 }
 
-// yield lets others run when it is time. It sleeps instead of calling runtime.Gosched, which does not check the network
-// if nothing else can run, and does not release the processor to other processes.
+// yield lets other goroutines run after every unpackStep bytes. It sleeps instead of calling runtime.Gosched, because Gosched neither
+// polls the network nor releases the processor to other processes when no other goroutine is ready.
 func (u *unpacked) yield() {
 	if u.n-u.last >= unpackStep {
 		u.last = u.n
@@ -32,8 +32,9 @@ func (u *unpacked) yield() {
 	}
 }
 
-// short is a length that most literals and matches of a compressed block do not exceed. If there is enough space, such a piece is copied
-// as exactly this many bytes, in two steps, and the next piece overwrites the excess.
+// short is the length, in bytes, up to which a literal or a match of a compressed block takes a fast path. Most literals and matches are
+// that short. If the buffers have room, the fast path always copies exactly this many bytes. The excess bytes are overwritten by the next
+// literal or match.
 const short = 16
 
 // literal appends the first n bytes of src. ok is false if src is too short or the buffer is full.
