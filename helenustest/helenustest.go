@@ -43,7 +43,7 @@ func Nodes(n int) Option { return func(o *options) { o.nodes = n } }
 // Setting sets a cassandra.yaml setting on all nodes, as in Setting("authenticator", "PasswordAuthenticator").
 func Setting(name, value string) Option { return func(o *options) { o.settings[name] = value } }
 
-// fixed are the settings that Start chooses.
+// fixed lists the settings that Start chooses itself, and that a test therefore cannot set with Setting.
 var fixed = func() map[string]string {
 	m := map[string]string{}
 	for _, name := range []string{
@@ -153,7 +153,8 @@ func (n *Node) Slow(d time.Duration) { n.node.Slow(d) }
 // Heal undoes CutOff and Slow.
 func (n *Node) Heal() { n.node.Heal() }
 
-// output is the log of a test until the test ends, after which nothing may be written there.
+// output writes to a test's log until the test ends. It discards later output, because package testing does not allow logging after the
+// end of a test.
 type output struct {
 	mu sync.Mutex // guards to
 	to io.Writer  // nil at the end
