@@ -68,9 +68,9 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	return p, nil
 }
 
-// JoinBatch builds the plan of a batch from the plan of the same batch without statements, and the plans of the statements. slots becomes
-// BatchPlan.Slots. It returns nil if the batch is invalid, or if it uses bind markers or user functions. It also returns nil if a
-// statement has USING TIMEOUT or involves masks.
+// JoinBatch assembles the plan of a batch from separately made plans. empty is the plan of the same batch without any statements, and
+// statements holds the plan of each statement. slots becomes BatchPlan.Slots. JoinBatch returns nil if the batch is invalid, or if it uses
+// bind markers or user functions. It also returns nil if a statement has USING TIMEOUT or involves masked columns.
 func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	head, ok := empty.Body.(*BatchPlan)
 	if !ok || len(empty.Markers) > 0 {

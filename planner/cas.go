@@ -38,7 +38,8 @@ type Condition struct {
 	Op     request.Op
 	// Type is the type of the compared value.
 	Type *types.Type
-	// Value is the right side. For IN it is the marker in IN ?, or nil if there is a list, which is in Values.
+	// Value is the right side of the condition. For "IN ?" it is the bind marker. For IN with a list, Value is nil and Values holds the
+	// list.
 	Value  Term
 	Values []Term
 }

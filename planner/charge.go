@@ -15,7 +15,7 @@ const (
 	// partBytes is the memory that is charged for each element when a value is split into its elements. It allows for the growth of the
 	// slice that holds them.
 	partBytes = 2 * sliceBytes
-	// Values of up to smallValue bytes are not measured.
+	// smallValue is the size in bytes up to which a value is too small to be worth measuring for the memory account.
 	smallValue = 256
 )
 
@@ -47,8 +47,8 @@ func (env *Env) call(f *function.Function, args [][]byte) ([]byte, error) {
 	return f.Call(env.Functions, args)
 }
 
-// chargeProduct charges the memory for combining each entry of lists with each entry of more. Each combination will be copied once as a
-// key, or twice as the bounds of a slice.
+// chargeProduct charges the memory for the cartesian product of two lists of key values, the parameters lists and more. The charge allows
+// for two copies of each combination, which are needed if it becomes the two bounds of a slice.
 func (env *Env) chargeProduct(lists, more [][][]byte) error {
 	bytes := func(all [][][]byte) (n int) {
 		for _, values := range all {

@@ -92,7 +92,7 @@ func testOf(c *schema.Column, x schema.Check) valueTest {
 			}
 			return nil
 		}
-		// The doubled words are in Cassandra's message too.
+		// "should be should be" is not a typo here: Cassandra's message has the doubled words too.
 		n, should := len(v), "should be should be"
 		if x.Rule == schema.RuleLength {
 			if should = "should be"; c.Type.IsString() {

@@ -45,7 +45,8 @@ func (p *Plan) Guard(g *guardrail.Guard) error {
 	return nil
 }
 
-// GuardAdvice replaces the advice to use ALLOW FILTERING in an error if the client may not follow it.
+// GuardAdvice rewords the error that advises the use of ALLOW FILTERING, if a guardrail forbids ALLOW FILTERING for this client. It
+// returns any other error unchanged.
 func GuardAdvice(g *guardrail.Guard, err error) error {
 	if g == nil || err.Error() != filteringText || !g.Forbids(guardrail.AllowFiltering) {
 		return err

@@ -60,8 +60,9 @@ func withIndexes(t *schema.Table, keep func(*schema.Index) bool) *schema.Table {
 	return &copied
 }
 
-// applyHints makes a checked SELECT use the included indexes. A read uses either storage-attached indexes, any number of
-// them, or a single other index. So the restrictions are planned again without the indexes of the other kinds.
+// applyHints makes a SELECT, which has already been validated, use the indexes that its hints include. One read can use either any number
+// of storage-attached indexes, or a single index of another kind. So applyHints plans the WHERE clause again, with only the indexes that
+// can be combined with the first included one.
 func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o whereOptions) (err error) {
 	if h.included != nil {
 		first := h.included[0]
@@ -79,7 +80,8 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	if p.Nearest == nil || o.table == s.table {
 		return nil
 	}
-	// In a vector search the replicas choose the nearest rows. So they need the vector index, and they must apply every filter themselves.
+	// In a vector search the replicas choose the nearest rows, so the coordinator cannot filter afterwards. The hints must therefore
+	// neither exclude the vector index nor change which index serves a filter.
 	whole := *p.Where
 	whole.Table = s.table
 	for i := range whole.filters {

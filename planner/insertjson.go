@@ -123,9 +123,9 @@ func (j *JSONInsert) Bind(env *Env) (*Env, error) {
 	return &bound, nil
 }
 
-// columnsOfJSON returns the values of an object by column name, and the names in order. Keys that equal the name
-// exactly come first, others override them: in both {"i": 1, "I": 2} and {"I": 2, "i": 1} the value is 2. Source:
-// JsonUtils.handleCaseSensitivity.
+// columnsOfJSON returns the values of a JSON object by column name, and the list of these names. If several keys mean the same column, a
+// key that is spelled differently from the column's name overrides the key with the exact spelling. So the column i gets the value 2 in
+// both {"i": 1, "I": 2} and {"I": 2, "i": 1}. Source: JsonUtils.handleCaseSensitivity.
 func columnsOfJSON(o *types.JSONObject) (given map[string]any, names []string) {
 	given = make(map[string]any, len(o.Keys))
 	for i, key := range o.Keys {

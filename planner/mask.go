@@ -16,9 +16,11 @@ import (
 // Masks says how a SELECT, a conditional write or a transaction treats the masked columns of a table. It is immutable.
 type Masks struct {
 	Table *schema.Table
-	// Tested names the masked columns that the statement compares with something. That needs SELECT_MASKED or UNMASK.
+	// Tested names the masked columns that the statement compares with a value. The client needs the permission SELECT_MASKED or UNMASK
+	// for such a comparison.
 	Tested []string
-	// Copied names the masked columns whose values a transaction writes elsewhere. That needs UNMASK.
+	// Copied names the masked columns whose values a transaction writes elsewhere. The client needs the permission UNMASK for such a
+	// write.
 	Copied []string
 	// OfKey is the mask of a primary key column, or nil if no such column is masked. If it is set, paging states and warnings must not
 	// reveal a row's key.

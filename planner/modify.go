@@ -35,7 +35,7 @@ type ModificationPlan struct {
 	Timestamp, TTL Term
 	// UpdatesRows says that the statement writes rows, not only the static row.
 	UpdatesRows bool
-	// JSON is set for INSERT JSON. Its Bind returns the Env with the values of the terms above.
+	// JSON is set for INSERT JSON. The terms in Key, Row, Static and Regular must then be evaluated in the Env that JSON.Bind returns.
 	JSON *JSONInsert
 	If   Conditions
 	// Masks applies to the values that a conditional statement returns. It may be nil.
@@ -56,7 +56,7 @@ func (m *ModificationPlan) Rows() bool {
 	return m.Verb == Delete && len(m.Static) == 0 && len(m.Regular) == 0
 }
 
-// Serial reports whether the replicas must agree on the statement: it has conditions, or its table is transactional.
+// Serial reports whether the statement needs consensus among the replicas. It does if it has conditions, or if its table is transactional.
 func (m *ModificationPlan) Serial() bool { return m.If.Any() || m.Table.Transactional() }
 
 // NeedsRead reports whether an operation depends on stored data.
@@ -169,8 +169,9 @@ func (s *scope) finish(m *ModificationPlan) error {
 	return nil
 }
 
-// compact completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell. If the statement
-// writes none, compact adds an empty cell for a hidden column, or sets m.Refusal for a declared column.
+// compact completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell in the table's
+// one regular column. If the statement does not write that column and the column is hidden, compact adds an empty cell. If the column is a
+// declared one, compact makes the statement fail at execution.
 func (m *ModificationPlan) compact() {
 	if !m.Table.Compact.IsDense() || m.Verb == Delete || len(m.Regular) > 0 {
 		return

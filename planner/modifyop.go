@@ -217,14 +217,15 @@ func (s *scope) subtraction(a *ast.Assignment, c *schema.Column, conditional boo
 	recv := specOf(c)
 	recv.Type = types.SetOf(c.Type.Elems[0], false)
 	v, err := s.term(a.Value, recv)
-	// A value with a type hint is refused, because Cassandra never finds the hinted type equal to the expected one.
+	// Refuse a value with a type hint, such as (set<int>){1}. Cassandra refuses it too, because its comparison of the hinted type with the
+	// expected type always fails here.
 	if _, hint := a.Value.(*ast.TypeHint); hint || err != nil {
 		err = cql.Invalidf("Value for a map substraction has to be a set, but was: '%s'", termText(a.Value))
 	}
 	return Operation{Kind: OpDiscard, Column: c, Value: v}, err
 }
 
-// prepend prepares c = v + c. The minus in the error message is Cassandra's.
+// prepend prepares c = v + c. As in Cassandra, the error message prints the operation with a minus instead of the plus.
 func (s *scope) prepend(a *ast.Assignment, c *schema.Column) (Operation, error) {
 	text := func() string { return c.Name + " = " + termText(a.Value) + " - " + c.Name }
 	v, err := s.columnTerm(a.Value, c)

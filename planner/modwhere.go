@@ -2,9 +2,9 @@ package planner
 
 import "github.com/helenusdb/helenus/cql"
 
-// CheckBounds returns an error if a bound of the range to delete is null.
+// CheckBounds returns an error if a bound of the clustering range in a DELETE is null. In a SELECT, a null bound simply has no effect.
 //
-// Deviation: in Cassandra the replica fails. In SELECT such a bound has no effect.
+// Deviation: Cassandra does not check this, and the write then fails on the replica.
 func (r *Restrictions) CheckBounds(env *Env) error {
 	for _, x := range r.clustering {
 		if x == nil || x.kind != isSlice {

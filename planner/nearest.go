@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// Nearest is ORDER BY column ANN OF query: it returns the rows with the most similar vectors, closest first. Each replica
-// sends its best rows, and the statement orders them. Source:
-// org.apache.cassandra.index.sai.plan.StorageAttachedIndexSearcher, VectorTopKProcessor.
+// Nearest is the clause "ORDER BY column ANN OF query", which returns the rows with the most similar vectors, closest first. Each replica
+// sends its best rows, and the coordinator sorts them. Source: org.apache.cassandra.index.sai.plan.StorageAttachedIndexSearcher,
+// VectorTopKProcessor.
 type Nearest struct {
 	column     *schema.Column
 	query      Term

@@ -30,7 +30,9 @@ const (
 // *TransactionPlan, *SchemaPlan, *UsePlan, *TruncatePlan, *DescribePlan or *AccessPlan.
 type Body interface{ planBody() }
 
-// Spec describes a bind marker or result column. Source: org.apache.cassandra.cql3.ColumnSpecification.
+// Spec gives the name and type of a result column, a bind marker, or a "receiver". As in Cassandra, a receiver is whatever a value is
+// assigned to, such as a column, a function's parameter or an element of a collection. Source:
+// org.apache.cassandra.cql3.ColumnSpecification.
 type Spec struct {
 	Keyspace, Table, Name string
 	Type                  *types.Type
@@ -57,8 +59,8 @@ type Plan struct {
 	PKIndexes []uint16
 	// Result describes the result columns. It is nil if there are none, or if they are only known after execution.
 	Result []Spec
-	// ShapeSafe says that the plan does not depend on the texts of literals. So it can be used for every statement with
-	// the same shape, with that statement's literals in Env.Literals.
+	// ShapeSafe is true if the plan does not depend on the texts of the statement's literals. The plan can then be reused for every
+	// statement that differs only in its literals. Env.Literals supplies the literals of each execution.
 	ShapeSafe bool
 	// Needs lists the permissions that the statement requires.
 	Needs []auth.Need
@@ -158,8 +160,8 @@ type scope struct {
 	shapeSafe bool
 }
 
-// bind gives marker m the type and the name of its receiver. A named marker keeps its name. Source:
-// org.apache.cassandra.cql3.VariableSpecifications.add.
+// bind gives the bind marker m the type and the name of receiver, the column or parameter that the marker's value is assigned to. A named
+// marker keeps its own name. Source: org.apache.cassandra.cql3.VariableSpecifications.add.
 func (s *scope) bind(m *ast.Marker, receiver Spec) {
 	s.targets[m.Index] = receiver.Name
 	if m.Name != "" {
@@ -227,12 +229,12 @@ func undefinedColumn(name string, t *schema.Table) error {
 	return cql.Invalidf("Undefined column name %s in table %s", types.QuoteIdent(name), types.QuoteIdent(t.Keyspace)+"."+types.QuoteIdent(t.Name))
 }
 
-// specOf returns a column as a receiver.
+// specOf returns the Spec of a value that is assigned to the column c.
 func specOf(c *schema.Column) Spec {
 	return Spec{Keyspace: c.Keyspace, Table: c.Table, Name: c.Name, Type: c.Type, Desc: c.Desc}
 }
 
-// named returns a receiver in the statement's table with a special name, such as "in(c)" or "[limit]".
+// named returns a Spec in the statement's table for a value that is not a column, and so has a special name such as "in(c)" or "[limit]".
 func (s *scope) named(name string, t *types.Type) Spec {
 	return Spec{Keyspace: s.table.Keyspace, Table: s.table.Name, Name: name, Type: t}
 }
@@ -245,7 +247,8 @@ type Value struct {
 
 // Env holds the data of one execution. It is not safe for concurrent use. Plans keep no reference to it.
 type Env struct {
-	// Literals holds the texts of the literals by slot.
+	// Literals holds the texts of the statement's literals, in the order in which the statement has them. ast.Literal.Slot is an index
+	// into it.
 	Literals []string
 	// Values holds the bound values by marker index. The caller must check their number.
 	Values []Value

@@ -150,8 +150,8 @@ func ElementAt(t *types.Type, v, key []byte) ([]byte, error) {
 type copiedTerm struct {
 	of  *Reference
 	typ *types.Type
-	// converts is true if the value that was read has another type than its receiver. The elements of a collection may then have to be
-	// sorted again.
+	// converts is true if the value that was read has a different type from the column or parameter that it is assigned to. The elements
+	// of a collection may then have to be sorted again.
 	converts bool
 }
 

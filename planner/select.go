@@ -34,7 +34,7 @@ type SelectPlan struct {
 	Nearest *Nearest
 	// Sort orders rows from several partitions. It is nil if they are already read in the requested order.
 	Sort []SortKey
-	// JSON returns each row as one text with the columns described in Named.
+	// JSON is true for SELECT JSON, which returns each row as one text. Named then describes the columns within that text.
 	JSON  bool
 	Named []Spec
 
@@ -42,7 +42,8 @@ type SelectPlan struct {
 	// StaticRow says that a partition without rows returns one row with its static columns.
 	StaticRow   bool
 	BypassCache bool
-	// Explained is the plan of the statement behind EXPLAIN, or nil. Analyze says that it is run.
+	// Explained is set for EXPLAIN, and is the plan of the explained statement. Analyze is true for EXPLAIN ANALYZE, which really runs
+	// that statement.
 	Explained *Plan
 	Analyze   bool
 

@@ -16,7 +16,7 @@ import (
 type selectable interface {
 	// exactType returns the type if it does not depend on the context, else nil.
 	exactType() *types.Type
-	// assignable says how well the item fits a receiver.
+	// assignable says how well the item's value fits recv, the parameter or element that the value is assigned to.
 	assignable(recv Spec) (types.Assignability, error)
 	// build creates the selector. expected is the type required by the context, or nil.
 	build(b *selectionBuilder, expected *types.Type) (Selector, error)
@@ -42,8 +42,8 @@ type selected struct {
 	alias string
 }
 
-// selectables holds the items of a selection and resolves the names of each on first use. Cassandra checks them before
-// the WHERE clause only as far as necessary, and the order of errors depends on that.
+// selectables holds the items of a SELECT clause, and resolves the names in each item only when the item is first used. The delay
+// reproduces the order of Cassandra's errors: before it checks the WHERE clause, Cassandra resolves only as many items as it needs.
 type selectables struct {
 	s     *scope
 	items []ast.SelectItem // empty for *
@@ -296,7 +296,7 @@ func columnsOf(f func(*schema.Column), lists ...[]selectable) {
 	}
 }
 
-// typeMatch says how well a type fits a receiver. t is nil if the type is not known exactly. Source:
+// typeMatch says how well a value of type t fits the expected type in recv. t is nil if the value's type is not known exactly. Source:
 // Selectable.testAssignment.
 func typeMatch(t *types.Type, recv Spec) (types.Assignability, error) {
 	if t == nil {

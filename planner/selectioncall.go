@@ -18,8 +18,8 @@ type callSelectable struct {
 	s    *scope
 	fn   *function.Function
 	args []selectable
-	// op is the operator, also if its function was called by name; 0 for other functions. A unary minus has one
-	// argument.
+	// op is the operator that the call stands for, even if the statement calls the operator's function by name, as in _add(a, b). It is 0
+	// for other functions. A minus with one argument is a negation.
 	op byte
 	// star says that the call is count(*).
 	star bool
@@ -138,8 +138,8 @@ func listsBecomeVectors(args []selectable, list []function.Arg, elem *types.Type
 	}
 }
 
-// functionArg describes x as an argument, for choosing between overloaded functions. refused receives the first error
-// of x.
+// functionArg describes x as an argument, for choosing between overloaded functions. If testing x against a parameter's type causes an
+// error, the first such error is stored in *refused.
 func (s *scope) functionArg(x selectable, refused *error) function.Arg {
 	list, isList := x.(*listSelectable)
 	items := 0
@@ -158,7 +158,7 @@ func (s *scope) functionArg(x selectable, refused *error) function.Arg {
 	}
 }
 
-// compatibleType returns the type of x if there is no receiver, or nil. Source:
+// compatibleType returns the type that x has when its context expects no particular type, or nil if that is unknown. Source:
 // AssignmentTestable.getCompatibleTypeIfKnown.
 func compatibleType(x selectable) *types.Type {
 	switch x := x.(type) {
@@ -262,8 +262,8 @@ func (x *castSelectable) assignable(recv Spec) (types.Assignability, error) {
 }
 
 func (x *castSelectable) name() string {
-	// Cassandra omits a cast to the same type from the name. For Cassandra, a descending column has a different (reversed) type, so its
-	// cast is kept.
+	// As in Cassandra, a cast to the value's own type does not appear in the name of the result column. A descending clustering column is
+	// an exception, because Cassandra gives it a reversed type, which differs from the cast's type.
 	c, isColumn := x.of.(*columnSelectable)
 	if t := x.of.exactType(); t != nil && t.Equal(x.typ) && (!isColumn || !c.column.Desc) {
 		return x.of.name()

@@ -20,7 +20,8 @@ func firstType(list []selectable) *types.Type {
 	return nil
 }
 
-// buildAll builds all items. The expected types are used in turn.
+// buildAll builds a selector for each item of list. It cycles through the expected types, so that two types can alternate for the keys and
+// values of a map.
 func buildAll(b *selectionBuilder, list []selectable, expected ...*types.Type) ([]Selector, error) {
 	out := make([]Selector, len(list))
 	for i, x := range list {
@@ -163,9 +164,9 @@ func (x *mapSelectable) assignable(recv Spec) (types.Assignability, error) {
 	return types.NotAssignable, err
 }
 
-// columns calls f with the columns that the literal reads, and also with a made-up regular column. This imitates Cassandra, where a
-// selection of static columns may restrict clustering columns if it contains a map or user type literal. Source:
-// Selectable.WithMapOrUdt.selectColumns.
+// columns calls f with the columns that the literal reads, and also with a made-up regular column. The made-up column imitates Cassandra:
+// a SELECT of only static columns must not restrict clustering columns, but Cassandra allows that if the selection contains a map or user
+// type literal. Source: Selectable.WithMapOrUdt.selectColumns.
 func (x *mapSelectable) columns(f func(*schema.Column)) {
 	f(&schema.Column{Kind: schema.Regular})
 	columnsOf(f, x.keys, x.values)
@@ -269,7 +270,7 @@ func (x *tupleSelectable) build(b *selectionBuilder, expected *types.Type) (Sele
 	return &tupleSelector{t, items}, err
 }
 
-// allMatch returns the weakest match of several items with one receiver.
+// allMatch says how well all items of list fit the expected type in recv. The result is the weakest match of any item.
 func allMatch(list []selectable, recv Spec) (types.Assignability, error) {
 	return weakestMatch(list, recv, selectable.assignable)
 }

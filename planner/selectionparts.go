@@ -15,7 +15,7 @@ type fieldSelectable struct {
 	field string
 }
 
-// inner returns the value that has the field. If it is in parentheses, it is not a tuple.
+// inner returns the value whose field is selected. It removes parentheses around that value, because in (x).f they do not make a tuple.
 func (x *fieldSelectable) inner() selectable {
 	if t, ok := x.of.(*tupleSelectable); ok && len(t.items) == 1 {
 		return t.items[0]
@@ -68,8 +68,9 @@ type elementSelectable struct {
 	key ast.Expr
 }
 
-// exactType for a list is the type of its cells' names, as in Cassandra. build rejects lists, but before that this type
-// is used to choose a function. Source: ElementsSelector.valueType.
+// exactType returns the type of the selected element. For a list it returns timeuuid, the type of the list's cell paths, as Cassandra
+// does. The method build rejects lists, but the choice of an overloaded function happens earlier and uses this type. Source:
+// ElementsSelector.valueType.
 func (x *elementSelectable) exactType() *types.Type {
 	t := x.of.exactType()
 	switch {
@@ -106,7 +107,7 @@ func (x *elementSelectable) term(t *types.Type) (Term, error) {
 	return x.s.term(x.key, keyReceiver(x.s, x.of.name(), t))
 }
 
-// keyReceiver returns the receiver for a key or element of a collection.
+// keyReceiver returns the Spec that the key in m[key], or the element in s[element], must fit for a collection of type t.
 func keyReceiver(s *scope, name string, t *types.Type) Spec {
 	if t.Kind == types.Map {
 		return keyOf(s.named(name, t))
@@ -265,7 +266,7 @@ func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 		return nil, err
 	}
 	read := &columnSelector{b.read(f), x.exactType()}
-	// The writetime or TTL of an element would reveal which elements of the masked column exist.
+	// Hide the writetime or TTL of a part of a masked column from clients without UNMASK, because it would reveal which elements exist.
 	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) {
 		return unmaskedOnly{read}, nil
 	}

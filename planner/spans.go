@@ -47,9 +47,9 @@ func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
 	return dst
 }
 
-// fixedPath returns the value of t as the bound of a span, if t is a constant or a bind marker. Otherwise it returns nil, which leaves the
-// span open. It does not evaluate a function, which might return another value when the row is selected. It also returns nil on an error,
-// which the selector reports later.
+// fixedPath returns the value of t for use as a bound of the range of cells to read, if t is a constant or a bind marker. Otherwise it
+// returns nil, which leaves that side of the range open. It does not evaluate a function call, because the function might return another
+// value later, when the selector runs. It also returns nil on an error, which the selector reports later.
 func fixedPath(t Term, env *Env) []byte {
 	switch t.(type) {
 	case *literalTerm, *markerTerm:

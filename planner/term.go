@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// term prepares e as a value for recv: it checks the type, sets the type and name of bind markers, and resolves calls.
-// Errors have Cassandra's text. Source: org.apache.cassandra.cql3.Term.Raw.prepare.
+// term prepares the expression e as a value for recv, the column or parameter that the value is assigned to. It checks the type, sets the
+// type and name of bind markers, and resolves function calls. Errors have Cassandra's text. Source:
+// org.apache.cassandra.cql3.Term.Raw.prepare.
 func (s *scope) term(e ast.Expr, recv Spec) (Term, error) {
 	switch e := e.(type) {
 	case *ast.Literal:

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// assignable says how well e fits recv, without preparing it. It only returns errors that Cassandra also reports at
-// this point: an unknown type in a hint, or a list for a receiver that is neither a list nor a vector.
+// assignable says how well the expression e fits the expected type in recv, without preparing e. It returns only the two errors that
+// Cassandra also reports at this point: an unknown type in a type hint, and a list literal where neither a list nor a vector is expected.
 // Source: org.apache.cassandra.cql3.Term.Raw.testAssignment.
 func (s *scope) assignable(e ast.Expr, recv Spec) (types.Assignability, error) {
 	switch e := e.(type) {
@@ -65,7 +65,8 @@ func (s *scope) assignable(e ast.Expr, recv Spec) (types.Assignability, error) {
 	return types.NotAssignable, nil
 }
 
-// weakUnless converts an error to "not assignable": a literal that fails its own checks does not fit.
+// weakUnless converts the result of checking a literal to an Assignability. The literal is weakly assignable if err is nil, and otherwise
+// not assignable.
 func weakUnless(err error) (types.Assignability, error) {
 	if err != nil {
 		return types.NotAssignable, nil
@@ -73,7 +74,8 @@ func weakUnless(err error) (types.Assignability, error) {
 	return types.WeaklyAssignable, nil
 }
 
-// weakestMatch returns the weakest match of items with one receiver. Without items it is a weak match.
+// weakestMatch says how well all items fit the expected type in recv. The result is the weakest match of any item, or a weak match if
+// there are no items.
 func weakestMatch[T any](items []T, recv Spec, match func(T, Spec) (types.Assignability, error)) (types.Assignability, error) {
 	if len(items) == 0 {
 		return types.WeaklyAssignable, nil
@@ -93,7 +95,7 @@ func unexpectedReceiver(t *types.Type) error {
 	return cql.Invalidf("Unexpected receiver type '%s'; only list and vector are expected", t)
 }
 
-// hintMatch says how well a value of type t fits the receiver. Source: TypeCast.testAssignment.
+// hintMatch says how well a value with the type hint t fits the expected type recv. Source: TypeCast.testAssignment.
 func hintMatch(t, recv *types.Type) types.Assignability {
 	switch {
 	case recv.Equal(t):
@@ -109,7 +111,7 @@ func literalMatch(e *ast.Literal, t *types.Type) types.Assignability {
 	switch {
 	case !literalFits(e, t):
 		return types.NotAssignable
-	// A float is never an exact match, because no constant has the type float by itself.
+	// The type float is never an exact match, because no constant has float as its default type.
 	case e.Kind != ast.NullLiteral && t.Kind != types.Float && t.Kind == preferredType(e).Kind:
 		return types.ExactMatch
 	}

@@ -80,21 +80,23 @@ func (c *called) fullName() string {
 	return c.ks + "." + c.name
 }
 
-// resolution is the function chosen for a call and a receiver.
+// resolution is the cached result of choosing the function for a call: the function, or an error.
 type resolution struct {
 	f   *function.Function
 	err error
 }
 
-// resolutionKey identifies a call and the type of its receiver, which may be nil.
+// resolutionKey identifies a call and the type that its context expects for the result. That type may be nil.
 type resolutionKey struct {
 	e    ast.Expr
 	recv *types.Type
 }
 
-// resolve returns the function for a call whose receiver has type recv, or nil if unknown. It returns nil without an
-// error if no function has the name. Results are cached by type, because otherwise deeply nested calls would take
-// exponential time. Most calls only probe a type, so errors leave out the arguments, which are slow to print.
+// resolve returns the function that the call e refers to. recv is the type that the context expects for the result, or nil if that is
+// unknown. If no function has the name, resolve returns nil without an error.
+//
+// The results are cached, because deeply nested calls would otherwise take exponential time. The errors leave out the call's arguments,
+// because these are slow to print and most callers only test whether a type fits.
 func (s *scope) resolve(e ast.Expr, recv *types.Type) (*function.Function, error) {
 	key := resolutionKey{e, recv}
 	if r, ok := s.resolved[key]; ok {
@@ -130,7 +132,8 @@ func (s *scope) resolveCall(e ast.Expr, recv *types.Type, text func(ast.Expr) st
 	return f, err
 }
 
-// termArg describes e as the i-th argument of a call. refused receives its first error.
+// termArg describes e as the i-th argument of a call, for choosing between overloaded functions. If testing e against a parameter's type
+// causes an error, the first such error is stored in *refused.
 func (s *scope) termArg(e ast.Expr, i int, text func(ast.Expr) string, refused *error) function.Arg {
 	arg := function.Arg{Text: func() string { return text(e) }, Type: s.compatibleType(e), Marker: isMarkerExpr(e)}
 	if l, ok := e.(*ast.List); ok {
@@ -192,7 +195,7 @@ func (s *scope) tokenFunction(args []function.Arg) (*function.Function, error) {
 	return f, nil
 }
 
-// compatibleType returns the type of e if it does not depend on a receiver, else nil. Source:
+// compatibleType returns the type of e, or nil if that type depends on what e is assigned to. Source:
 // AssignmentTestable.getCompatibleTypeIfKnown.
 func (s *scope) compatibleType(e ast.Expr) *types.Type {
 	switch e := e.(type) {
@@ -286,7 +289,8 @@ func (s *scope) call(e ast.Expr, recv Spec) (Term, error) {
 	t := &callTerm{f, make([]Term, len(c.args))}
 	for i, a := range c.args {
 		if holdsLiteral(a) {
-			// The choice of the function may depend on how large a number is.
+			// The plan cannot be reused with other literals, because the choice of the overloaded function may depend on how large a
+			// number is.
 			s.shapeSafe = false
 		}
 		spec := recv.part("arg"+strconv.Itoa(i)+"("+strings.ToLower(f.PlainName())+")", f.Args[i])
@@ -297,8 +301,8 @@ func (s *scope) call(e ast.Expr, recv Spec) (Term, error) {
 	return t, nil
 }
 
-// returnMatch says how well the result of f fits a receiver. For a frozen receiver, it does not matter whether the
-// result is frozen. Source: AbstractFunction.testAssignment.
+// returnMatch says how well the result of f fits the expected type recv. If recv is frozen, it does not matter whether the result is
+// frozen. Source: AbstractFunction.testAssignment.
 func returnMatch(f *function.Function, recv *types.Type) types.Assignability {
 	t := f.Return
 	if !recv.IsMultiCell() {

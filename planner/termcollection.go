@@ -8,17 +8,17 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// valueOf returns the receiver for an element of a list, set or vector, or for a map's value.
+// valueOf returns the Spec of an element of the list, set or vector recv, or of a value of the map recv.
 func valueOf(recv Spec) Spec {
 	return recv.part("value("+recv.Name+")", recv.Type.Elems[len(recv.Type.Elems)-1])
 }
 
-// keyOf returns the receiver for a map's key.
+// keyOf returns the Spec of a key of the map recv.
 func keyOf(recv Spec) Spec {
 	return recv.part("key("+recv.Name+")", recv.Type.Elems[0])
 }
 
-// indexOf returns the receiver for a list's index.
+// indexOf returns the Spec of an index into the list recv.
 func indexOf(recv Spec) Spec {
 	return recv.part("idx("+recv.Name+")", types.TInt)
 }
@@ -149,7 +149,7 @@ func holds(e ast.Expr, f func(ast.Expr) bool) bool {
 	return false
 }
 
-// listLiteral prepares [a, b], a list or a vector depending on the receiver.
+// listLiteral prepares [a, b]. The literal is a list or a vector, depending on which type recv expects.
 func (s *scope) listLiteral(e *ast.List, recv Spec) (Term, error) {
 	switch recv.Type.Kind {
 	case types.Vector:

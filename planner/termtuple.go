@@ -12,12 +12,12 @@ import (
 // isTuple reports whether a tuple literal can have type t. User types are tuples too.
 func isTuple(t *types.Type) bool { return t.Kind == types.Tuple || t.Kind == types.UDT }
 
-// componentOf returns the receiver for component i of a tuple.
+// componentOf returns the Spec of component i of the tuple recv.
 func componentOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"["+strconv.Itoa(i)+"]", recv.Type.Elems[i])
 }
 
-// fieldOf returns the receiver for field i of a user type.
+// fieldOf returns the Spec of field i of the user type recv.
 func fieldOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"."+recv.Type.Fields[i], recv.Type.Elems[i])
 }
@@ -83,7 +83,7 @@ func (s *scope) tupleLiteral(e *ast.Tuple, recv Spec) (Term, error) {
 	return t, nil
 }
 
-// checkTuple returns an error if a tuple does not fit its receiver. Source: Tuples.validateTupleAssignableTo.
+// checkTuple returns an error if a tuple literal does not fit the expected type in recv. Source: Tuples.validateTupleAssignableTo.
 func (s *scope) checkTuple(e *ast.Tuple, recv Spec) error {
 	if !isTuple(recv.Type) {
 		return cql.Invalidf("Invalid tuple type literal for %s of type %s", recv.Name, recv.Type)
@@ -130,7 +130,7 @@ func (s *scope) udtLiteral(e *ast.UDT, recv Spec) (Term, error) {
 	return t, nil
 }
 
-// checkUDT returns an error if a user type literal does not fit its receiver. It ignores unknown fields. Source:
+// checkUDT returns an error if a user type literal does not fit the expected type in recv. It ignores unknown fields. Source:
 // UserTypes.Literal.validateAssignableTo.
 func (s *scope) checkUDT(e *ast.UDT, recv Spec) error {
 	if recv.Type.Kind != types.UDT {

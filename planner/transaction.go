@@ -32,7 +32,8 @@ func (*TransactionPlan) planBody() {}
 // Let is a read of at most one row.
 type Let struct {
 	*Plan
-	// ManyRows is nil if the WHERE clause selects a single row. Otherwise it is the error to return unless the LIMIT is 1.
+	// ManyRows is nil if the WHERE clause selects a single row. Otherwise the LET must have LIMIT 1, and ManyRows is the error to return
+	// if it does not.
 	ManyRows error
 }
 
@@ -238,8 +239,8 @@ func (s *scope) writes(st *ast.Transaction) error {
 			}
 			computed[o.Column] = o.Kind == OpCompute
 		}
-		// A constraint on a computed value such as c = c + 1 reveals something about the stored value, so it counts as a test of a masked
-		// column.
+		// If a column with a constraint gets a computed value such as c = c + 1, a violation reveals something about the stored value. So
+		// for a masked column, the write needs the same permission as a comparison with that column.
 		s.masks.noteTested(func(c *schema.Column) bool { return computed[c] && len(c.Checks) > 0 && s.masks.covers(c) })
 		s.transaction.Writes = append(s.transaction.Writes, m)
 	}
@@ -259,9 +260,9 @@ func verbAndTable(st ast.Statement) (string, ast.Name) {
 	return "DELETE", st.(*ast.Delete).Table
 }
 
-// routing returns the indexes of the bind markers that drivers can route the transaction by. They form the first partition key, in the
-// SELECT or else in a write, that consists only of bind markers. Like Cassandra, it returns nil if the transaction's markers belong to
-// several tables.
+// routing returns the indexes of the bind markers by which drivers can route the transaction to a replica. These are the markers of the
+// first partition key that consists only of bind markers. The key of the SELECT is tried first, and then the keys of the writes. Like
+// Cassandra, routing returns nil if the transaction's markers belong to several tables.
 func (s *scope) routing() []uint16 {
 	if slices.ContainsFunc(s.markers, func(m Spec) bool { return m.Keyspace != s.markers[0].Keyspace || m.Table != s.markers[0].Table }) {
 		return nil

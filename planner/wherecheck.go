@@ -90,8 +90,8 @@ func (r *Restrictions) sortedOther() []*restriction {
 	return r.other
 }
 
-// partitionFilters reports whether the restrictions on the partition key do not determine complete keys. Source:
-// PartitionKeySingleRestrictionSet.needFiltering.
+// partitionFilters reports whether the restrictions on the partition key must be applied as filters, because they do not specify complete
+// keys. Source: PartitionKeySingleRestrictionSet.needFiltering.
 func (r *Restrictions) partitionFilters() bool {
 	if lastRestriction(r.partition) == nil {
 		return false
@@ -138,8 +138,8 @@ func (r *Restrictions) checkPartition(kind whereKind, queriable, allowFiltering 
 	return nil
 }
 
-// clusteringFilters reports whether a restriction on a clustering column does not determine slices. Source:
-// ClusteringColumnRestrictions.needFiltering.
+// clusteringFilters reports whether any restriction on a clustering column must be applied as a filter, because it cannot be expressed as
+// slices of rows. Source: ClusteringColumnRestrictions.needFiltering.
 func (r *Restrictions) clusteringFilters() bool {
 	position := 0
 	var slice *restriction
@@ -206,8 +206,8 @@ func (r *Restrictions) checkClustering(kind whereKind, queriable bool, o whereOp
 	return nil
 }
 
-// needsFiltering reports whether a read without a complete partition key, or with an index, has to discard some of the
-// rows that it reads. It does not if a single index supports all restrictions used as filters. Source:
+// needsFiltering reports whether a read has to discard some of the rows that it reads. It applies to reads that use an index or lack a
+// complete partition key. No rows are discarded if a single index supports all the restrictions that act as filters. Source:
 // StatementRestrictions.needFiltering, IndexRestrictions.
 func (r *Restrictions) needsFiltering() bool {
 	filtered := slices.DeleteFunc(append(slices.Clone(r.filtered), r.other...), func(x *restriction) bool { return x == nil })

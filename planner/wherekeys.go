@@ -237,9 +237,9 @@ func (r *Restrictions) Range(env *Env) (rng request.KeyRange, ok bool, err error
 	return rng, c < 0 || c == 0 && rng.Start.Inclusive && rng.End.Inclusive, nil
 }
 
-// tokenBounds evaluates the bounds of token(). With ring set, the minimum token means no bound on either side, so as an
-// upper bound it is the end of the ring. If complete keys are given and compared with the bounds one by one, it has no
-// special meaning.
+// tokenBounds evaluates the bounds of a restriction on token(). The parameter ring is true for a range scan. A bound that equals the
+// minimum token then means no bound, so as an upper bound it stands for the end of the ring. ring is false if the statement lists complete
+// keys, which are compared with the bounds one by one. The minimum token then has no special meaning.
 func (r *Restrictions) tokenBounds(env *Env, ring bool) (rng request.KeyRange, err error) {
 	x := r.token
 	start, end := x.start, x.end

@@ -36,12 +36,13 @@ type restriction struct {
 	start   *bound
 	end     *bound
 	terms   []filterTerm // for isContains
-	// except holds the values that != and NOT IN take out of a range, each as an equality or an IN.
+	// except holds the values that != and NOT IN exclude from the range. Each entry is the opposite restriction, an equality or an IN.
 	except  []*restriction
 	between bool // written as BETWEEN, whose bounds cannot be null
 }
 
-// bound is one bound of a range, in the order of the values.
+// bound is the lower or upper bound of a range. Lower and upper refer to the natural order of the values, even for a column that is stored
+// in descending order.
 type bound struct {
 	tupleValue
 	inclusive bool
@@ -72,7 +73,8 @@ func (s *scope) relation(rel *ast.Relation) (*restriction, error) {
 	return s.plainRelation(rel, rel.Op)
 }
 
-// plainRelation prepares a relation with an operator of 5.0. written is the operator of the statement, for errors.
+// plainRelation prepares a relation whose operator exists in Cassandra 5.0. rel may have been derived from a relation with a newer
+// operator, so the parameter written gives the statement's own operator for error messages.
 func (s *scope) plainRelation(rel *ast.Relation, written ast.Operator) (*restriction, error) {
 	switch {
 	case rel.Token:

@@ -121,8 +121,8 @@ func singles(values [][]byte) [][][]byte {
 	return list
 }
 
-// tuples returns the values for x's columns, in stored order and without duplicates. A bound tuple can have fewer
-// values than there are columns; then it means all rows that begin with them.
+// tuples returns the tuples of values that x allows for its columns, in stored order and without duplicates. A tuple from a bind marker
+// can have fewer values than x has columns. It then selects all rows whose clustering begins with those values.
 func (x *restriction) tuples(env *Env) ([][][]byte, error) {
 	if !x.multi {
 		values, err := x.columnValues(env)
@@ -233,7 +233,8 @@ func (x *restriction) split(w []byte) ([][]byte, error) {
 	return out, nil
 }
 
-// limit is an evaluated bound, in the order of the values.
+// limit is an evaluated lower or upper bound of a range. Lower and upper refer to the natural order of the values, and not to the stored
+// order.
 type limit struct {
 	values    [][]byte
 	inclusive bool
@@ -265,9 +266,9 @@ func (x *restriction) evalBound(b *bound, env *Env) (*limit, error) {
 	return l, nil
 }
 
-// appendInterval appends the slices for rows that begin with prefix and whose following columns are between start and
-// end. In the order of the values that is a single range. If the columns are stored in different directions, it is
-// several slices in stored order.
+// appendInterval appends the slices for the rows whose clustering begins with prefix, and whose next columns lie between start and end.
+// One slice is enough if all those columns are stored in the same direction. If some are ascending and others descending, the rows are not
+// adjacent in stored order, and several slices are needed.
 func (r *Restrictions) appendInterval(dst []row.Slice, prefix [][]byte, columns []*schema.Column, start, end *limit) []row.Slice {
 	if mixed(columns) {
 		return r.appendMixed(dst, prefix, columns, start, end)
@@ -308,9 +309,9 @@ func edge(prefix [][]byte, l *limit) row.Bound {
 	return row.Bound{Values: append(slices.Clip(prefix), l.values...), Inclusive: l.inclusive}
 }
 
-// appendMixed appends the slices for a range of tuples whose columns are stored in different directions. Each bound
-// corresponds to a union of slices: for each column p, the rows that equal the bound before p and are on the right side
-// of it at p.
+// appendMixed appends the slices for a range of tuples whose columns are stored in different directions. It turns each of the two bounds
+// into a set of slices, and intersects the two sets. A bound has one slice for each column: that slice holds the rows that equal the bound
+// in all earlier columns, and lie on the allowed side of the bound in this column.
 func (r *Restrictions) appendMixed(dst []row.Slice, prefix [][]byte, columns []*schema.Column, start, end *limit) []row.Slice {
 	all := []row.Slice{{Start: edge(prefix, nil), End: edge(prefix, nil)}}
 	from, to := all, all
@@ -367,7 +368,8 @@ func compareEdges(t *schema.Table, a, b row.Bound, start bool) int {
 		}
 		return 1
 	}
-	// A shorter bound comes before or after everything that starts with it.
+	// One bound is a prefix of the other. The shorter bound lies either before or after all rows that begin with its values, depending on
+	// its side and on whether it is inclusive.
 	shorter, sign := a, 1
 	if len(b.Values) < len(a.Values) {
 		shorter, sign = b, -1
