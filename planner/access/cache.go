@@ -127,9 +127,9 @@ func (c *cache[V]) invalidate(names ...string) {
 	}
 }
 
-// amend calls change to write to system_auth, and then applies edit to each cached entry, so that the entries need not be read again. It
-// clears the cache instead if change fails. It also does so if another change or an invalidation ran at the same time, because their order
-// is then unknown.
+// amend calls change, which writes to system_auth, and then applies edit to each cached entry, so that the entries need not be read again.
+// If change fails, amend clears the cache instead. It also clears the cache if another change or an invalidation ran concurrently, because
+// the order of the two is then unknown.
 func (c *cache[V]) amend(change func() error, edit func(V) V) error {
 	epoch := c.epoch.Load()
 	err := change()

@@ -43,7 +43,8 @@ func (s *cidrStats) count(groups []string, accepted bool) {
 	}
 }
 
-// firstInMinute reports whether to log an access: once a minute for up to 100 pairs of role and address.
+// firstInMinute reports whether an access by role from an address should be logged. Each pair of role and address is logged at most once a
+// minute, and at most 100 pairs are logged in a minute.
 func (s *cidrStats) firstInMinute(role string, from netip.Addr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

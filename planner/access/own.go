@@ -66,8 +66,11 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 }
 
 // anywhere calls run with the consistency level cl. If cl is a local level and this data center has too few replicas, it tries again with
-// ONE or QUORUM across all data centers. This is needed because the replication of system_auth ignores data centers until the operator
-// changes it and its data have moved. It is safe because a quorum of all replicas overlaps every write at EACH_QUORUM.
+// ONE or QUORUM across all data centers.
+//
+// The second try is needed because system_auth is replicated without regard to data centers at first. A data center may have no replicas
+// until the operator has changed the replication and the data have moved. The second try is safe, because a quorum of all replicas
+// overlaps every write at EACH_QUORUM.
 func anywhere(cl cql.Consistency, run func(cql.Consistency) error) error {
 	err := run(cl)
 	if !cl.IsLocal() || !isUnavailable(err) {

@@ -35,8 +35,8 @@ func (m *Manager) role(ctx context.Context, name string) (r role, ok bool, err e
 	return r, true, err
 }
 
-// rolesOf returns a role, followed by the roles that it is a member of and, with all set, by the roles of these and so
-// on. Dropped roles are left out.
+// rolesOf returns the role called name, followed by the roles that it is a direct member of. If all is true, the roles that it is an
+// indirect member of follow too. Dropped roles are left out.
 func (m *Manager) rolesOf(ctx context.Context, name string, all bool) ([]role, error) {
 	first, ok, err := m.role(ctx, name)
 	if err != nil || !ok {
@@ -85,9 +85,9 @@ func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error)
 // fewMembers is the maximum number of a role's direct and indirect members that mayHaveMember reads.
 const fewMembers = 32
 
-// mayHaveMember returns false if role has only a few direct and indirect members, and member is not among them. The caller then need not
-// read the roles of member, which may be many. A result of true is no proof of membership: role may have too many members to check, or a
-// failed statement may have left its row in role_members.
+// mayHaveMember is a cheap test for whether member is a direct or indirect member of role. It reads the members of role, so that the
+// caller often need not read the roles of member, which may be many. A result of false is certain. A result of true is not: role may have
+// too many members to check, or a failed statement may have left a stale row in role_members.
 func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool, error) {
 	below := []string{role}
 	for i := 0; i < len(below); i++ {
