@@ -57,8 +57,8 @@ func (m *Modifier) checkSize(st *writeState, kind cql.BatchKind) (warnings []str
 
 func over(n, limit int) bool { return limit > 0 && n > limit }
 
-// batchSize returns the size of a batch as Cassandra computes it. It returns 0 if the encoded size shows that the batch
-// is far below the limits, because Cassandra's size is at most maxGrowth times as large.
+// batchSize returns the size of a batch as Cassandra computes it. To save that work for small batches, it returns 0 if the batch is
+// certainly below the limits. That is known from the encoded size, because Cassandra's size is at most maxGrowth times the encoded size.
 func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	encoded, size := 0, 0
 	for i := range ms {

@@ -34,7 +34,8 @@ func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	} else if len(found) > 0 {
 		found = found[:1]
 		if !c.updatesRows && !found[0].Liveness.IsLive(c.env.Now) {
-			// Cassandra reads no regular column in this case, so the row counts as existing only if it has the row marker of an INSERT.
+			// The statement writes no regular row, so Cassandra reads no regular column. Cassandra then sees the row only if the row has
+			// the live row marker of an INSERT.
 			found = nil
 		}
 	}

@@ -105,7 +105,8 @@ func (e *explanation) addIndexes(rd *request.Read) {
 	if n := rd.Nearest; n != nil {
 		note(&indexes, rd.Table.AttachedOn(n.Column, schema.TargetSimple).Name)
 	}
-	// The indexed restriction is not among the filters if it is on a clustering column, so the loop below could miss the index.
+	// Record the classic index explicitly. The loop below finds indexes through the filters, and an indexed restriction on a clustering
+	// column is not among the filters.
 	if rd.Index != nil {
 		note(&indexes, rd.Index.Name)
 	}

@@ -9,8 +9,9 @@ import (
 // These constants are times of version 1 UUIDs, which count units of 100 ns since 1582.
 const (
 	unixEpoch = 0x01b21dd213814000
-	// referenceTime is 2010-01-01. The path of a prepended list element holds a time that lies as far before referenceTime as the write
-	// lies after it, so later prepends sort first. Source: org.apache.cassandra.cql3.Lists.PrecisionTime.
+	// referenceTime is 2010-01-01. The cell path of a prepended list element holds the time of the write, mirrored at referenceTime: the
+	// later the write, the earlier the time in the path. So later prepends sort first. Source:
+	// org.apache.cassandra.cql3.Lists.PrecisionTime.
 	referenceTime = 1262304000000*10000 + unixEpoch
 )
 
@@ -30,7 +31,8 @@ func (st *writeState) listPath(front bool) (id schema.UUID) {
 		t, place = 2*referenceTime-t, ^place
 	}
 	setTime(&id, t)
-	// The last eight bytes of a time UUID compare as signed numbers, and the first of them holds the UUID's variant.
+	// Store the element's position in the UUID's last eight bytes. Each of these bytes is compared as a signed number, so flip its sign
+	// bit. The first of them holds the UUID's variant, so the position uses only the other seven.
 	const signs, low = 0x8080808080808080, 1<<56 - 1
 	binary.BigEndian.PutUint64(id[8:], place&low^signs)
 	return id

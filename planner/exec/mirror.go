@@ -20,13 +20,13 @@ type Mirror interface {
 	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on them, and the origin
 	// tests all conditions.
 	OriginDecides() bool
-	// Write sends w to the origin, and calls the callback named here to apply w in this cluster. The write goes first to the cluster that
-	// answers the clients. For a conditional write, the callback fills in w.Statements.
+	// Write sends w to the origin (the cluster being migrated from), and calls the function here to apply w in this cluster. The cluster
+	// that currently answers the clients gets the write first. For a conditional write, the function here also fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
 	// EarliestBallot returns a lower bound for the timestamp that the origin will give its next conditional write, or 0 if none is known.
 	EarliestBallot() int64
-	// Decide runs a conditional write at the origin and returns the origin's result. If the origin has applied the write, Decide calls the
-	// callback named here, unless it is nil, to apply the write in this cluster too.
+	// Decide runs a conditional write at the origin (the cluster being migrated from) and returns the origin's result. If the origin has
+	// applied the write and the function here is not nil, Decide calls that function to apply the write in this cluster too.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 
@@ -118,8 +118,9 @@ func (j joinedFields) Eval(env *planner.Env) (out []byte, unset bool, err error)
 	return out, false, nil
 }
 
-// fixAll evaluates the operations in list and adds them to s, the statement for the origin. It returns the operations to run in this
-// cluster, which use the same values. While the origin decides, the result lacks the operations that depend on stored values.
+// fixAll evaluates the operations in list and adds them to s, the statement that a live migration sends to its origin cluster. It returns
+// the operations to run in this cluster, with the same values. As long as this cluster's rows may be incomplete (st.blind), the result
+// leaves out the operations that depend on stored values.
 func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []planner.Operation, err error) {
 	for _, o := range list {
 		a := Assignment{Kind: o.Kind, Column: o.Column, Field: o.Field}
@@ -172,8 +173,8 @@ func (st *writeState) record(p *planner.ModificationPlan, key []byte, t *target)
 		return nil, err
 	}
 	if here.Rows() && !p.Rows() {
-		// All operations of this DELETE are left to the origin. A DELETE without operations would delete the whole row, so it becomes an
-		// UPDATE.
+		// Every operation of this DELETE depends on stored values, so only the origin cluster runs them and none is left here. A DELETE
+		// without operations would delete the whole row, so turn it into an UPDATE.
 		here.Verb = planner.Update
 	}
 	if st.blind {
@@ -272,10 +273,12 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 	return c.answer(applied, sink)
 }
 
-// atOrigin lets the origin of the migration test the conditions, and passes the origin's result to sink with this client's masks applied.
+// atOrigin runs a conditional write during a live migration, while the origin cluster still tests the conditions. It passes the origin's
+// result to sink, with this client's masks applied.
 //
-// The migration later compares both clusters and copies the written cells, but it reads through CQL, which shows neither deletions nor row
-// markers. So atOrigin also applies the write in this cluster, with a timestamp just before the origin's timestamp.
+// atOrigin also applies the write in this cluster, with a timestamp just before the origin's timestamp. It cannot rely on the migration's
+// later comparison of both clusters to copy the write, because that comparison reads through CQL, which shows neither deletions nor row
+// markers.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
 	ballot := to.EarliestBallot()
 	c.st.again(c.env, ballot)

@@ -144,8 +144,9 @@ type writeState struct {
 	index       map[partitionID]*partition
 	// built charges the request's memory account for the mutations, and for the rows that were read before the write.
 	built ram.Tab
-	// mirrored says that a live migration is running, so the changes are also recorded in statements, for the origin. blind says that the
-	// origin decides, so everything that depends on stored rows is left to the origin.
+	// mirrored is true during a live migration. The changes are then also recorded in the field statements, to be sent to the origin
+	// cluster. blind is true while this cluster's rows may still be incomplete. Everything that depends on stored rows is then left to the
+	// origin.
 	mirrored, blind bool
 	statements      []Statement
 }

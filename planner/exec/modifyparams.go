@@ -109,8 +109,9 @@ const (
 // expiryTail ends both the error and the warning about a TTL that reaches beyond the latest possible expiry.
 const expiryTail = "this limitation is fixed. See CASSANDRA-14092 and CASSANDRA-14227 for more details."
 
-// checkExpiry applies the OverflowPolicy if a TTL ends after the latest possible expiry: it returns an error or adds a warning. The
-// parameter which goes into the message. It is "default " for the table's default TTL, and empty for the statement's own TTL.
+// checkExpiry applies the OverflowPolicy if a TTL ends after the latest possible expiry: it returns an error or adds a warning. The last
+// parameter is inserted into the message before the word "ttl". It is "default " for the table's default TTL, and empty for the
+// statement's own TTL.
 func (p *writeParams) checkExpiry(m *planner.ModificationPlan, ttl int32, which string) error {
 	if end := p.now + int64(ttl); ttl == 0 || p.capped(end) == end || p.st.overflow == OverflowCapNoWarn {
 		return nil

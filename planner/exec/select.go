@@ -206,8 +206,8 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	return res, err
 }
 
-// limits evaluates LIMIT and PER PARTITION LIMIT. If LIMIT is not greater than the page size, there is a single page,
-// whatever state the client sends. Otherwise the remaining limit in the paging state counts, not the statement's.
+// limits evaluates LIMIT and PER PARTITION LIMIT. If LIMIT is not greater than the page size, the result is a single page, and any paging
+// state from the client is ignored. Otherwise, on later pages, the remaining count in the paging state replaces the statement's LIMIT.
 // Source: SelectStatement.execute, AbstractQueryPager.restoreState.
 func (s *selecting) limits() error {
 	var err error

@@ -25,8 +25,8 @@ type piece struct {
 	s               *selecting
 	env             planner.Env
 	opts            Options
-	// The field values charges the request's memory for the values evaluated in env. The field rows charges it for the buffered rows in
-	// data.
+	// values and rows track the piece's share of the request's memory. The first is charged for the values that are evaluated in env, and
+	// the second for the rows that are buffered in data.
 	values, rows ram.Tab
 	tally        request.Tally
 	// unwanted is set when the round is over, and cancels the read.

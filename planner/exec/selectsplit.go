@@ -30,8 +30,8 @@ type Cores interface {
 const (
 	// fewRows is the number of rows below which a scan is not split, because reading them takes less time than starting another core.
 	fewRows = 500
-	// growth limits a round to this multiple of the token range that the page has read so far. The number of rows in a round is predicted
-	// from that range, and a larger step would make the prediction unreliable.
+	// growth limits the token range of one round of a split scan to this multiple of the range that the page has read so far. The number
+	// of rows in a round is predicted from the range already read, and a larger step would make the prediction unreliable.
 	growth        = 16
 	piecesPerCore = 4
 )

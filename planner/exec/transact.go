@@ -87,8 +87,8 @@ func (x *explicit) checkLevels(o *Options) error {
 	return g.Levels(guardrail.ReadLevels, o.Consistency)
 }
 
-// unmask sets whether the values that are evaluated next are shown without their masks. They are if the client may unmask the table of m.
-// m may be nil.
+// unmask sets x.env.Unmask for the values that are evaluated next. They are shown unmasked if the client has the permission UNMASK on the
+// table that the masks m belong to. m may be nil.
 func (x *explicit) unmask(m *planner.Masks) {
 	x.env.Unmask = m != nil && slices.Contains(x.env.Unmasked, m.Table)
 }

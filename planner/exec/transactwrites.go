@@ -21,8 +21,8 @@ type transaction struct {
 	m   *Modifier
 	st  *writeState
 	env *planner.Env
-	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. These reads come first in Reads. The rows of any
-	// further reads are not copied.
+	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. Reads can be longer than kept, and the rows of
+	// those further reads are not copied.
 	kept   []keptRead
 	writes []boundWrite
 }
@@ -199,9 +199,11 @@ func ofPartition(rd *request.Read, key []byte) *request.Read {
 // sharedReads bounds the search for a read that can be shared: transaction.keep compares a new read only with this many earlier reads.
 const sharedReads = 16
 
-// keep adds a read of which each attempt copies up to limit rows, and returns the read's position in t.kept. If an earlier read selects
-// the same single row, as when a transfer tests a balance and then changes it, keep adds the new columns to that read and returns its
-// position instead.
+// keep adds the read rd to the transaction, and returns its position in t.kept. Each attempt of the transaction copies up to limit rows of
+// that read.
+//
+// An earlier read may select the same single row, as when a transfer tests a balance and then changes it. keep then adds the columns of rd
+// to the earlier read, and returns the position of that read instead.
 func (t *transaction) keep(rd *request.Read, limit int) int {
 	for i, old := range t.Reads[:min(len(t.Reads), sharedReads)] {
 		if sameRow(old, rd) {
@@ -219,8 +221,9 @@ func (t *transaction) keep(rd *request.Read, limit int) int {
 	return len(t.kept) - 1
 }
 
-// sameRow reports whether two reads select the same single row. It is false for a table with static columns, because the static columns
-// that a read asks for decide whether a partition without that row is returned.
+// sameRow reports whether two reads select the same single row, and so can be merged. It is false for a table with static columns. In such
+// a table, a partition that lacks the row is returned or not depending on which static columns are read, so merging could change the
+// result.
 func sameRow(a, b *request.Read) bool {
 	return a.Table == b.Table && bytes.Equal(a.Keys[0], b.Keys[0]) && a.ByName() && b.ByName() &&
 		(len(a.Table.Clustering) == 0 || !a.Table.HasStatics() && slices.EqualFunc(a.Slices[0].Start.Values, b.Slices[0].Start.Values, bytes.Equal))
@@ -346,7 +349,8 @@ func (t *transaction) noteCells(writers map[writtenCell]cellWriter, w *boundWrit
 		if err := t.env.Memory.Take(2*cellBytes + len(cell.clustering)); err != nil {
 			return err
 		}
-		// Keep the earlier statement as the writer, so that a later operation of w on this cell is still seen as a conflict with it.
+		// Keep the earlier statement on record as this column's writer. If w has another operation on the same column, that operation is
+		// then still checked against the earlier statement.
 		if found && was.write != w {
 			now.write = was.write
 		}
