@@ -27,7 +27,7 @@ func digits(n *big.Int) int {
 	}
 	estimate := int(float64(n.BitLen()-1) * math.Log10(2))
 	if n.CmpAbs(pow10(int64(estimate))) >= 0 {
-		// The estimate is one too low unless n is below its power of ten.
+		// n is at least 10^estimate, so it has more digits than the estimate says.
 		estimate++
 	}
 	if n.CmpAbs(pow10(int64(estimate))) >= 0 {
@@ -63,8 +63,8 @@ func setScale(d types.BigDecimal, scale int32) types.BigDecimal {
 	return types.BigDecimal{Unscaled: divideHalfUp(d.Unscaled, pow10(-diff)), Scale: scale}
 }
 
-// whole returns the integer part of d. If d has more than maxShift trailing zeros, the result is 0, which has the same
-// low bits.
+// whole returns the integer part of d. If that integer would end in more than maxShift zeros, it returns 0 instead of building it. Callers
+// that keep only the low bits get the same result, because these bits are all zero.
 func whole(d types.BigDecimal) *big.Int {
 	switch {
 	case d.Scale == 0:
@@ -101,8 +101,8 @@ func addDecimals(a, b types.BigDecimal) types.BigDecimal {
 	if placeOf(a) < placeOf(b) {
 		a, b = b, a
 	}
-	// If one number is too small to affect any digit of the other, only its sign matters, and only if the larger one
-	// has fewer than maxDigits digits.
+	// b is too small to affect any digit of the rounded sum, so do not compute the exact sum. Return a, rounded or padded with zeros to
+	// maxDigits digits.
 	if gap := placeOf(a) - placeOf(b); gap > maxDigits+2 && int64(b.Scale)-int64(a.Scale) > 2*maxDigits {
 		fill := int64(maxDigits - digits(a.Unscaled))
 		if fill <= 0 {

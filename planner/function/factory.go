@@ -13,7 +13,8 @@ type factory struct {
 	params []param
 	// optional is the number of optional parameters at the end.
 	optional int
-	// make returns the function for the given argument types, which are valid. receiver may be nil.
+	// make returns the function for the given argument types, which are valid. receiver is the type that the context expects for the
+	// result, and may be nil.
 	make func(name string, args []*types.Type, receiver *types.Type) (*Function, error)
 }
 
@@ -27,8 +28,8 @@ type param struct {
 	fixed *types.Type
 	// fallback is the type if the argument has no type of its own; nil means an error.
 	fallback *types.Type
-	// sameAs is the index of another parameter whose type is used if the argument's own type is unknown, or in any case
-	// if always is set; -1 for none.
+	// sameAs is the index of another parameter, or -1. That parameter's type is used if this argument's own type is unknown. If the field
+	// always is true, that type is used in every case.
 	sameAs int
 	always bool
 	// vectorOf is the element type if [a, b] means a vector; nil if it is a list.
@@ -92,8 +93,9 @@ func (f *factory) create(name string, args []Arg, receiver *types.Type) (*Functi
 	return f.make(name, found, receiver)
 }
 
-// vectorLiteral returns the type of a literal vector with n items. If there is a receiver, Cassandra uses its type,
-// which never fits. Source: FunctionParameter.vector.
+// vectorLiteral returns the type of a literal vector with n items. receiver is the type that the context expects for the function's
+// result, or nil. Like Cassandra, vectorLiteral wrongly gives the vector that type if there is one, and the call is then refused. Source:
+// FunctionParameter.vector.
 func vectorLiteral(elem *types.Type, n int, receiver *types.Type) (*types.Type, error) {
 	switch {
 	case receiver != nil:

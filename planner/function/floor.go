@@ -68,8 +68,8 @@ func floorTo(t *types.Type, v, duration []byte, start int64) ([]byte, error) {
 	return timestampOf(ms), nil
 }
 
-// floorMonths returns the greatest multiple of a duration with months. Like Cassandra, it only compares the number of
-// months if the duration has nothing else, so the result may be a few days after the given time.
+// floorMonths rounds the time ms down to start plus a multiple of d, a duration that contains months. If d has only months, it compares
+// just the months and ignores the day, as Cassandra does. The result may then be a few days after ms.
 func floorMonths(ms, start int64, d types.DurationValue) int64 {
 	months := int64(d.Months)
 	n := (monthOf(ms) - monthOf(start)) / months
@@ -78,7 +78,8 @@ func floorMonths(ms, start int64, d types.DurationValue) int64 {
 	if millis == 0 {
 		return base
 	}
-	// The number of steps cannot be higher than if the duration had only its days and milliseconds. This bound also prevents an overflow.
+	// n is the number of times that the duration fits between start and ms. It cannot exceed the number of times that the duration's days
+	// and milliseconds alone fit. This bound also prevents an overflow.
 	n = min(n, int64(min(uint64(ms)-uint64(start), math.MaxInt64))/millis)
 	if n > maxFloorSteps {
 		// With this many steps, use a binary search. The different lengths of the months do not matter here.

@@ -26,7 +26,8 @@ func jsonFactories() map[string]*factory {
 	return map[string]*factory{"to_json": to, "tojson": to, "from_json": from, "fromjson": from}
 }
 
-// makeFromJSON returns from_json for a receiver's type.
+// makeFromJSON returns the function from_json that produces values of the type receiver, which is the type that the call's context
+// expects.
 func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function, error) {
 	if receiver == nil {
 		return nil, cql.Invalidf("%s() cannot be used in the selection clause of a SELECT statement", name)

@@ -102,8 +102,9 @@ func maskedValue(t *types.Type) []byte {
 	return []byte{}
 }
 
-// partialMask returns the functions that replace characters by a padding: all except the first begin and last end ones
-// if inner is set, otherwise only those. Source: PartialMaskingFunction.
+// partialMask returns the factory for mask_inner if inner is true, and otherwise for mask_outer. Both take a text and two counts of
+// characters, begin and end. mask_outer replaces that many characters at the start and at the end of the text with a padding character.
+// mask_inner replaces all the other characters. Source: PartialMaskingFunction.
 func partialMask(inner bool) *factory {
 	text := param{
 		name: "[text|varchar|ascii]", want: "an argument of type [text|varchar|ascii]", fallback: types.TText, sameAs: -1,
@@ -224,7 +225,7 @@ var hashes = map[string]func(v []byte) []byte{
 	"SHA3-512":    func(v []byte) []byte { h := sha3.Sum512(v); return h[:] },
 }
 
-// hashSHA1 is the hash for which Java has three names.
+// hashSHA1 returns the SHA-1 hash of v. It is a function of its own because Java has three names for this algorithm.
 func hashSHA1(v []byte) []byte {
 	h := sha1.Sum(v)
 	return h[:]

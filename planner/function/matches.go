@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java"
 )
 
-// matcher runs regular expressions as Java does, with its steps counted.
+// matcher returns a compiled Java function that matches a text against a regular expression. Running it in the Java interpreter gives
+// Java's semantics, and counts the steps so that the work can be limited.
 var matcher = sync.OnceValues(func() (*java.Program, error) {
 	return java.Compile(java.Signature{Names: []string{"v", "pattern"}, Args: []*types.Type{types.TText, types.TText}, Returns: types.TBoolean},
 		"return v.matches(pattern);")

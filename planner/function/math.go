@@ -92,7 +92,8 @@ func fromAPD(x *apd.Decimal) types.BigDecimal {
 	return types.BigDecimal{Unscaled: n, Scale: -x.Exponent}
 }
 
-// guardDigits is the number of additional digits in intermediate results. A large scale can cost ten of them.
+// guardDigits is the number of extra digits that intermediate results carry to absorb rounding errors. An argument with a large scale can
+// use up ten of them.
 const guardDigits = 20
 
 // apdContext returns a context with guard digits that rounds half up.

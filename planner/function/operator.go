@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// arithmetic implements an operator for each kind of number. what is the error of a decimal operation, or "".
+// arithmetic implements a binary operator for each kind of number. The function decimal also returns the text of an error, or "".
 type arithmetic struct {
 	name, sign string
 	long       func(a, b int64) int64
@@ -88,9 +88,9 @@ func operatorFunctions() []*Function {
 	return all
 }
 
-// resultType returns the type of an operation on two numbers. For integers it is the wider one. If one is a float, it
-// is float if the wider operand has up to four bytes, double up to eight, and otherwise decimal. Source: NumberType,
-// OperationFcts.
+// resultType returns the type of an operation on two numbers. For two integer types it is the wider type. Otherwise it depends on the size
+// of the wider operand: the result is a float for up to four bytes, a double for up to eight bytes, and a decimal beyond that. Source:
+// NumberType, OperationFcts.
 func resultType(a, b *types.Type) *types.Type {
 	if a.Kind == types.Counter {
 		a = types.TBigint

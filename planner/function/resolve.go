@@ -14,11 +14,11 @@ type Arg struct {
 	// Text prints the argument for error messages. It is a function because printing every operand of a long chain of
 	// operations would take quadratic time.
 	Text func() string
-	// Type is the argument's own type. A column or a call has one, and a constant gets one from its text. It is nil
-	// for a bind marker, for null, and if it depends on the receiver. Source:
+	// Type is the argument's own type. A column or a call has one, and a constant gets one from its text. Type is nil for a bind marker,
+	// for null, and for any argument whose type depends on the parameter that it is passed to. Source:
 	// AssignmentTestable.getCompatibleTypeIfKnown.
 	Type *types.Type
-	// Marker says that the argument is a bind marker, not just contains one.
+	// Marker is true if the whole argument is a bind marker. It is false for an argument that only contains one, such as [?].
 	Marker bool
 	// List says that the argument is written as [a, b], which can be a list or a vector. Items is the number of
 	// elements.
@@ -47,10 +47,11 @@ const Negation = "_negate"
 // CastName returns the name of the function for CAST to t. If there is no such function, no type can be cast to t.
 func CastName(t *types.Type) string { return "cast_as_" + t.Kind.String() }
 
-// Resolve returns the function for a call. ks is the keyspace in the call, or "". name is in lower case unless it was
-// quoted. Operators and casts have ks "system", which gives them their own error messages. receiver is the type of the
-// result's receiver, or nil. If the name is unknown, the result is nil without an error; any other problem is an
-// InvalidRequest with Cassandra's text. users are the user functions with the name, which come before the native ones.
+// Resolve returns the function for a call. ks is the keyspace in the call, or "". name is in lower case unless it was quoted. Operators
+// and casts have ks "system", which gives them their own error messages. receiver is the type that the context expects for the result, or
+// nil. users holds the user functions with the name, which are considered before the native ones.
+//
+// If the name is unknown, the result is nil without an error. Any other problem is an InvalidRequest with Cassandra's text.
 //
 // Source: org.apache.cassandra.cql3.functions.FunctionResolver.
 func Resolve(ks, name string, args []Arg, receiver *types.Type, users ...*Function) (*Function, error) {
@@ -149,8 +150,9 @@ func bestMatch(ks, name string, candidates []*Function, args []Arg, receiver *ty
 		"use type casts to disambiguate", full, signatures(fitting))
 }
 
-// ofReceiver returns the operator whose operands both have the receiver's type, which is used if all operands are
-// constants.
+// ofReceiver chooses among several overloads of an operator that all fit, as happens if both operands are constants. It returns the
+// overload whose operands both have the type receiver, which the context expects for the result. It returns nil if there is no such
+// overload, or if an operand is a bind marker.
 func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function {
 	if receiver == nil || args[0].Marker || args[1].Marker {
 		return nil
@@ -158,7 +160,8 @@ func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function
 	return lists.Find(fitting, func(f *Function) bool { return f.Args[0].Equal(receiver) && f.Args[1].Equal(receiver) })
 }
 
-// signatures joins signatures for an error message. Cassandra's order changes with each start.
+// signatures joins the signatures of functions for an error message. It does not imitate Cassandra's order, because that order changes
+// with each start of Cassandra.
 func signatures(functions []*Function) string {
 	return strings.Join(lists.Map(functions, (*Function).String), ", ")
 }

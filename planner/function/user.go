@@ -172,7 +172,8 @@ func load(k *schema.Keyspace, f *schema.Function) *User {
 	}).(*User)
 }
 
-// Call computes a scalar function, and charges its result. Sets and maps in it are in the order that Java gave them.
+// Call computes a scalar user function, and charges the result to the request's memory. Sets and maps in the result are in Java's
+// iteration order, and are not sorted yet.
 func (c *Calls) Call(f *User, args [][]byte) ([]byte, error) {
 	p, err := c.begin(f)
 	if err != nil {
