@@ -171,7 +171,8 @@ func defineSpan() {
 	c.def("int getNano()", c.methods["toNanosPart"][0].run)
 }
 
-// defineSpanReaders adds the methods that count a unit in a Duration: in all of it, and within the next larger unit.
+// defineSpanReaders adds the methods of Duration for the unit u, such as toHours and toHoursPart. The first kind counts the units in the
+// whole duration. The second kind counts only the units that remain after the larger units are taken out.
 func defineSpanReaders(u *timeUnit) {
 	cSpan.def("long to"+u.name+"()", func(m *machine, a args) value {
 		if m.step(20); u.length < time.Second {
@@ -232,8 +233,8 @@ func (p *period) text(*machine) units {
 }
 
 func (p *period) addTo(m *machine, x *moment, sign int64) *moment {
-	// The months and the days are both added in local time, because the zone's clocks may skip the time that is reached after the months
-	// alone.
+	// Convert to local time, add both the months and the days, and only then convert back. The time after adding the months alone might be
+	// one that the zone's clocks skip.
 	if x.zone != nil {
 		return x.showing(m, p.addTo(m, &moment{of: cLocalDateTime, t: wallClock(x.t)}, sign).t)
 	}

@@ -120,7 +120,8 @@ func checkDivisor(a, b *decimal) {
 func (m *machine) divideAt(a, b *decimal, scale int64, mode int) *decimal {
 	divisor(int64(b.Unscaled.Sign()))
 	places := scale - int64(a.Scale) + int64(b.Scale)
-	// The shift is limited, because every smaller quotient rounds to the same result.
+	// Limit a negative shift, so that no huge divisor is built. At this limit the quotient is already so close to zero that every smaller
+	// quotient rounds to the same result.
 	places = max(places, -int64(a.Unscaled.BitLen())-1)
 	return m.newDecimal(m.quotient(m.shifted(a.Unscaled, places), m.shifted(b.Unscaled, -places), mode), scale)
 }

@@ -12,8 +12,8 @@ var (
 	cOverflow  = declare("java.nio.BufferOverflowException : RuntimeException")
 )
 
-// buffer is a big-endian ByteBuffer. The field bytes is its content and has the length of its capacity. That content begins at index
-// offset of the backing array, which is the field whole.
+// buffer is a big-endian ByteBuffer. The field whole is its backing array. The field bytes is the part of that array that the buffer
+// covers: it begins at the index offset, and its length is the buffer's capacity.
 type buffer struct {
 	whole                   *array
 	bytes                   []byte

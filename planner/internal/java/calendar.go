@@ -130,8 +130,9 @@ type calendar struct {
 	calls  int64
 	// stale is true if fields have been set and millis has not been recomputed from them yet.
 	stale bool
-	// partial is true where Java would have computed millis but only some of the fields. unsure is true if the time zone was changed in
-	// that state. In Java, a field that is set after such a change is combined with fields that were never computed.
+	// partial and unsure track a quirk of Java's Calendar. partial is true while Java would have computed millis but only some of the
+	// fields. unsure is true if the time zone was changed in that state. If a field is set after such a change, Java combines it with
+	// fields that it has never computed.
 	partial, unsure bool
 }
 

@@ -157,8 +157,8 @@ func instantiate(f *method, receiver *typ, typeArgs []*typ, args []*expr, spread
 }
 
 // inference finds the type arguments of a call from the call's arguments alone. Java also considers the type to which the result is
-// assigned. To make up for that, an inferred type argument may later be widened (expr.loose), and an undetermined one fits any type
-// (kOpen).
+// assigned, and two rules make up for not doing so. An inferred type argument may be widened later (see expr.loose). A type argument that
+// could not be inferred fits any type (see kOpen).
 type inference struct {
 	bound bindings
 	// exact holds the type variables whose binding is final.

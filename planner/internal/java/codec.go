@@ -122,7 +122,8 @@ func (m *machine) decode(t *types.Type, v []byte) object {
 		return nil
 	case c.primitive != kVoid:
 		return m.box(c.primitive, m.decodePrimitive(t, v))
-	// Cassandra passes the constant "" for an empty text, and user functions compare with that constant by ==.
+	// Return the shared constant "" for an empty text. Cassandra does so too, and user functions rely on it when they test for an empty
+	// text with ==.
 	case c == cString && len(v) == 0:
 		return emptyText
 	case c == cString:

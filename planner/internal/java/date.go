@@ -96,8 +96,9 @@ type civil struct {
 // firstGregorianDay is 15 October 1582, in days since 1970.
 const firstGregorianDay = -141427
 
-// ruled returns a time that has the UTC offset which Java's TimeZone uses at the instant millis. For instants before 1900, Java uses the
-// offset of today's standard time.
+// ruled returns a time in l whose UTC offset is the one that Java's TimeZone uses at the instant millis. From 1900 on, that time is the
+// instant itself. For earlier instants Java uses the zone's present standard offset, so ruled returns a time of the current year outside
+// summer time.
 func ruled(millis int64, l *time.Location) time.Time {
 	const year1900 = -2_208_988_800_000
 	if millis >= year1900 {

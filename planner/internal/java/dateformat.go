@@ -196,7 +196,7 @@ func (r *dateReader) read(p datePart, abuts bool) bool {
 	}
 	width := len(r.rest)
 	if r.rest = strings.TrimLeft(r.rest, " \t"); p.isZone() {
-		// After extra blanks, Java overlooks the offset in a zone such as GMT+01:00, so that case is refused.
+		// Refuse a zone name such as GMT+01:00 that follows extra blanks, because Java would ignore its offset.
 		if len(r.rest) < width && p.letter != 'X' && r.rest >= "A" {
 			panic(unsupported("parsing more blanks before the name of a time zone"))
 		}

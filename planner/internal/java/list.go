@@ -17,7 +17,8 @@ const (
 	writable access = iota
 	// A fixedSize collection lets its elements be replaced, but not added or removed.
 	fixedSize
-	// An unchanging collection throws only for calls that would really change it.
+	// An unchanging collection cannot be modified, but throws only for a call that would really change it. For example, removing a key
+	// that the map does not have succeeds.
 	unchanging
 	readOnly
 )
@@ -30,8 +31,8 @@ type list struct {
 	// changes counts how often the list's size has changed, like Java's modCount. A sublist holds the last count that it has seen in the
 	// underlying list.
 	changes int
-	// singleton is true for Collections.singletonList. Unlike other unmodifiable lists with an element, that list can be sorted without an
-	// exception.
+	// singleton is true for Collections.singletonList. Java lets that list be sorted, while sorting any other non-empty unmodifiable list
+	// throws an exception.
 	singleton bool
 
 	parent *list

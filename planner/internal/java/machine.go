@@ -14,8 +14,8 @@ import (
 const (
 	// stepsPerPause is the number of interpreter steps between two checks of the time limit. A step is a unit of work of about 10 ns.
 	stepsPerPause = 20_000
-	// maxHeap limits the memory of a call or an aggregation, in bytes. The first freeHeap bytes are not charged to the request again,
-	// because the statement's plan already includes them.
+	// maxHeap limits the memory of a call or an aggregation, in bytes. The first freeHeap bytes are not charged to the request, because
+	// the memory that is charged for the statement's plan covers them.
 	maxHeap, freeHeap = 64 << 20, 4 << 10
 	// minGarbage is the minimum number of bytes that must be allocated before the live objects are measured again.
 	minGarbage = 256 << 10
@@ -144,7 +144,8 @@ func (m *machine) pause() {
 	}
 	if m.host.Pause != nil {
 		if err := m.host.Pause(m.ran); err != nil {
-			// If this call alone has used up the statement's time, the error is the function's timeout.
+			// The request has ended, for example by its timeout. If this call has also exceeded its own time limit, report the function's
+			// timeout instead.
 			if limit := m.host.Limit; limit > 0 && time.Since(m.began) > limit {
 				err = ErrTimeout
 			}
@@ -188,7 +189,7 @@ func (m *machine) pay() {
 	m.paid = min(m.used+m.used/8, maxHeap)
 	if err := m.tab.Fit(m.paid); err != nil {
 		if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeInvalid {
-			// The request can never get that much memory.
+			// The charge exceeds the whole memory pool, so a retry cannot succeed. Report that the function has run out of memory.
 			err = errHeap
 		}
 		panic(abort{err})
@@ -236,7 +237,8 @@ func (m *machine) measure() {
 		waiting = waiting[:len(waiting)-1]
 		live += h.held(visit)
 	}
-	// The measurement can be too high, because it counts a small object once for each reference to it.
+	// Keep the old estimate if it is lower. The new measurement can be too high, because it counts a small object once for each reference
+	// to it.
 	m.used = min(m.used, live)
 	m.live = m.used
 }

@@ -37,7 +37,7 @@ type tableView struct {
 type part uint8
 
 const (
-	// ownKeys marks a Set of its own. Unlike the key set of a map, it allows adding elements.
+	// ownKeys marks a standalone Set, such as a HashSet. Unlike the key set of a map, it allows adding elements.
 	ownKeys part = iota
 	mapKeys
 	mapValues

@@ -79,13 +79,14 @@ func (f *numberFormat) formatDouble(m *machine, x float64) value {
 	switch half := g.mode >= halfUp && g.mode <= halfEven; {
 	case g.rounded(m, d, towardZero).compare(m, d) == 0:
 	case half && d.Scale > 3 && int(d.Scale) == g.fraction.most+1 && d.Unscaled.CmpAbs(big.NewInt(5)) == 0 && !g.isUsual():
-		// Java 17 takes the trailing 0 in a number such as 5.0E-4 for a further digit, and so does not see the tie.
+		// Imitate a bug of Java 17. It counts the trailing 0 in a number such as 5.0E-4 as a further digit, so it takes the number for
+		// more than a half and rounds it up.
 		if g.mode == halfDown {
 			g.mode = halfUp
 		}
 	default:
 		d = m.exactDecimal(x)
-		// Java never treats a whole number as a tie, and rounds it half up.
+		// Imitate Java, which rounds a whole number half up even in the modes HALF_DOWN and HALF_EVEN.
 		if d.Scale == 0 && math.Abs(x) < 1<<63 && half {
 			g.mode = halfUp
 		}

@@ -99,7 +99,8 @@ func (r *numberPatternReader) digits(f *numberFormat) {
 			r.malformed()
 		}
 	}
-	// Look ahead and refuse digit marks in the suffix, because Java would count them too.
+	// Parse the suffix on a copy of the reader, only to refuse a suffix that contains the digit marks # or 0. Java would count those marks
+	// as digits of the pattern.
 	new(*r).suffix()
 	// A pattern without a 0, such as #.##, still has one required digit.
 	if zeros == 0 && left > 0 && point >= 0 {

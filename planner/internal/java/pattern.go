@@ -38,8 +38,8 @@ type pattern struct {
 // i.
 type node func(x *matcher, i int) bool
 
-// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. The function then makes that link. set
-// is not nil if the fragment matches exactly one character.
+// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. Its field then is a function that takes
+// the following piece and returns the two linked together. The field set is not nil if the fragment matches exactly one character.
 type fragment struct {
 	then func(next node) node
 	set  charSet

@@ -45,8 +45,8 @@ type Program struct {
 type Host struct {
 	// Memory is the account to which the request's memory is charged, or nil.
 	Memory *ram.Tab
-	// Limit is how long a call may run, not counting the time in which it yields to other work. Including that time, the call may take
-	// twice as long.
+	// Limit is how long a call may run, not counting the time in which it yields to other work. The call's total time, including those
+	// pauses, is limited to twice this duration.
 	Limit time.Duration
 	// Pause, if not nil, is called every few hundred microseconds during a long call, with the time that the call has run so far. If Pause
 	// returns an error, the call is aborted.

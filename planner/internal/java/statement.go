@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
-// flow says how a statement ended: normally, by return, or by a jump. Each statement that a jump can refer to gets two values from
-// firstJump on, one for break and one for continue.
+// flow says how a statement ended: normally, by return, or by a break or continue. The values from firstJump on identify the enclosing
+// statement that a break or continue refers to. Each such statement gets two values, one for break and one for continue.
 type flow int
 
 const (
@@ -290,7 +290,7 @@ func (c *compiler) switchStatement(s *syntax.Switch) action {
 	on := c.value(s.On)
 	k := on.t.unboxed()
 	if !k.isIntegral() || k == kLong {
-		// Cassandra does not accept a switch on a String either.
+		// This also refuses a switch on a String. That is valid Java, but Cassandra refuses it too.
 		failAt(s.On, "Cannot switch on a value of type %s. Only convertible int values are permitted", on.t)
 	}
 	selector, t, assigned := c.convert(on, tInt).eval, c.enter(nil, false), c.assigned

@@ -109,7 +109,7 @@ func (m *machine) zoneID(id string) *zone {
 	return &zone{cZoneID, id, l}
 }
 
-// disputedZones have other names or another standard time in Java than in the tz database.
+// disputedZones lists the zones for which Java and the tz database disagree on the abbreviation or on the standard time.
 var disputedZones = []string{"Africa/Windhoek", "America/Adak", "America/Atka", "Pacific/Johnston", "US/Aleutian"}
 
 // zoneName returns the English name of zone z at time t. It supports only the abbreviations that are in use today, because Java and the tz
