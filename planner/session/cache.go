@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// cache holds statements up to a total size in bytes, and evicts the least recently used. It is safe for concurrent
-// use. If the lock is busy, a use is not recorded, because readers must not wait just to maintain the order.
+// cache holds statements up to a total size in bytes, and evicts the least recently used. It is safe for concurrent use. The order of
+// eviction is only approximate: a lookup does not update it while the lock is busy, because readers must not wait just for that.
 type cache[K comparable] struct {
 	mu       sync.RWMutex // guards the rest but epoch
 	entries  map[K]*list.Element
@@ -25,9 +25,10 @@ type entry[K comparable] struct {
 }
 
 const (
-	// Only every touchEvery-th use is recorded, because the write lock is too expensive for a frequent operation.
+	// touchEvery is the number of executions of prepared statements for each one that updates the cache's order of eviction. An update
+	// needs the write lock, which is too expensive to take on every execution.
 	touchEvery = 64
-	// entryBytes is the memory for a statement in addition to its weight.
+	// entryBytes is the fixed memory of a cached statement, in bytes. It is added to the size that statement.weigh estimates.
 	entryBytes = 2048
 )
 

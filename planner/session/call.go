@@ -124,8 +124,8 @@ func (k *call) drop() {
 	}
 }
 
-// endTrace writes the trace, if there is one. It must do so before the answer, because the client will then look for
-// it.
+// endTrace writes the request's trace, if there is one. Call it before the answer is sent, because the client looks up the trace as soon
+// as it has the answer.
 func (k *call) endTrace() {
 	if k.trace != nil {
 		k.trace.End()
@@ -185,9 +185,10 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 }
 
 // answerInTurn executes st independently of the connection's other requests. A read first waits for one of the slots that limit concurrent
-// long reads, and for memory for a large answer. If no memory becomes free, the read fails and its client can retry later. A read that
-// involves other nodes takes no slot, because it would occupy the slot while it waits for them. For the same reason, a read that seeks on
-// a slow disk takes no slot.
+// long reads, and for memory for a large answer. If no memory becomes free, the read fails and its client can retry later.
+//
+// Two kinds of reads take no slot, because they would hold it while they only wait: reads that involve other nodes, and lookups by key on
+// a slow disk.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// smallRows and smallBytes limit the answers that are created without waiting for a turn among the long reads. If an answer has more than
-// smallRows rows, the statement counts as heavy from its next execution on. If an answer grows beyond smallBytes, the current execution is
-// already treated as heavy.
+// smallRows and smallBytes are the limits of a small answer. A read with a larger answer counts as heavy, and must first get one of the
+// slots that limit concurrent long reads. If an answer has more than smallRows rows, the statement is heavy from its next execution on. If
+// an answer grows beyond smallBytes, the current execution already counts as heavy.
 const (
 	smallRows  = 500
 	smallBytes = 1 << 20
@@ -52,7 +52,8 @@ func (h *Handler) waits(st *statement) bool {
 	return h.o.Waits(true)
 }
 
-// readsData reports whether st may have to wait for SSTables. An increment reads the counter first.
+// readsData reports whether the statement may have to wait for SSTables. That is true of a SELECT, and also of a counter update, which
+// reads the counter first.
 func (s *statement) readsData() bool {
 	switch body := s.plan.Body.(type) {
 	case *planner.SelectPlan:

@@ -23,8 +23,8 @@ func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
 	return w
 }
 
-// late returns the timeout after which the server answers in place of a statement that shows no progress, and the error to answer with.
-// This should never happen, because the coordinator reports silent replicas earlier and in more detail.
+// late returns the watchdog settings for the plan p: how long the statement may show no progress, and the error that the server then sends
+// in its place. The watchdog should never fire, because the coordinator reports silent replicas earlier and in more detail.
 func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 	t := h.timeouts()
 	written := func(limit time.Duration, kind cql.WriteType) server.Watch {
@@ -65,8 +65,8 @@ func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 	return server.Watch{Limit: lateAfter(t.Misc), Late: tooLate}
 }
 
-// overdue returns an error when the client has left or the time-out of the running statement has passed. An aggregate cannot
-// be paged, so it may take any time.
+// overdue returns an error if the client has disconnected, or if the running statement has passed its timeout. A SELECT with aggregates
+// times out only by USING TIMEOUT, because its work cannot be split into pages.
 func (k *call) overdue() error {
 	if err := k.r.Context().Err(); err != nil {
 		return err
@@ -99,8 +99,8 @@ func (k *call) overdue() error {
 	return k.h.late(k.running, k.opts.Consistency).Late()
 }
 
-// turnPatience returns how long a read may still wait for other long reads. An aggregate over a whole table cannot be
-// paged, so it may take any time.
+// turnPatience returns how long a read may still wait for one of the slots that limit concurrent long reads. An aggregate over a range of
+// partitions may wait indefinitely unless it has USING TIMEOUT, because its work cannot be split into pages.
 func (k *call) turnPatience(st *statement) time.Duration {
 	if !k.deadline.IsZero() {
 		return time.Until(k.deadline)

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// A request whose body has more than largeBody bytes does not begin until memory of bodyCopies times that size is free. Its connection
-	// reads nothing meanwhile, so large requests do not pile up.
+	// largeBody and bodyCopies keep large requests from piling up. A request whose body has more than largeBody bytes waits until
+	// bodyCopies times that size is free in the memory pool. Its connection reads no further requests meanwhile.
 	largeBody, bodyCopies = 64 << 10, 3
 	// smallText is the length in bytes up to which a statement is planned without charging memory for its tokens.
 	smallText = 2 << 10

@@ -46,8 +46,9 @@ func newScans() *scans {
 	return s
 }
 
-// DiskStalled is called when a read is waiting for the disk and Options.Cold has become true. That read may hold one of the slots for long
-// reads. So DiskStalled wakes the waiting reads that need no slot on a slow disk, and they run without one.
+// DiskStalled is called when a read is waiting for the disk and Options.Cold has become true. The stalled read may hold one of the slots
+// that limit concurrent long reads, and so block other reads. DiskStalled wakes the lookups by key that are waiting for a slot, and they
+// run without one.
 func (h *Handler) DiskStalled() { close(*h.scans.stalled.Swap(new(make(chan struct{})))) }
 
 // noteShort records the arrival of a short request, which runs without a slot. All cores call it, so it updates the shared time only when
@@ -157,14 +158,14 @@ func (t *turn) Err() error {
 type loan struct {
 	s *scans
 	r *server.Request
-	// turnless says that the request runs without a slot, as it does on a cluster. The first slot that it borrows then stands for its own
-	// goroutine, and does not count as an extra core.
+	// turnless is true if the request runs without one of the slots that limit concurrent long reads, as a read from other nodes does. The
+	// first slot that the request borrows then pays for its own goroutine, and does not count as an extra core.
 	turnless bool
 	slots    int
 	last     bool
 }
 
-// Borrow implements exec.Cores. A free slot means that no other read waits for one.
+// Borrow implements exec.Cores. It takes only slots that are free, so it never takes a slot from a read that is waiting for one.
 func (l *loan) Borrow(most int) int {
 	n := 0
 	if l.turnless {

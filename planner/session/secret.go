@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/parser"
 )
 
-// obscured stands for a syntax error that may quote a password.
+// obscured replaces the text of a syntax error in logs and traces, because that text may quote a password.
 const obscured = "Syntax Exception. Obscured for security reasons."
 
 // beforeRoleText matches a statement about a role up to its first string.
@@ -72,8 +72,8 @@ func withoutSecret(text string) string {
 	return cutAtPassword(text)
 }
 
-// cutAtPassword removes everything after the word password. If a statement about a role lacks the word, it may be
-// misspelt, so the cut is at the first string.
+// cutAtPassword replaces everything after the word "password" with asterisks. If CREATE or ALTER of a role lacks that word, the user may
+// have misspelt it, so the text is cut at its first string instead.
 func cutAtPassword(text string) string {
 	const password = "password"
 	i := indexFold(text, password)

@@ -283,7 +283,7 @@ func (h *Handler) statementAt(snap *schema.Snapshot, keyspace, text string, k *c
 		k.literals(p.Literals)
 		st.shared = shapeErr == nil && p.Shaped && st.plan.ShapeSafe
 	}
-	// The plan keeps the text of its literals.
+	// The weight includes the length of the statement's text, because the plan's literals keep that text in memory.
 	if weight := st.weigh(len(text), len(k.env.Literals)); st.shared && int64(weight) < h.o.PlanBytes {
 		h.plans.put(key, st, weight)
 	}
@@ -314,7 +314,7 @@ func (h *Handler) compile(snap *schema.Snapshot, keyspace, text string, tab *ram
 	return st, p, nil
 }
 
-// withDialectAdvice names cql_dialect in a syntax error, if the dialect 6.0 would parse the text.
+// withDialectAdvice adds the advice to set cql_dialect to 6.0 to a syntax error, if the text is valid in that dialect.
 func (h *Handler) withDialectAdvice(err error, text string) error {
 	if e, _ := wire.AsError(err); h.o.Dialect != cql.Dialect6 && e.Code == cql.CodeSyntax {
 		if _, again := parser.ParseIn(cql.Dialect6, text); again == nil {
@@ -363,8 +363,8 @@ func (k *call) byID(id []byte) (*statement, error) {
 			return nil, cql.UnpreparedError(id)
 		}
 	}
-	// The plan of a schema change is used only once: it computes values when it runs, and charges their memory to the request that created
-	// the plan.
+	// Plan a schema change again for every execution. Its plan computes values when it runs, and charges their memory to the request that
+	// created the plan, so it cannot serve a later request.
 	_, once := st.plan.Body.(*planner.SchemaPlan)
 	if snap := h.o.Backend.Schema(); once || st.plan.SchemaEpoch != snap.Epoch {
 		if st.stale(snap) {

@@ -14,7 +14,8 @@ type sink struct {
 	k    *call
 	st   *statement
 	skip bool // the client requested rows without metadata
-	// told is true if the answer to PREPARE has already described the columns, as far as they were known then.
+	// told is true if the client has prepared the statement. The answer to PREPARE has then described the columns, as far as they were
+	// known at that time.
 	told  bool
 	have  []byte // the metadata id that a v5 client has; nil unless it executes a prepared statement
 	rows  wire.RowsWriter

@@ -24,7 +24,7 @@ type statement struct {
 	// if the statement's table is qualified, or if no keyspace was in use.
 	text, keyspace string
 	id             [16]byte
-	// literals holds the texts of the statement's own literals, by slot.
+	// literals holds the texts of the statement's own literals, in the order in which the statement has them.
 	literals []string
 	// qualified says that the statement names its keyspace.
 	qualified bool
@@ -32,7 +32,8 @@ type statement struct {
 	shared bool
 	// heavy is set after an execution returned many rows.
 	heavy atomic.Bool
-	// memory is the most that the last heavy read held at a time, in bytes.
+	// memory is the peak memory use, in bytes, of the statement's last execution as a long read. It is the estimate for the next
+	// execution.
 	memory atomic.Int64
 	// event describes the statement for the audit log. audited caches the encoded form of that event.
 	event   audit.Event

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// joinedBatch plans BEGIN BATCH ... APPLY BATCH from the cached plans of its statements. Whole batches are not worth caching, because the
-// same few statements come in too many numbers and orders. It returns nil if text is not such a batch, or on any error. The caller then
-// plans the whole text, which finds the error that Cassandra would report first.
+// joinedBatch plans BEGIN BATCH ... APPLY BATCH from the cached plans of its statements. Caching the plans of whole batches would not
+// help, because batches combine the same few statements in too many ways. joinedBatch returns nil if text is not such a batch, or on any
+// error. The caller then plans the whole text, and so finds the error that Cassandra would report first.
 func (h *Handler) joinedBatch(snap *schema.Snapshot, keyspace, text string, k *call) *statement {
 	empty, texts := parser.SplitBatch(text)
 	if texts == nil || k.tab.Take(statementBytes*len(texts)) != nil {

@@ -8,19 +8,20 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// functionCaller implements function.Request. A long call takes turns with scans, so that it leaves a processor to
-// short requests.
+// functionCaller implements function.Request. A long call of a user function needs one of the slots that limit concurrent long reads, so
+// that a processor stays free for short requests.
 type functionCaller struct {
 	k   *call
 	ctx context.Context
-	// own is the turn among long reads that the running function call has taken. It is used only if the request has no turn itself.
+	// own is the slot for long reads that the running function call has taken. It is used only if the request does not hold a slot itself.
 	own *turn
 	// rested is how long the running function call had run at its last Pause.
 	rested time.Duration
 }
 
-// While short requests keep arriving, a function call that has run for longCall sleeps restFactor times as long as it runs. Keeping one
-// processor free is not enough for the short requests, because they share it with the garbage collector and with other programs.
+// longCall and restFactor throttle user functions while short requests keep arriving. A call that has run for longCall then sleeps
+// restFactor times as long as it runs. The one processor that is kept free is not enough for the short requests, because they share it
+// with the garbage collector and with other programs.
 const longCall, restFactor = 2 * time.Millisecond, 3
 
 // allowCalls lets the request call user functions. They run on its own goroutine, one after the other.
