@@ -2,9 +2,11 @@ package storage
 
 import (
 	"errors"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vector"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // searchedTable is one SSTable on a real disk, and searches that find all its rows.
@@ -25,10 +28,14 @@ type searchedTable struct {
 }
 
 func newSearchedTable(t testing.TB, rows, tags, dim int) *searchedTable {
+	return newSearchedTableOn(t, vfs.OS{}, rows, tags, dim)
+}
+
+func newSearchedTableOn(t testing.TB, fsys vfs.FS, rows, tags, dim int) *searchedTable {
 	table := newTable("searched", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
 		col{"tag", schema.Regular, types.TInt, false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, dim), false})
 	table = indexedBy(table, attachedOn(table, "v", schema.TargetSimple), attachedOn(table, "tag", schema.TargetSimple))
-	e, _ := mustOpen(t, t.TempDir(), Options{}, table)
+	e, _ := mustOpen(t, t.TempDir(), Options{FS: fsys}, table)
 	t.Cleanup(func() { e.Close() })
 	s, random := &searchedTable{e: e, table: table, epoch: 1}, rand.New(rand.NewPCG(1, 2))
 	draw := func() (v []byte) {
@@ -168,5 +175,24 @@ func TestDamageWithinSearch(t *testing.T) {
 	want := filtered(t, s.e, s.reads[0])[1:]
 	if got := collect(t, it, s.table, 0); !slices.EqualFunc(got, want, func(a, b foundRow) bool { return a.text == b.text }) || searched.Damage() == nil {
 		t.Errorf("the search finds %d more rows, want %d; its damage: %v", len(got), len(want), searched.Damage())
+	}
+}
+
+// keepingIndexFiles is a file system that refuses to replace an index file, as Windows does on exFAT while the file is open.
+type keepingIndexFiles struct{ vfs.FS }
+
+func (k keepingIndexFiles) Rename(from, to string) error {
+	if _, err := k.Stat(to); err == nil && strings.HasSuffix(to, "Attached.db") {
+		return &fs.PathError{Op: "rename", Path: to, Err: fs.ErrPermission}
+	}
+	return k.FS.Rename(from, to)
+}
+
+// TestIndexFileThatCannotBeReplaced creates and drops a further index on such a file system.
+func TestIndexFileThatCannotBeReplaced(t *testing.T) {
+	s := newSearchedTableOn(t, keepingIndexFiles{vfs.OS{}}, 100, 3, 4)
+	want := s.answers(t)
+	if s.copyIndexes(t); !slices.Equal(s.answers(t), want) {
+		t.Error("the searches find other rows")
 	}
 }

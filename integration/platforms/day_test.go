@@ -126,6 +126,9 @@ func TestDay(t *testing.T) {
 		u.tool("flush")
 	}
 	u.tool("compact")
+	// A further index replaces the index file of an SSTable that is open.
+	u.cql("", "CREATE INDEX by_id ON app.notes (id) USING 'sai';")
+	u.cql("(1 rows)", "SELECT id FROM app.notes WHERE id = 17;")
 	u.search(20)
 	u.tool("snapshot -t nightly")
 	u.tool("clearsnapshot -t nightly")

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -95,7 +96,7 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	}
 	if err = errors.Join(err, out.Close()); err == nil {
 		f.indexes.file.Load().Pin()
-		err = f.fs.Rename(name, f.indexName())
+		err = f.renameOverIndexes(name)
 	}
 	if err != nil {
 		// If the removal fails, the file is deleted together with the SSTable.
@@ -103,6 +104,24 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 		return err
 	}
 	return f.openIndexes()
+}
+
+// renameOverIndexes gives a new file the name of the index file. Windows refuses to replace an open file on a volume without POSIX renaming,
+// such as exFAT or a shared folder. There the old file is first moved aside. A crash between the two steps only makes the node build the
+// indexes again.
+func (f *File) renameOverIndexes(name string) error {
+	err := f.fs.Rename(name, f.indexName())
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	// The name is random, because a deleted file may keep its name until the last search has closed it.
+	aside := f.indexName() + "." + rand.Text() + ".tmp"
+	if f.fs.Rename(f.indexName(), aside) != nil {
+		return err
+	}
+	// If the removal fails, the file is deleted together with the SSTable.
+	_ = f.fs.Remove(aside)
+	return f.fs.Rename(name, f.indexName())
 }
 
 // RemoveIndexes deletes the index file. Call it within UpdateIndexes.
