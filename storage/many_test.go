@@ -79,12 +79,14 @@ func TestReadsCostWhatTheyTouch(t *testing.T) {
 			e.Cache().Clear()
 			loads.Store(0)
 			// Two collections empty the pool of finders, which would hide what a cold read allocates.
-			c := cost{allocations: testing.AllocsPerRun(3, func() {
+			coldRead := func() {
 				runtime.GC()
 				runtime.GC()
 				firstPartitions(t, e, r, 2)
 				r.Scratch.Reset()
-			})}
+			}
+			// The smallest count is taken, because the count includes what other goroutines allocate meanwhile.
+			c := cost{allocations: min(testing.AllocsPerRun(1, coldRead), testing.AllocsPerRun(1, coldRead), testing.AllocsPerRun(1, coldRead))}
 			if c.reads = float64(loads.Load()); sstables == 16 {
 				few[name] = c
 			} else if c.allocations > few[name].allocations+10 || c.reads > few[name].reads {

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"runtime"
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -29,7 +30,9 @@ func TestLatencies(t *testing.T) {
 		readAll(t, e, r)
 	}
 	l, err := e.Latencies(table.ID)
-	if err != nil || l.Write.Count < 1000/timedWrite || l.Read.Count < 200/timedRead || l.Read.P50 <= 0 || l.SSTablesPerRead.Count != 200 ||
+	// The clock of Windows is too coarse to time a read from memory.
+	timed := l.Read.P50 > 0 || runtime.GOOS == "windows"
+	if err != nil || l.Write.Count < 1000/timedWrite || l.Read.Count < 200/timedRead || !timed || l.SSTablesPerRead.Count != 200 ||
 		l.SSTablesPerRead.Max != 1 {
 		t.Errorf("%+v, %v", l, err)
 	}

@@ -22,13 +22,19 @@ if [ "$1" = windows ]; then
 	wineserver -p
 	trap 'wineserver -k' EXIT
 	wine wineboot
+	# Go deletes a test's folder by a call that Wine 8 lacks, and does not expect Wine's error for it. The tests are built with a copy
+	# of Go's source that then uses the older call. The program itself is built without that copy.
+	source=$(go env GOROOT)/src/internal/syscall/windows/at_windows.go
+	sed 's|^\tcase STATUS_INVALID_INFO_CLASS, // the operating system doesn.t support FileDispositionInformationEx|\tcase STATUS_INVALID_INFO_CLASS, 0xC0000002,|' "$source" >"$work/at_windows.go"
+	printf '{"Replace": {"%s": "%s"}}' "$source" "$work/at_windows.go" >"$work/overlay.json"
 else
 	system=linux processor=arm64 emulator=qemu-aarch64
+	echo {} >"$work/overlay.json"
 fi
 
 program=$work/helenus-$1.exe
 CGO_ENABLED=0 GOOS=$system GOARCH=$processor go build -trimpath -o "$program" ./cmd/helenus
 code=0
 (cd integration && PLATFORM_PROGRAM="$emulator $program" go test -tags outside -count=1 -timeout 30m ./platforms) || code=1
-SIMULATOR_SEEDS=1 CGO_ENABLED=0 GOOS=$system GOARCH=$processor go test -trimpath -vet=off -exec $emulator -timeout 0 -skip "${2:-^$}" ./storage/... || code=1
+SIMULATOR_SEEDS=1 CGO_ENABLED=0 GOOS=$system GOARCH=$processor go test -trimpath -vet=off -overlay "$work/overlay.json" -exec $emulator -timeout 0 -skip "${2:-^$}" ./storage/... || code=1
 exit $code
