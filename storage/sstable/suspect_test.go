@@ -3,6 +3,7 @@ package sstable
 import (
 	"bytes"
 	"errors"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ import (
 func named(t *testing.T, dir string) golden {
 	t.Helper()
 	for _, g := range goldens(t) {
-		if g.dir == dir {
+		if filepath.ToSlash(g.dir) == dir {
 			return g
 		}
 	}
