@@ -36,7 +36,8 @@ type Options struct {
 	// Memory keeps all data in memory. It is gone after Close.
 	Memory bool
 
-	// Address is where clients connect, as host:port. Port 0 takes a free one. "" means 127.0.0.1:0, which only this machine can reach.
+	// Address is where clients connect, as host:port. Port 0 chooses a free port. An empty Address means 127.0.0.1:0, which only this
+	// machine can reach.
 	Address string
 	// Insecure allows an Address that other machines can reach, even without authentication or with the default
 	// password.
@@ -44,7 +45,7 @@ type Options struct {
 
 	// Log receives the database's log. If nil, warnings and errors go to [slog.Default] and the rest is dropped.
 	Log *slog.Logger
-	// Settings maps the names of cassandra.yaml settings to values, written as in that file, such as "read_request_timeout": "2s". An
+	// Settings holds settings of cassandra.yaml by name. Each value is written as in that file, such as "read_request_timeout": "2s". An
 	// unknown name is an error. The setting memory_limit limits the memory of memtables, caches and requests. Its default is 512MiB, or
 	// half of the machine's memory if that is less.
 	Settings map[string]string

@@ -28,7 +28,7 @@ const (
 // announcedNode is what this node's clients have last heard about another node.
 type announcedNode struct {
 	node *ring.Node
-	// old is set if clients already know the node, so that they need no NewNode event.
+	// old is true if clients already know the node. They then need no NewNode event.
 	old bool
 	// up is set if the last event said that the node is up.
 	up    bool
@@ -43,7 +43,7 @@ type announcedNodes struct {
 	all  []*announcedNode
 	// tell sends an event about a node to the clients.
 	tell func(*ring.Node, Reach)
-	// later calls a function after downDelay.
+	// later schedules the given function to run after downDelay.
 	later func(func())
 }
 
@@ -120,8 +120,8 @@ type eventNotifier struct {
 	*loop.Loop
 	*core
 	known announcedNodes
-	// asked records, for each peer, whether it has sent its gossip state since it became reachable. Until then, the state that this node
-	// knows may be from before the peer's restart.
+	// asked holds a flag for each peer. The flag is true if the peer has sent its gossip state since it last became reachable. Until then,
+	// this node's copy of that state may date from before the peer's restart.
 	asked map[netip.AddrPort]*bool
 }
 

@@ -42,7 +42,8 @@ type clockWatch struct {
 	loop *loop.Loop
 }
 
-// openClock creates the node's clock from the state that the last run saved in the folder. It returns when the node last ran.
+// openClock creates the node's clock, using the clock state that the previous run has saved in the data folder. It returns the time at
+// which the node last ran.
 func (n *core) openClock() (lastRan time.Time) {
 	o := clock.Options{Wall: n.opts.Wall, Member: n.opts.Peers != nil}
 	if n.opts.Dir != "" {

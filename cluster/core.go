@@ -30,13 +30,13 @@ import (
 type core struct {
 	opts    Options
 	started time.Time
-	// self is this node's record as it was at the start. inRing returns the current record.
+	// self describes this node as it was at the start. The method inRing returns the current description.
 	self   *ring.Node
 	folder *format.Folder // nil in memory
 	disks  *dataDisks
 	meta   *metadata.Service
 	net    network
-	// peers is the same object as net if the node has peers. It is nil on a standalone node.
+	// peers points to the same object as the field "net". It is nil on a standalone node.
 	peers    *peers
 	engine   *storage.Engine
 	coord    *coordinator.Coordinator
@@ -50,28 +50,29 @@ type core struct {
 	// lastRan is when the node last ran before this start, according to its folder.
 	lastRan time.Time
 	uuids   *clock.UUIDs
-	// gaveBallots is the set of the ids of the nodes from which fetchBallots has fetched Paxos ballots.
+	// gaveBallots is a set of node ids. A node is added once fetchBallots has fetched its Paxos ballots.
 	gaveBallots  sync.Map
 	migrationBar migrationBar
 
-	// following is held while a new metadata state is applied, and while the engine is installed at the start.
+	// following is a mutex. It is held while a new metadata state is applied, and while the engine is installed at the start.
 	following sync.Mutex
-	// opened holds the engine once it is open, and nil before. Code that may run during the start uses it instead of engine.
+	// opened points to the storage engine, and is nil until the engine is open. Code that may run during the start must use this pointer
+	// instead of the field "engine".
 	opened atomic.Pointer[storage.Engine]
 	// loaded is set when the node has read its system tables, and has carried out the table drops that it missed while it was down.
 	loaded atomic.Bool
 	state  atomic.Pointer[state]
 	facts  atomic.Pointer[Facts]
-	// drained is set when nodetool drain begins. retiring is set when the node leaves its cluster. expelled is set if the node was removed
-	// from the cluster while it was cut off, so that its metadata will never be updated again.
+	// drained is set when nodetool drain begins. The flag "retiring" is set when the node leaves its cluster. The flag "expelled" is set
+	// if the node was removed from the cluster while it was cut off. The metadata of an expelled node will never be updated again.
 	drained, retiring, expelled atomic.Bool
 
 	// undrained is a context that ends when nodetool drain begins. beginDrain cancels this context.
 	undrained  context.Context //nolint:containedctx // for the verbs that a drain ends
 	beginDrain context.CancelFunc
 
-	// life is the context of all background work. The function in the field end cancels this context, and the field background waits for
-	// the work to finish.
+	// life is the context of all background work. The field "end" cancels this context, and the field "background" is the WaitGroup for
+	// that work.
 	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
 	background sync.WaitGroup
@@ -200,8 +201,8 @@ func (n *core) awaitReplication(ctx context.Context, keyspace string) error {
 	return n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Placed[keyspace] == nil })
 }
 
-// movedSince reports whether data may have moved between nodes since the given earlier metadata state. That is the case if a move was
-// under way in that state, or has begun since.
+// movedSince reports whether data may have moved between nodes since the given earlier metadata state. It returns true if that state had a
+// move in progress, or if a move has begun later.
 func (n *core) movedSince(before *metadata.State) bool {
 	return len(before.Moves) > 0 || before.LastMove != n.metadata().LastMove
 }

@@ -91,7 +91,7 @@ func (n *core) others() []netip.AddrPort {
 	return slices.DeleteFunc(n.directory(), func(a netip.AddrPort) bool { return a == n.self.Internode })
 }
 
-// byID returns the node of an id, or nil.
+// byID returns the node with the given id, or nil.
 func (n *core) byID(id schema.UUID) *ring.Node {
 	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.ID == id })
 }
@@ -124,7 +124,7 @@ func stateOf(s *metadata.State, id schema.UUID) string {
 	return "NORMAL"
 }
 
-// parseRanges reads "(1,2],(5,9]". An empty text means the whole ring.
+// parseRanges parses a list of token ranges, such as "(1,2],(5,9]". An empty text means the whole ring.
 func (n *core) parseRanges(text string) (token.Ranges, error) {
 	by := n.opts.Partitioner
 	if text == "" {

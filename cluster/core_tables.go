@@ -71,7 +71,7 @@ func (n *core) fileSize(f *table.File, component string) int64 {
 	return info.Size
 }
 
-// load returns the bytes of all SSTables.
+// load returns the total size of all SSTables in bytes.
 func (n *core) load() (bytes int64, err error) {
 	for _, t := range n.engine.Tables() {
 		if err := n.eachLive(t, func(f *table.File) { bytes += f.Size() }); err != nil {
@@ -225,8 +225,8 @@ func parseKey(t *schema.Table, text string) ([]byte, error) {
 
 func uuidText(id schema.UUID) string { return string(types.AppendUUIDText(nil, id[:])) }
 
-// SchemaAfterChange implements admin.Changer. It returns the schema after any change that is being applied has ended. The wait is needed
-// because the engine drops a table before Schema shows the drop.
+// SchemaAfterChange implements admin.Changer. If a schema change is being applied, it waits for that change to finish. It then returns the
+// schema. The wait is needed because the engine drops a table before the method Schema shows the drop.
 func (n *core) SchemaAfterChange() *schema.Snapshot {
 	n.following.Lock()
 	defer n.following.Unlock()

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// deadline is a cheaper form of context.WithDeadline, for work that usually calls only Err. It starts no timer until Done is called.
+// deadline is a context like the result of context.WithDeadline, but cheaper for work that usually calls only its method Err. It starts no
+// timer until its method Done is called.
 type deadline struct {
 	context.Context //nolint:containedctx // it is one
 	at              time.Time
@@ -16,7 +17,8 @@ type deadline struct {
 	cancel context.CancelFunc
 }
 
-// withDeadline returns the context, and a function to call after its last use.
+// withDeadline returns a context that ends at the given time. The caller must call the returned function after the last use of the
+// context.
 func withDeadline(parent context.Context, at time.Time) (context.Context, context.CancelFunc) {
 	d := &deadline{Context: parent, at: at}
 	return d, func() {

@@ -22,8 +22,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Policy is a value of disk_failure_policy or commit_failure_policy. With a value other than the constants below, the node keeps running,
-// and only the requests that hit a disk failure fail.
+// Policy is a value of disk_failure_policy or commit_failure_policy. If the value is none of the constants below, the node keeps running
+// after a disk failure. Only the requests that run into the failure then get an error.
 type Policy string
 
 // The policies.
@@ -34,7 +34,7 @@ const (
 	BestEffort   Policy = "best_effort"
 )
 
-// DiskOptions name the further data directories, and say how the node reacts to a disk failure.
+// DiskOptions list the additional data directories, and say how the node reacts to a disk failure.
 type DiskOptions struct {
 	// More lists the directories that hold SSTables in addition to Options.Dir.
 	More                     []string
@@ -56,10 +56,11 @@ type dataDisks struct {
 	// plain is the file system as it was given, without the wrappers for reserved space, failure detection and several data directories.
 	plain   vfs.FS
 	reserve *reserve.FS
-	// lost is signalled when a data directory is given up, because SSTables may have gone with it. Its capacity is 1.
+	// lost is a channel that is signalled when the node stops using a failed data directory, so that the engine can forget the SSTables in
+	// that directory. The capacity of the channel is 1.
 	lost chan struct{}
-	// halts receives at most two values. The flag stopped records that a Halt without Die was sent, and the flag dying records that a Halt
-	// with Die was sent.
+	// halts is a channel that receives at most two values: one Halt without Die, and one with Die. The flag "stopped" records that the
+	// first was sent, and the flag "dying" records that the second was sent.
 	halts   chan Halt
 	stopped atomic.Bool
 	dying   atomic.Bool
@@ -113,8 +114,8 @@ func watchDisks(o *Options) *dataDisks {
 // eventsID is the id of the table in which a node records truncations and drops.
 var eventsID = schema.TableID("system", "local")
 
-// standingShare returns how much of the reserved disk space a file may use at any time. Some files must stay writable on a full disk. The
-// node must follow the metadata log to learn of a DROP, and must write the manifest to free its commit log.
+// standingShare returns how much of the reserved disk space the named file may always use. Some files must stay writable on a full disk.
+// The node has to append to the metadata log to learn of a DROP, and it has to write the manifest to free its commit log.
 func standingShare(name string) reserve.Share {
 	switch strings.TrimSuffix(name, ".new") {
 	case metadataName, format.Name:
@@ -125,9 +126,9 @@ func standingShare(name string) reserve.Share {
 	return reserve.None
 }
 
-// lendReserve lets some files use the disk space that the node keeps in reserve, until the caller calls end. These files are the node's
-// own records, and the snapshots and last flushes of the given tables. A start, a TRUNCATE and a DROP need that space when the disk is
-// full.
+// lendReserve lets some files use the node's reserve of disk space, until the caller calls the returned function. These files are the
+// node's own records, and the snapshots and last flushes of the given tables. On a full disk, the reserve is needed to start the node, and
+// to carry out a TRUNCATE or a DROP.
 func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 	folders := make(map[string]bool, len(tables))
 	for _, id := range tables {
@@ -188,7 +189,8 @@ func (d *dataDisks) giveUp(i int, reason error) {
 	wake.Up(d.lost)
 }
 
-// dropLostSSTables removes SSTables from the engine whenever their data directory is given up. It runs until ctx ends.
+// dropLostSSTables runs until ctx ends. Whenever the node stops using a failed data directory, the function removes that directory's
+// SSTables from the engine.
 func (d *dataDisks) dropLostSSTables(ctx context.Context, e *storage.Engine) {
 	for {
 		select {

@@ -49,8 +49,8 @@ func Vacant(fsys vfs.FS, dir string) (bool, error) {
 	return log == nil, err
 }
 
-// inspect returns an error if one of the node's folders belongs to somebody else, or was created with other options. r is the snapshot
-// that an operator has put into the data folder to restore the node, or nil.
+// inspect returns an error if one of the node's folders belongs to somebody else, or was created with other options. If an operator has
+// put a snapshot into the data folder to restore the node, the parameter r describes that snapshot. Otherwise r is nil.
 func (o *Options) inspect(r *nodeRestore) error {
 	names, err := o.FS.List(o.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -118,7 +118,7 @@ func firstNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// externalFolder is a folder of the node outside its data folder.
+// externalFolder is a directory that the node uses outside its data folder, such as a separate commit log directory.
 type externalFolder struct {
 	setting, dir string
 	own          *regexp.Regexp // the names of files that a node makes there
@@ -127,11 +127,11 @@ type externalFolder struct {
 	inherited bool
 }
 
-// homeName is the name of a file in each external folder, such as the commit log directory. The file holds the path of the data folder. If
-// a new node starts in that data folder, it knows that the former owner of the external folder is gone.
+// homeName is the name of a file that the node writes into each external folder, such as the commit log directory. The file holds the path
+// of the node's data folder. A new node that starts at the same path can thus tell that the external folder's former owner is gone.
 const homeName = "helenus.home"
 
-// hasHome reports whether the external folder was last used together with the data folder home.
+// hasHome reports whether the external folder was last used together with the given data folder.
 func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
 	const maxPath = 64 << 10
 	text, err := vfs.ReadFile(fsys, path.Join(b.dir, homeName), maxPath)
@@ -161,9 +161,9 @@ func (o *Options) externalFolders() []externalFolder {
 	})
 }
 
-// inspect returns an error if the external folder belongs to another node or program. The parameter log is the node's metadata log, or nil
-// for a new node. The parameter marked says whether the data folder has the file with its format version, which the first release did not
-// write.
+// inspect returns an error if the external folder belongs to another node or program. The parameter "log" is the node's metadata log, or
+// nil for a new node. The parameter "marked" is true if the data folder contains the file that states its format version. The first
+// release did not write that file.
 func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, home string) error {
 	names, err := fsys.List(b.dir)
 	if errors.Is(err, fs.ErrNotExist) {

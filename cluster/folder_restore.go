@@ -22,12 +22,13 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Backup tools restore a node by putting the SSTables of a snapshot into the folders of its tables, because Cassandra keeps everything in
-// tables. Helenus keeps its metadata in a log instead, so a snapshot carries them in two parcels. A parcel is an SSTable that wraps other
-// bytes.
+// Backup tools restore a node by copying a snapshot's SSTables into the table folders. That is enough for Cassandra, which keeps
+// everything in tables. Helenus keeps its metadata in a log instead, so a snapshot carries the metadata in two parcels. A parcel is an
+// SSTable that wraps other bytes.
 //
-// The parcel in the table nodeCarrier holds the node's identity, the ring and the schema. The parcel in the table schemaCarrier holds the
-// schema alone, because tools leave out system.peers when they restore into another cluster.
+// One parcel holds the node's identity, the ring and the schema, and belongs to the table nodeCarrier. The other parcel holds only the
+// schema, and belongs to the table schemaCarrier. The second parcel is needed because tools leave out system.peers when they restore into
+// another cluster.
 
 func nodeCarrier(s *schema.Snapshot) *schema.Table   { return s.Table("system", "peers") }
 func schemaCarrier(s *schema.Snapshot) *schema.Table { return s.Table("system_schema", "keyspaces") }
@@ -54,10 +55,10 @@ type nodeRestore struct {
 	base *schema.Snapshot
 	// node holds the saved identity, ring and schema. It is nil if the operator has restored only the schema.
 	node *metadata.Saved
-	// schema is the encoded savedSchema, if node is nil.
+	// schema is the encoded savedSchema. It is used only if the field "node" is nil.
 	schema []byte
-	// anew is set if only the schema was restored and the operator has removed the identity of the folder's former node. The folder then
-	// starts as a new node.
+	// anew is true if the folder starts as a new node. That happens when the operator has restored only the schema, and has removed the
+	// former node's identity from the folder.
 	anew bool
 }
 
@@ -205,8 +206,9 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 	}
 	var err error
 	if r.replaces() {
-		// Hints and the commit log are set aside, because they would bring back writes from after the snapshot. Backup tools empty
-		// commitlog_directory themselves, but if it is not set, they look in Cassandra's default location and miss this node's log.
+		// Hints and the commit log are set aside, because they would bring back writes from after the snapshot. If commitlog_directory is
+		// set, backup tools empty that directory themselves. Without the setting, the tools look in Cassandra's default location and miss
+		// this node's log.
 		hints := n.opts.hintsDir()
 		if err = r.setAside(hints, hint.Pattern, path.Join(hints, "replaced")); err == nil && n.opts.Storage.CommitLogDir == "" {
 			err = r.setAside(r.path("commitlog"), "commitlog-*", r.path("commitlog.replaced"))

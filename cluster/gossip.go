@@ -22,17 +22,17 @@ import (
 // gossipService publishes this node's gossip state, and reads the states of the other nodes.
 type gossipService struct {
 	*core
-	// off records nodetool disablegossip on a standalone node. It has no effect there, but operators' scripts set it and read it back.
+	// off is set by nodetool disablegossip on a standalone node. The flag has no effect, but operators' scripts set it and read it back.
 	off atomic.Bool
 	// announcing is held while the schema version is published, so that an older version cannot overwrite a newer one.
 	announcing sync.Mutex
-	// pagesKnown is when TakeCassandraPages last found that all peers accept Cassandra's paging states. It is a duration since the node's
-	// start, or 0 for never.
+	// pagesKnown caches the last positive result of TakeCassandraPages, which checks that all peers accept Cassandra's paging states. The
+	// value is the time of that check, counted from the node's start. 0 means that no check has succeeded yet.
 	pagesKnown atomic.Int64
 }
 
-// ExchangeDisks gossips how full this node's disk is. It returns a function that gives the state of the fullest disk among the replicas of
-// a partition, or nil if no node's disk is above a threshold.
+// ExchangeDisks gossips how full this node's disk is. It returns a function that reports, for a partition, how full the fullest replica's
+// disk is. If no node's disk is above a threshold, ExchangeDisks returns nil instead of a function.
 func (gs *gossipService) ExchangeDisks(own guardrail.Disk) guardrail.Disks {
 	if p := gs.peers; p != nil && guardrail.ParseDisk(p.gossip.Value(gs.self.Internode, gossip.DiskUsage)) != own {
 		p.gossip.Set(gossip.DiskUsage, own.String())

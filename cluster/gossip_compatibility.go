@@ -35,8 +35,8 @@ func (gs *gossipService) LatestExpiry() int64 {
 	return row.LastLateExpiry
 }
 
-// anyPeerTells reports whether matches returns true for the gossiped messaging version of any other node. The version is "" if gossip does
-// not know it.
+// anyPeerTells reports whether any other node gossips a messaging version that satisfies the given predicate. The predicate gets an empty
+// string for a node whose version is not known.
 func (gs *gossipService) anyPeerTells(matches func(netVersion string) bool) bool {
 	s := gs.meta.State()
 	return slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {

@@ -27,8 +27,8 @@ type hintService struct {
 	keeper  atomic.Pointer[hintKeeper] // nil without peers, and until the engine opens
 	without sync.Map                   // its keys are the data centers that get no hints
 
-	// reported holds the hinted handoff settings that a node without peers reports. They have no effect, but operators' scripts set them
-	// and read them back.
+	// reported holds the hinted handoff settings of a node without peers. They have no effect on such a node, but operators' scripts set
+	// them and read them back.
 	reported   admin.Handoff
 	reportedMu sync.Mutex // guards reported
 }
@@ -79,8 +79,8 @@ func (hs *hintService) showHandoff() {
 	hs.settings.Show("max_hint_window", window)
 }
 
-// changeHints changes a setting of hinted handoff, by running f on the hint goroutine. A node without peers stores no hints. There
-// changeHints runs the second callback instead, which updates only the settings that nodetool shows.
+// changeHints changes a setting of hinted handoff. On a node with peers, it runs the first callback on the hint goroutine. A node without
+// peers stores no hints, so it runs the second callback instead. That callback only updates the settings that nodetool shows.
 func (hs *hintService) changeHints(f func(k *hint.Keeper), reported func(h *admin.Handoff)) error {
 	switch {
 	case hs.opts.Peers == nil:

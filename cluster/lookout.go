@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// Lookout checks that a new node without seeds, which would run alone, is not a member of a cluster that has lost its folder. It listens
-// for the duration p.Listen. It returns an error if a cluster with the node's cluster name tries to reach a member at this address. It
-// closes p.Listener.
+// Lookout checks a new node without seeds before the node starts alone. Such a node may really be a cluster member that has lost its data
+// folder. Lookout listens for the duration p.Listen. It returns an error if, during that time, a cluster with the same cluster name looks
+// for a member at this address. It closes p.Listener.
 func Lookout(o *Options, p *PeerOptions) error {
 	callers := make(chan netip.AddrPort, 1)
 	m := messaging.New(messaging.Options{

@@ -44,7 +44,8 @@ type membership struct {
 
 	data  *mover.Data           // set before the engine counts as open
 	moves atomic.Pointer[moves] // nil without peers
-	// outside is set while the node waits for nodetool join. decommissioned is set when the node has left the cluster.
+	// outside is a flag that is set while the node waits for nodetool join. The flag "decommissioned" is set when the node has left the
+	// cluster.
 	outside, decommissioned atomic.Bool
 	// importing counts the running SSTable imports. No stream may begin during an import, because it would miss the imported rows.
 	importing atomic.Int32
@@ -110,7 +111,7 @@ func (mb *membership) refuseWhileMoving(t *schema.Table) error {
 	if p == nil || s.meta.AtRest() {
 		return nil
 	}
-	// The slice ends collects the tokens at which a moving range can end.
+	// Collect the tokens at which a moving range can end.
 	var ends []token.Token
 	for _, x := range s.topology.Nodes() {
 		ends = append(ends, x.Tokens...)

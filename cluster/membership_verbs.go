@@ -130,8 +130,8 @@ func (mb *membership) Decommission(ctx context.Context, force bool) error {
 	return nil
 }
 
-// checkReplicasRemain returns an error if a keyspace would have fewer nodes than its replication factor without this node, unless force is
-// set.
+// checkReplicasRemain checks that this node can leave. It returns an error if the remaining nodes would be fewer than a keyspace's
+// replication factor. The parameter "force" turns the check off.
 func (mb *membership) checkReplicasRemain(force bool) error {
 	s := mb.state.Load()
 	near := lists.Count(s.topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.self.DC && len(x.Tokens) > 0 })

@@ -112,14 +112,15 @@ func (p MigrationPort) Empty(t *schema.Table) error {
 // Leaves reports whether this node has left its cluster, or is leaving it and can no longer turn back.
 func (p MigrationPort) Leaves() bool { return p.n.retiring.Load() || p.n.expelled.Load() }
 
-// CheckBatchLog returns an error if this node has kept a batch for longer than age, and so may still replay it.
+// CheckBatchLog returns an error if this node's batch log holds a batch that is older than the given age. The node may still replay such a
+// batch.
 func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	err := p.n.replica.Batches(age, func(coordinator.KeptBatch) { found = errors.New("it has logged batches to complete") })
 	return cmp.Or(err, found)
 }
 
-// Bar blocks new writes, imports and restores in some keyspaces for the duration d. It waits for the running writes, and fails if an
-// import or a restore is running in those keyspaces. Each call replaces the block that the previous call has set.
+// Bar blocks new writes, imports and restores in the given keyspaces for the given duration. It waits for the running writes, and fails if
+// an import or a restore is running in those keyspaces. Each call replaces the block of the previous call.
 func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
 	if err := p.n.migrationBar.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
 		return err
@@ -169,10 +170,10 @@ func (n *core) checkUnbarred(ms []request.Mutation) error {
 
 // migrationBar keeps imports and writes from running while a migration of their keyspace begins.
 type migrationBar struct {
-	// bars is set while keyspaces may be blocked. Writes take mu only then.
+	// bars is true while some keyspaces may be blocked. As long as it is false, writes do not lock the mutex.
 	bars atomic.Bool
 	mu   sync.Mutex // guards the rest
-	// running has the keyspace of each running import or restore.
+	// running lists the keyspace of each import or restore that is in progress.
 	running []string
 	// barred lists the blocked keyspaces.
 	barred []string
@@ -180,14 +181,15 @@ type migrationBar struct {
 	until time.Time
 }
 
-// beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise no migration of it begins
-// until the caller calls end.
+// beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise it keeps a migration of the keyspace from
+// beginning, until the caller calls the returned function.
 func (n *core) beginImport(keyspace string) (end func(), err error) {
 	return n.beginRestore(keyspace, schema.UUID{}, "")
 }
 
 // beginRestore returns an error if a keyspace is being migrated, or is about to be. The exception is the migration's own restore job,
-// which loads the origin cluster's snapshots of a table. After a success, no migration of the keyspace begins until the caller calls end.
+// which loads a table's snapshots from the origin cluster. If beginRestore succeeds, no migration of the keyspace can begin until the
+// caller calls the returned function.
 func (n *core) beginRestore(keyspace string, table schema.UUID, job string) (end func(), err error) {
 	g := &n.migrationBar
 	g.mu.Lock()

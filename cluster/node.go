@@ -49,7 +49,7 @@ type Node struct {
 	transactions *transactionHost
 	// lock keeps other processes out of the node's folder. It is nil for a node in memory.
 	lock io.Closer
-	// The lock core.following guards listeners and earlyDrops.
+	// The mutex in the field core.following guards the fields "listeners" and "earlyDrops".
 	listeners []func(schema.Event)
 	// earlyDrops holds the table drops that the metadata log has delivered before the engine was open.
 	earlyDrops []tableevents.Drop

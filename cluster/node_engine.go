@@ -22,9 +22,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
-// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. Within this limit, the replica uses the coordinator's
-// time to decide which old tombstones it leaves out of its answer. All replicas then leave out the same tombstones, so their digests are
-// equal.
+// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. A replica leaves old tombstones out of its answers. As
+// long as the clocks differ by no more than this, the replica uses the coordinator's time to decide which tombstones are old. All replicas
+// then leave out the same tombstones, so their digests are equal.
 const clocksDiffer = 2 * time.Second
 
 // openEngine opens the node's data in four phases: it replays the storage engine, connects the replica and the coordinator to it,
@@ -48,7 +48,7 @@ func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	return n.startWork(engine, &stats)
 }
 
-// openStorage opens the storage engine and replays its commit log. last describes the node's previous run, or is nil.
+// openStorage opens the storage engine and replays its commit log. The parameter "last" describes the node's previous run, or is nil.
 func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *storage.Engine, stats storage.Stats, err error) {
 	o := n.opts.Storage
 	o.Partitioner, o.FS, o.Folder, o.HostID, o.Log = n.opts.Partitioner, n.opts.FS, n.folder, &n.self.ID, n.opts.Log
@@ -88,7 +88,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	return engine, stats, nil
 }
 
-// connect makes the replica that serves an engine, and the node's coordinator.
+// connect creates the node's replica on top of the given engine, and creates the node's coordinator.
 func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 	token := n.opts.Partitioner.Token
 	options := replica.Options{
@@ -183,7 +183,7 @@ func (n *Node) startWork(engine *storage.Engine, stats *storage.Stats) error {
 	return nil
 }
 
-// replay starts the engine with the node's schema. last is the previous run, or nil.
+// replay replays the engine's commit log with the node's schema. The parameter "last" describes the node's previous run, or is nil.
 func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats, error) {
 	s := n.metadata()
 	if last == nil || last.Generation != s.Generation {
@@ -203,8 +203,8 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 	return stats, err
 }
 
-// watchLosses sets the engine's callbacks for a damaged SSTable, for a lost commit log, and for dropping expired Paxos state in
-// compactions. If a data directory was lost, it also marks all data as possibly incomplete.
+// watchLosses sets three callbacks of the engine. Two of them handle a damaged SSTable and a lost commit log. The third lets compactions
+// drop expired Paxos state. If a data directory was lost, watchLosses also marks all data as possibly incomplete.
 func (n *Node) watchLosses(o *storage.Options) error {
 	if o.Damaged == nil { // else disk_failure_policy stops the node
 		o.Damaged = n.Refills.salvager.damaged

@@ -88,7 +88,7 @@ func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	return &self, nil
 }
 
-// fits returns an error if the stored data was created with different options. The parameter known is this node's record in the cluster
+// fits returns an error if the stored data was created with different options. The parameter "known" is this node's record in the cluster
 // metadata, or nil if the node is not registered yet.
 func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	switch {

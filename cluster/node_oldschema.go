@@ -12,14 +12,15 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// A node whose schema is older than its data checks for a newer schema every schemaLook, and logs a warning every schemaPatience.
+// A node whose schema is older than its data waits for a newer schema. These constants say how often the node checks for that schema, and
+// how often it logs a warning meanwhile.
 const (
 	schemaLook     = 20 * time.Millisecond
 	schemaPatience = 5 * time.Second
 )
 
-// awaitSchemaOfData waits until the schema is at least as new as the schema that the node's data were written with. It returns s or the
-// first later state with such a schema. With an older schema, a flush or a compaction would drop the columns that the schema lacks.
+// awaitSchemaOfData waits until the node's schema is at least as new as its data. With an older schema, a flush or a compaction would drop
+// the columns that the schema lacks. The result is the first metadata state whose schema is new enough, which may be the given state.
 func (n *Node) awaitSchemaOfData(ctx context.Context, s *metadata.State) (*metadata.State, error) {
 	if n.opts.Dir == "" {
 		return s, nil

@@ -18,7 +18,7 @@ import (
 
 // Options say what node to open. FS, Partitioner and Log must be set.
 type Options struct {
-	// FS holds the folder Dir. With an in-memory file system and an empty Dir, nothing is persisted.
+	// FS is the file system that contains the data folder, Dir. If the file system is in memory and Dir is empty, nothing is persisted.
 	FS  vfs.FS
 	Dir string
 	// DirOption names the option that sets Dir, for error messages. Empty means the command-line flag.
@@ -47,7 +47,7 @@ type Options struct {
 
 	// Peers is nil for a standalone node.
 	Peers *PeerOptions
-	// Handoff holds the initial hint settings that a node without peers reports.
+	// Handoff holds the initial settings of hinted handoff for a node without peers. Such a node only shows them to the operator.
 	Handoff admin.Handoff
 	Streams stream.Settings
 	// PurgeByTime stands for the setting tombstone_gc: timeout. Tombstones are then purged after gc_grace_seconds, without waiting for a

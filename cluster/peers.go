@@ -27,15 +27,15 @@ type PeerOptions struct {
 	Listener net.Listener
 	// Dial connects to peers. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Seeds are the addresses at which a node looks for its cluster. Only a seed creates a new cluster. Before it does so, the seed waits
-	// for the time in the field Listen, and goes ahead only if no member of an existing cluster has contacted it.
+	// Seeds are the addresses at which a node looks for its cluster. Only a seed creates a new cluster, and only if no member of an
+	// existing cluster contacts it first. The field Listen says how long the seed waits for such a contact.
 	Seeds  []netip.AddrPort
 	Listen time.Duration
 	// SeedSource, if set, replaces Seeds. It is resolved at the start, and again while some members cannot be reached.
 	SeedSource SeedSource
-	// JoinWithoutData is auto_bootstrap: false.
+	// JoinWithoutData stands for the setting auto_bootstrap: false.
 	JoinWithoutData bool
-	// StayOutside is join_ring: false. A new node then takes no tokens until nodetool join.
+	// StayOutside stands for the setting join_ring: false. A new node then takes no tokens until nodetool join.
 	StayOutside bool
 	// EnterLater lets Open return before a new node has its data. The caller then calls EnterRing.
 	EnterLater bool
@@ -43,7 +43,8 @@ type PeerOptions struct {
 	Replace netip.AddrPort
 	// StableName, unless empty, is a name that only one node has at a time. A new node replaces the dead node of that name.
 	StableName string
-	// StayInDefaultRack makes a new node with a StableName join rack1, if all nodes of its data center are in that rack.
+	// StayInDefaultRack applies only to a new node with a StableName. If all nodes of the data center are in rack1, the new node joins
+	// that rack too.
 	StayInDefaultRack bool
 	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute.
 	JoinerPatience time.Duration
@@ -52,14 +53,14 @@ type PeerOptions struct {
 	// NoHintsFor lists the data centers that get no hints.
 	NoHintsFor          []string
 	PhiConvictThreshold float64
-	// Batchlog is batchlog_endpoint_strategy.
+	// Batchlog is the value of the setting batchlog_endpoint_strategy.
 	Batchlog string
 	// RepairWindow limits the bytes of rows that one repair, rebuild or move has in flight. 0 means 32 MiB.
 	RepairWindow int64
 	// FullRepairInterval is the setting auto_repair_full_interval. 0 means 30 days. If it is negative, every scheduled repair compares all
 	// data.
 	FullRepairInterval time.Duration
-	// NoSchedule is auto_repair: false. Repairs then run only on request.
+	// NoSchedule stands for the setting auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
 	Limits     messaging.Limits
 	// Compression and Encryption select the peers whose connections are compressed and encrypted. Encryption may be
@@ -96,14 +97,15 @@ func (alone) Handle(messaging.Verb, messaging.Handler) {}
 type peers struct {
 	*messaging.Messenger
 	gossip *gossip.Service
-	// late holds the handlers of the dataVerbs, by verb. They are set once the storage engine is open.
+	// late holds a handler for each verb in the list dataVerbs, indexed by verb. The handlers are set once the storage engine is open.
 	late [256]atomic.Pointer[messaging.Handler]
 	meta *metadata.Service // nil before start
-	// resolving lets Close wait for the goroutine of followSeeds, which ends when the node's background context (core.life) is cancelled.
+	// resolving lets Close wait for the goroutine that runs followSeeds. That goroutine ends when the node's background context
+	// (core.life) is cancelled.
 	resolving sync.WaitGroup
 }
 
-// dataVerbs are answered once the storage engine is open.
+// dataVerbs lists the message verbs that a node can answer only when its storage engine is open.
 var dataVerbs = [...]messaging.Verb{
 	messaging.Inspect,
 	messaging.ReadParts, messaging.PaxosRead,

@@ -22,12 +22,12 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// proxy takes the reads and writes of clients to the coordinator. Source: org.apache.cassandra.service.StorageProxy.
+// proxy passes the reads and writes of clients on to the coordinator. Source: org.apache.cassandra.service.StorageProxy.
 type proxy struct {
 	*core
 	times  proxyTimes
 	tracer *tracing.Tracer
-	// tables produces the system tables whose rows are generated when they are read.
+	// tables generates the rows of the system tables that are computed on each read.
 	tables *system.Tables
 }
 
@@ -41,7 +41,7 @@ func newProxy(n *core) *proxy {
 	}}
 }
 
-// NewTrace starts a trace. client is the client's address; parameters appear in system_traces.sessions.
+// NewTrace starts a trace for the client with the given address. The given parameters appear in system_traces.sessions.
 func (px *proxy) NewTrace(client, request string, parameters map[string]string) *tracing.Trace {
 	return px.tracer.Start(client, request, parameters)
 }
@@ -61,7 +61,7 @@ func (px *proxy) Route(rd *request.Read, cl cql.Consistency) (units, asked, repl
 	return px.coord.Route(p, rd, cl)
 }
 
-// Read implements exec.Reader. It returns the live rows of rd at consistency level cl.
+// Read implements exec.Reader. It carries out a read at the given consistency level, and returns the live rows.
 func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	p, err := px.placement(rd.Table)
 	if err != nil {
@@ -88,8 +88,8 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 		k = casReads
 	}
 	var t timing
-	// A read with a Tally is one part of a scan that the method Split has divided. Its latency is not recorded here, because Split times
-	// the whole scan.
+	// The method Split divides a scan into several reads, and gives each of them a Tally. The latency of such a read is not recorded here,
+	// because Split times the whole scan.
 	if rd.Tally == nil {
 		t = px.times.time(k, rd.Table, !px.HasPeers())
 	}
@@ -121,7 +121,7 @@ func (px *proxy) Split(rd *request.Read, cl cql.Consistency) *request.Split {
 	return s
 }
 
-// Write implements exec.Writer. It applies ms as one atomic change.
+// Write implements exec.Writer. It applies the given mutations as one atomic change.
 func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) (err error) {
 	if len(ms) == 0 {
 		return nil

@@ -62,8 +62,8 @@ type tableTimes struct {
 	written atomic.Int64
 }
 
-// timedShare is the sampling rate of latencies on a node without peers: one request in timedShare is timed. Timing all requests would cost
-// about 5 %.
+// timedShare sets how often a node without peers measures a latency: it times one of every timedShare requests. Timing all requests would
+// cost about 5 %.
 const timedShare = 32
 
 // timing measures one request. The zero value measures nothing.

@@ -28,8 +28,8 @@ func (px *proxy) Transact(ctx context.Context, t *request.Transaction, cl cql.Co
 	return px.runner.Run(ctx, px.coordinatorOf(ctx, "Running a transaction"), t, cl)
 }
 
-// readTransactional reads a transactional table. If the read is to run as a plain read instead of a transaction, it returns a nil
-// iterator, and the consistency level that the caller must use.
+// readTransactional reads a transactional table. Some reads must run as plain reads instead of transactions. For such a read, the function
+// returns a nil iterator and the consistency level that the caller must use.
 func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, cql.Consistency, error) {
 	plain := px.plainLevel(rd.Table, cl)
 	if rd.Keys == nil || rd.Table.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial() {

@@ -67,8 +67,8 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 // rejoin updates a node after it was started from an older copy of its folder. It repeats the truncations, drops and cleanups that have
 // happened since the copy was made.
 func (rf *refillService) rejoin(ctx context.Context) error {
-	// A node without peers has nothing to catch up with. But the copy of the folder may date from a time when the node was still alone. So
-	// the node cannot be sure that it has no peers until it has fetched the current metadata.
+	// A node without peers has nothing to catch up with. But old metadata cannot prove that the node has no peers, because the folder may
+	// have been copied while the node was still alone. So the node must fetch the current metadata first.
 	if relearning := rf.meta.Relearning(); len(rf.meta.State().Topology.Nodes()) <= 1 {
 		if relearning {
 			return errors.New("it has yet to learn which other nodes there are")

@@ -12,11 +12,12 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// peerEvents fetches from other nodes their records of truncations, drops and repairs. One peerEvents serves one copy of data for a move,
-// or one fetch of lost rows, and asks each node only once. It implements refill.Others. Several goroutines may use it for different nodes.
+// peerEvents fetches other nodes' records of truncations, drops and repairs. A new peerEvents is created each time the node copies data
+// for a move, or fetches lost rows. It asks each node only once. It implements refill.Others. Several goroutines may use it for different
+// nodes.
 type peerEvents struct {
 	*core
-	// mu guards heard. It is also held while another node's records are merged into this node's records.
+	// mu guards the map "heard". The mutex is also held while another node's records are merged into this node's records.
 	mu    sync.Mutex
 	heard map[schema.UUID]tableevents.Records
 }

@@ -16,8 +16,8 @@ import (
 )
 
 // salvager replaces the damaged SSTables of a node, and records the token ranges in which rows were lost (the gaps). A node without peers
-// keeps an SSTable with damaged rows until the operator runs nodetool scrub, because it could not fetch those rows from another node, and
-// no other node waits for it.
+// could not fetch the lost rows from elsewhere, and no other node waits for it. So such a node keeps an SSTable with damaged rows until
+// the operator runs nodetool scrub.
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
@@ -37,7 +37,7 @@ func (s *salvager) damaged(err error) {
 // run replaces damaged SSTables whenever one is found, and retries after failures, until ctx ends.
 func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	var again <-chan time.Time
-	// hopeless is set when a further salvage would lose rows. A node without peers then waits until new damage is found.
+	// The flag "hopeless" is set when a further salvage would lose rows. A node without peers then waits until new damage is found.
 	hopeless := false
 	pause := backoff.Pause{First: 100 * time.Millisecond, Most: 5 * time.Second}
 	for {
@@ -85,8 +85,8 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	if !s.HasPeers() {
 		return nil
 	}
-	// Gap.Held keeps a lost range marked as incomplete even if no other replica has its rows. That is not wanted after the loss of a disk:
-	// an operator who lets the node give up disks wants the node to keep serving.
+	// The field Gap.Held keeps a lost range marked as incomplete even if no other replica has its rows. The field stays false after the
+	// loss of a disk. An operator who allows the node to go on without a failed disk wants the node to keep serving.
 	held := !l.DiskLost && t.Keyspace != "system"
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
 }

@@ -41,9 +41,9 @@ type repairService struct {
 
 // repairs holds the repairs that this node coordinates.
 type repairs struct {
-	// mu guards the fields below except pending, and the fields of each repairRun.
+	// mu guards the fields of each repairRun. It also guards all fields of this struct, except for the map "pending".
 	mu sync.Mutex
-	// ids is the id of the latest repairRun.
+	// ids is the last id that was given to a repairRun.
 	ids int
 	// commands counts the repair commands. A repair runs one command for each keyspace.
 	commands int
@@ -61,13 +61,13 @@ type repairRun struct {
 	news  chan struct{} // closed when there is new output
 	// scheduled marks an automatic repair. It is cancelled if an operator starts a repair of the same data.
 	scheduled bool
-	// done and total measure the progress in tables. done includes the fraction of a table that is partly repaired.
+	// done and total are numbers of tables, and measure the repair's progress. A table that is partly repaired counts as a fraction.
 	done, total float64
 
-	// The remaining fields describe the running command. cancel is nil while no command runs.
+	// The remaining fields describe the running command. The field "cancel" is nil while no command runs.
 	session schema.UUID
 	cancel  context.CancelFunc
-	// over is closed when the command ends.
+	// over is a channel that is closed when the command ends.
 	over   chan struct{}
 	tables []*schema.Table
 	ranges []token.Range

@@ -27,11 +27,11 @@ type schedule struct {
 const (
 	// pausedMark is an empty file in the node's folder that says that the schedule is paused.
 	pausedMark = "repairs-paused"
-	// restShare sets the pause after each step of a scheduled repair, as a multiple of the time that the node has worked on the step. So a
-	// busy node does less repair work. Time spent waiting for other replicas does not count as work, so distant replicas do not lengthen
-	// the pauses.
+	// restShare sets the length of the pause after each step of a scheduled repair. The pause is restShare times as long as the node has
+	// worked on the step, so a busy node does less repair work. Time spent waiting for other replicas does not count as work, so distant
+	// replicas do not lengthen the pauses.
 	restShare = 9
-	// usualGrace is the number of seconds that the schedule uses instead of gc_grace_seconds for a table in which that option is 0.
+	// usualGrace replaces a gc_grace_seconds of 0 when the repairs of a table are scheduled. The unit is seconds.
 	usualGrace = 864000
 )
 
@@ -103,7 +103,7 @@ func (rs *repairService) ownedRepairRanges() map[autorepair.Part]time.Duration {
 	return out
 }
 
-// graceOf returns the gc_grace_seconds by which the repairs of a table are scheduled. The table is repaired twice within that time.
+// graceOf returns a table's gc_grace_seconds, or usualGrace if that option is 0. The schedule repairs the table twice within that time.
 func graceOf(t *schema.Table) int32 { return cmp.Or(t.Options.GCGraceSeconds, usualGrace) }
 
 // tablesOfPart returns the tables that belong to p, which is one unit of the repair schedule.
@@ -111,8 +111,8 @@ func tablesOfPart(s *schema.Snapshot, p autorepair.Part) []*schema.Table {
 	return slices.DeleteFunc(tablesOf(s, p.Keyspace), func(t *schema.Table) bool { return graceOf(t) != p.Grace })
 }
 
-// lastRepairs returns, for each range that this node must repair, when the least recently repaired table of that range was repaired. The
-// times are by the monotonic clock.
+// lastRepairs returns the time of the last repair for each range that this node is responsible for. If the tables of a range were repaired
+// at different times, the earliest time counts. The times are on the monotonic clock.
 func (rs *repairService) lastRepairs() map[autorepair.Part]time.Time {
 	out := map[autorepair.Part]time.Time{}
 	for p := range rs.ownedRepairRanges() {

@@ -32,8 +32,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 		if t == nil || len(note.Ranges) != 1 {
 			continue
 		}
-		// The call of Begin below may flush a memtable that is older than stale. That age is half of the shortest time between two
-		// scheduled repairs of the table.
+		// The call of Begin below may flush a memtable that has reached the age computed here. Scheduled repairs of the table are at least
+		// twice that far apart.
 		stale := time.Duration(graceOf(t)) * time.Second / 8
 		if last, ok := rs.engine.Arrivals().Begin(ctx, id, note.Ranges[0], note.ID, stale); ok {
 			out[id] = last
@@ -42,8 +42,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 	return json.Marshal(out)
 }
 
-// findChanges fills c.since with the timestamp from which a scheduled repair must compare each table. A table gets no entry, and is
-// compared in full, unless every replica has sent a usable baseline for it.
+// findChanges decides, for each table, the lowest timestamp that a scheduled repair must compare, and stores it in the map c.since. A
+// table gets an entry only if every replica has sent a usable baseline for it. Tables without an entry are compared in full.
 func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSession) {
 	replies, err := c.ask(ctx, sessions, beginning)
 	if err != nil || len(replies) == 0 {
@@ -64,8 +64,9 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 	}
 }
 
-// changedSince returns the lowest timestamp of the data in which the replicas of a table can differ, or 0 if all data must be compared.
-// One reason for comparing all data is that the last full comparison did not begin between the times due and now.
+// changedSince returns the lowest timestamp at which the replicas of a table can differ, or 0 if all data must be compared. One reason for
+// comparing all data is that the last full comparison is too old, or is dated in the future. The last two parameters bound the period in
+// which that comparison must have begun.
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {
@@ -83,8 +84,9 @@ func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	return max(since, 0)
 }
 
-// fullAfter returns how long a range may go without a repair that compares all its data. The result is between interval/2 and interval. It
-// differs from range to range, so that a node does not read all its ranges in full at the same time.
+// fullAfter returns how long a range may go without a repair that compares all its data. The result is at least half of the given
+// interval, and at most the whole interval. It differs from range to range, so that a node does not read all its ranges in full at the
+// same time.
 func fullAfter(interval time.Duration, r token.Range) time.Duration {
 	end, _ := r.End.MarshalText() // it cannot fail
 	return interval - interval/2/1024*time.Duration(crc32.ChecksumIEEE(end)%1024)

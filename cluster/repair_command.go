@@ -33,11 +33,13 @@ type repairCommand struct {
 	ks     string
 	tables []*schema.Table
 	ranges []token.Range
-	// started and begun are both the start of the command. started is by the monotonic clock, and begun is by the node's trusted time.
+	// These two fields both hold the time at which the command began. The field "started" is read from the monotonic clock, and the field
+	// "begun" from the node's trusted clock.
 	started, begun time.Time
-	// rest slows the repair down in favor of clients (see coordinator.Sweep.Rest).
+	// rest is the factor for the pauses that slow the repair down in favor of clients (see coordinator.Sweep.Rest).
 	rest int
-	// since lists the tables in which only recent changes are compared. It maps a table id to the lowest timestamp that is compared.
+	// since is a map with an entry for each table in which only recent changes are compared. The key is the table id, and the value is the
+	// lowest timestamp that is compared.
 	since map[schema.UUID]int64
 }
 
@@ -56,8 +58,8 @@ func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err
 	return c.carryOut(ctx, s, local)
 }
 
-// own sets c.ranges to the ranges that the command repairs, and returns all ranges that this node holds. Source:
-// StorageService.getPrimaryRanges, RepairCoordinator.
+// own chooses the token ranges that the command repairs, and stores them in c.ranges. It returns all ranges of which this node is a
+// replica. Source: StorageService.getPrimaryRanges, RepairCoordinator.
 func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.Range, err error) {
 	for _, r := range t.Ranges() {
 		replicas := p.Replicas(r.End)
@@ -101,7 +103,7 @@ func (c *repairCommand) options() string {
 		strings.Join(c.o.DataCenters, ", "), strings.Join(c.o.Hosts, ", "), preview, len(c.ranges), c.o.Pull, c.o.Force, c.o.IgnoreUnreplicated, c.o.PaxosOnly, c.o.PaxosOnly)
 }
 
-// only returns which data the command compares: the repaired data, the unrepaired data, or all data.
+// only selects the data that the command compares: the repaired data, the unrepaired data, or all data.
 func (c *repairCommand) only() request.RepairState {
 	switch {
 	case c.o.Validate:
@@ -112,12 +114,12 @@ func (c *repairCommand) only() request.RepairState {
 	return request.Unrepaired
 }
 
-// among returns the replicas that take part.
+// among filters the given replicas, and returns the ones that take part in the repair.
 func (c *repairCommand) among(replicas []*ring.Node) ([]*ring.Node, error) {
 	return c.living(c.chosen(replicas))
 }
 
-// chosen returns the replicas that the options name.
+// chosen filters the given replicas, and returns the ones that the repair's options select.
 func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
 	return lists.Filter(replicas, func(x *ring.Node) bool {
 		return (len(c.o.DataCenters) == 0 || slices.Contains(c.o.DataCenters, x.DC)) &&
@@ -125,7 +127,8 @@ func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
 	})
 }
 
-// living returns the nodes that are up. A node that is down is an error, except with --force.
+// living filters the given nodes, and returns the ones that are up. A node that is down causes an error, unless the repair runs with
+// --force.
 func (c *repairCommand) living(nodes []*ring.Node) (out []*ring.Node, err error) {
 	for _, x := range nodes {
 		switch {
@@ -247,8 +250,8 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 	return fmt.Sprintf("Preview complete\n%s: %d rows or deletions are not on all replicas; %d bytes would be sent to other nodes, and %d come here", c.ks, differ, sent, fetched), nil
 }
 
-// enter registers a repair command as running. It fails if another running repair covers some of the same data. The exception is an
-// operator's command that meets a scheduled repair: enter then cancels the scheduled repair and waits for its end.
+// enter registers a repair command as running. It fails if another running repair covers some of the same data. But an operator's command
+// takes precedence over a scheduled repair. In that case the scheduled repair is cancelled, and the call waits for it to end.
 func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFunc) error {
 	r := &c.rs.repairs
 	r.mu.Lock()

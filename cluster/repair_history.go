@@ -44,8 +44,8 @@ func (c *repairCommand) writeEnd(ctx context.Context, err error) {
 	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, columns))
 }
 
-// jobHistory writes the outcomes of repair jobs to the table repair_history, in the background, so that no job waits for a distant node.
-// The jobs that end while one write is in flight are all recorded by the next write.
+// jobHistory writes the outcomes of repair jobs to the table repair_history. It writes in the background, so that no job waits for a
+// distant node. If several jobs end while a write is in flight, the next write records them all.
 type jobHistory struct {
 	c       *repairCommand
 	writing sync.WaitGroup

@@ -41,8 +41,8 @@ const (
 // have died.
 const pendingFor = 24 * time.Hour
 
-// repairNote is the message with which a repair's coordinator reports the state of the repair to a replica. It covers only ranges in which
-// all replicas take part.
+// repairNote is the message that a repair's coordinator sends to a replica to report the repair's state. The message covers only ranges
+// whose replicas all take part in the repair.
 type repairNote struct {
 	ID           schema.UUID      `json:"id"`
 	State        int32            `json:"state"`
@@ -50,7 +50,7 @@ type repairNote struct {
 	Ranges       []token.Range    `json:"ranges"`
 	Begun        time.Time        `json:"begun"`
 	Participants []netip.AddrPort `json:"participants"` // the coordinator first
-	// Took is the time since Begun, by the coordinator's monotonic clock. Older versions do not send it.
+	// Took is how long the repair has run so far, measured on the coordinator's monotonic clock. Older versions do not send it.
 	Took time.Duration `json:"took,omitempty"`
 	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
@@ -148,15 +148,15 @@ func (rs *repairService) monotonic(at time.Time) time.Time {
 	return now.Add(min(at.Add(off).Sub(now), 0))
 }
 
-// lowerRepairs corrects the records of repairs that are dated later than the slowest clock in the cluster. Such a record would allow the
-// purge of tombstones that were written after the repair, and that no repair has seen.
+// lowerRepairs corrects repair records whose time lies in the future, as seen by the slowest clock in the cluster. Such a record would let
+// compactions purge tombstones that were written after the repair, and that no repair has seen.
 func (rs *repairService) lowerRepairs() {
 	lowest, known := rs.clock.Lowest()
 	if !known || !rs.loaded.Load() {
 		return
 	}
 	var err error
-	// A difference of up to a second is only the error of measuring the peers' clocks.
+	// A difference of up to a second is ignored, because the peers' clocks cannot be measured more exactly.
 	if _, by := rs.ledger.Lower(lowest); by > time.Second {
 		err = rs.eachRepaired(func(key []byte, r autorepair.Repaired, _ []schema.UUID) error {
 			if !r.At.After(lowest) {
@@ -243,14 +243,14 @@ func (rs *repairService) eachRepaired(f func(key []byte, r autorepair.Repaired, 
 	return it.Err()
 }
 
-// notify sends the state of the repair to its replicas. It leaves out the sessions in which not all replicas take part.
+// notify sends the state of the repair to its replicas. A session is left out if some of its replicas do not take part.
 func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) error {
 	_, err := c.ask(ctx, sessions, state)
 	return err
 }
 
-// ask sends the state of the repair to its replicas, and returns their replies in any order. It leaves out the sessions in which not all
-// replicas take part.
+// ask sends the state of the repair to its replicas, and returns their replies in any order. A session is left out if some of its replicas
+// do not take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
 	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
 	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
@@ -333,8 +333,8 @@ func (rs *repairService) RepairSummary(tables []*schema.Table) ([]admin.RepairSu
 	return out, nil
 }
 
-// appendRange appends a range in the format of system.repairs, which is both tokens with their lengths. Source:
-// LocalSessions.serializeRange.
+// appendRange appends a token range in the format of system.repairs: the start token and the end token, each preceded by its length.
+// Source: LocalSessions.serializeRange.
 func (rs *repairService) appendRange(dst []byte, r token.Range) []byte {
 	for _, t := range []token.Token{r.Start, r.End} {
 		b := rs.opts.Partitioner.Append(nil, t)
@@ -357,8 +357,8 @@ func (rs *repairService) decodeRange(b []byte) (r token.Range, ok bool) {
 	return r, len(b) == 0
 }
 
-// newLedger returns an empty record of when each range was last repaired. Until repairs are added to it, it allows no purge of the
-// tombstones that wait for a repair.
+// newLedger returns an empty ledger, which records when each range was last repaired. While the ledger is empty, tombstones that must wait
+// for a repair cannot be purged.
 func (rs *repairService) newLedger() *autorepair.Ledger {
 	return &autorepair.Ledger{Self: rs.self.ID, Partitioner: rs.opts.Partitioner, ByTime: func(t *schema.Table) bool {
 		return rs.opts.PurgeByTime || t.Options.GCGraceSeconds == 0 || slices.Contains(unscheduled, t.Keyspace)

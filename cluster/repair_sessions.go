@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// maxSweepParts is roughly how many pairs of a table and a token range one coordinator.Sweep may compare. It is limited because the Sweep
-// keeps all those pairs in memory.
+// maxSweepParts roughly limits the number of parts in one coordinator.Sweep. A part is one token range of one table. The limit is needed
+// because the Sweep keeps all its parts in memory.
 const maxSweepParts = 16384
 
 // sweepWindow returns how many bytes of rows a repair, rebuild or move of this node may have in flight (see coordinator.Sweep.Window).
@@ -64,7 +64,8 @@ func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSessi
 	return nil
 }
 
-// sweep repairs all tables in some sessions, and calls finished for each session, one call at a time.
+// sweep repairs all of the command's tables in the given sessions. It runs the callback for each session that has finished. The calls of
+// the callback never overlap.
 func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally, finished func(*repairSession)) (err error) {
 	what := c.newSweep(tally)
 	var jobs, jobOf []*repairJob

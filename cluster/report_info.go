@@ -86,7 +86,8 @@ func (rep *reporter) caches(stats *storage.EngineStats) (key, row, chunk admin.C
 // cacheKeyShare says that 1/cacheKeyShare of the SSTable cache holds keys.
 const cacheKeyShare = 8
 
-// DiskUsage returns the bytes of all SSTables and memtables as used. total is the bytes of the SSTables plus the free space of the disk.
+// DiskUsage returns two sizes in bytes. The used space is the size of all SSTables and memtables. The total space is the size of the
+// SSTables plus the free space on the disk.
 func (rep *reporter) DiskUsage() (used, total int64, err error) {
 	load, err := rep.load()
 	if err != nil {

@@ -28,7 +28,7 @@ type Inspected struct {
 	Version     string
 	InMemory    bool
 	MemoryLimit int64 // bytes
-	// Guards fills in the facts Logins, Permissions and OpenPort, which say how access to the node is protected.
+	// Guards fills in the fields of checkup.Facts that say how access to the node is protected: Logins, Permissions and OpenPort.
 	Guards func(*checkup.Facts)
 	// Spelling returns the canonical form of a setting's value. For an empty value it returns the setting's default.
 	Spelling func(name, value string) string
@@ -84,7 +84,7 @@ func (in *Inspector) answer(ctx context.Context, question string) ([]byte, error
 
 // told is one member's answer to a question of the Inspector, or the reason why it has not answered.
 type told[T any] struct {
-	// node has the addresses by which operators know the member.
+	// node describes the member, with the addresses that operators know.
 	node    *ring.Node
 	answer  *T
 	silence admin.Silence

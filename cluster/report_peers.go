@@ -41,7 +41,8 @@ func (s systemSource) internode(tell func(*messaging.PeerStats, map[string]int64
 	return out
 }
 
-// tally adds the count and the bytes of t to the figures name_count and name_bytes.
+// tally adds a message count and a size in bytes to two entries of the given map. The keys are the given name with the suffixes _count and
+// _bytes.
 func tally(to map[string]int64, name string, t messaging.Tally) {
 	to[name+"_count"] += t.Count
 	to[name+"_bytes"] += t.Bytes

@@ -25,7 +25,8 @@ type Facts struct {
 	Errors func() int64
 	// Requests returns the numbers of active and completed client requests.
 	Requests func() (active, completed int64)
-	// LogLevels returns the level of each logger. SetLogLevel sets one; two empty strings reset all.
+	// LogLevels returns the level of each logger. SetLogLevel sets the level of one logger. If both its arguments are empty, it resets all
+	// loggers.
 	LogLevels   func() map[string]string
 	SetLogLevel func(logger, level string) error
 }
@@ -62,7 +63,7 @@ func (s systemSource) Peers() []system.Peer {
 	version := s.rep.SchemaVersion(st.snapshot)
 	var out []system.Peer
 	for _, x := range st.topology.Nodes() {
-		// Drivers must not see this node itself, a node without tokens, or a node without an address as a peer.
+		// The peers that drivers see must not include this node, a node without tokens, or a node without an address.
 		if x.ID == s.rep.self.ID || len(x.Tokens) == 0 || metadata.Displaced(x) {
 			continue
 		}

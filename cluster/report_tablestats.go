@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// percent returns part/all in percent with one decimal, or 100 if all is 0.
+// percent returns the first number as a percentage of the second, rounded to one decimal. It returns 100 if the second number is 0.
 func percent(part, all int64) float64 {
 	if all == 0 {
 		return 100
@@ -84,7 +84,7 @@ func mean(r table.Recent) float64 {
 
 // tableSums adds up the statistics of a table's SSTables.
 type tableSums struct {
-	// now is the current time minus gc_grace_seconds, in Unix seconds. Tombstones from before it count as droppable.
+	// now is, despite its name, the current time minus gc_grace_seconds, in Unix seconds. Older tombstones count as droppable.
 	now              int64
 	compressed       bool
 	stored, length   int64 // bytes of compressed SSTables, after and before compression

@@ -4,7 +4,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// View is what a node believes of its cluster at one moment.
+// View is a snapshot of what a node knows about its cluster.
 type View struct {
 	// Mode is the node's own state, as nodetool netstats shows it.
 	Mode     string
@@ -13,9 +13,9 @@ type View struct {
 	Members map[*ring.Node]Member
 }
 
-// Member is a node of a View.
+// Member describes one node in a View of the cluster.
 type Member struct {
-	// Shown has the addresses by which operators know the node.
+	// Shown describes the node, with the addresses that operators know.
 	Shown    *ring.Node
 	Self, Up bool
 	// State is the node's state in nodetool status, such as NORMAL. Load is the size of its data in bytes, or admin.UnknownLoad.

@@ -36,7 +36,7 @@ const (
 // schemaService proposes changes of the schema, and builds the indexes that they add.
 type schemaService struct {
 	*core
-	// indexes is the set of the *indexBuild values that no statement has waited for yet.
+	// indexes holds the index builds that no statement has waited for yet. It is a set, whose keys have the type *indexBuild.
 	indexes sync.Map
 }
 
@@ -158,7 +158,7 @@ type indexBuild struct {
 	err  error
 }
 
-// buildIndexes starts to build the indexes that are in next but not in old.
+// buildIndexes compares two schemas, and starts to build the indexes that the newer schema has added.
 func (ss *schemaService) buildIndexes(old, next *schema.Snapshot) {
 	for was, t := range next.ByID.Diff(old.ByID) {
 		if was == nil || t == nil {
@@ -262,9 +262,9 @@ func checkNewTable(s *schema.Snapshot, env *schema.Env, t *schema.Table) error {
 	return nil
 }
 
-// needsMove reports whether a schema change must start a move, which copies data to the new replicas. It returns a warning if a node that
-// the move needs is down. In that case a change that only removes replicas takes effect at once, without a move, because operators make
-// such a change to get along without the nodes that are down.
+// needsMove reports whether a schema change must start a move, which copies data to the new replicas. It returns a warning if the move
+// needs a node that is down. If a node is down and the change only removes replicas, the change takes effect at once, without a move. The
+// reason is that operators make such a change to get along without the nodes that are down.
 func (ss *schemaService) needsMove(c schema.Change) (spread bool, warnings []string) {
 	s := ss.metadata()
 	shifts := s.ShiftsBy(c)

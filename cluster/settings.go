@@ -15,7 +15,8 @@ import (
 // settingsService carries out the nodetool commands that read and change settings while the node runs.
 type settingsService struct{ *core }
 
-// timeout returns the adjustable request timeout named kind, or nil.
+// timeout returns a pointer to the request timeout of the given kind, such as "read". It returns nil if the kind is not an adjustable
+// request timeout.
 func timeout(t *coordinator.Timeouts, kind string) *time.Duration {
 	switch kind {
 	case "read":
@@ -36,7 +37,8 @@ func timeout(t *coordinator.Timeouts, kind string) *time.Duration {
 	return nil
 }
 
-// connectionTimeout returns the adjustable connection timeout named kind, or nil.
+// connectionTimeout returns a pointer to the connection timeout of the given kind. It returns nil if the kind is not an adjustable
+// connection timeout.
 func connectionTimeout(p *messaging.Patience, kind string) *time.Duration {
 	switch kind {
 	case "internodeconnect":
@@ -102,7 +104,7 @@ func unknownTimeout(kind string) error {
 	return admin.Argument("Timeout type requires one of (%s (general rpc_timeout_in_ms))", strings.Join(admin.TimeoutKinds, ", "))
 }
 
-// settingOfTimeout names the setting of each timeout that can be set while a node runs.
+// settingOfTimeout maps each kind of timeout to the name of its setting. It lists the timeouts that can be changed while a node runs.
 var settingOfTimeout = map[string]string{
 	"read": "read_request_timeout", "range": "range_request_timeout", "write": "write_request_timeout", "counterwrite": "counter_write_request_timeout",
 	"cascontention": "cas_contention_timeout", "truncate": "truncate_request_timeout", "misc": "request_timeout",

@@ -46,7 +46,7 @@ func (ops *tableOps) ownSpans(p *ring.Placement) []admin.Span {
 	return SpansOf(p, ops.self.ID, ops.opts.Partitioner)
 }
 
-// SpansOf returns the token ranges of which a node is a replica. Adjacent ranges are joined.
+// SpansOf returns the token ranges that the given node replicates. Adjacent ranges are joined.
 func SpansOf(p *ring.Placement, host schema.UUID, by token.Partitioner) (out []admin.Span) {
 	joined := false
 	for _, s := range p.Spans() {
@@ -131,8 +131,8 @@ func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int6
 	}{io.NewSectionReader(f, 0, size), f}, size, nil
 }
 
-// restoreStaging returns the table of a restore, and the staging area in which the restore collects its files. After a truncation or a
-// change of the node's ranges, the restore gets a new staging area and begins again.
+// restoreStaging returns the table that a restore loads, and the staging area in which the restore collects its files. If the table is
+// truncated or the node's ranges change, the restore gets a new staging area and begins again.
 func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
 	s := ops.state.Load()
 	t := s.snapshot.ByID.At(r.TableID)
@@ -196,7 +196,8 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 	return state, err
 }
 
-// tally returns the counts and the checksum of this node's rows of a table. It includes the rows that are live at now, in Unix seconds.
+// tally counts this node's rows of a table, and computes their checksum. It includes only the rows that are live at the given current
+// time, which is in Unix seconds.
 func (ops *tableOps) tally(ctx context.Context, t *schema.Table, now, latest int64) (all row.Tally, err error) {
 	it, err := ops.engine.ReadAll(ctx, t.ID)
 	if err == nil {

@@ -249,7 +249,7 @@ func (ops *tableOps) SetAutoCompaction(on bool, tables []*schema.Table) error {
 	return nil
 }
 
-// StopCompactions implements admin.Compactor. If kind names a type of compaction that this node never runs, nothing is stopped.
+// StopCompactions implements admin.Compactor. If the caller asks for a type of compaction that this node never runs, nothing is stopped.
 func (ops *tableOps) StopCompactions(kind, id string) error {
 	m, err := ops.compactions()
 	if err != nil {

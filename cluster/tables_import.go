@@ -97,7 +97,8 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 	return r, err
 }
 
-// refreshAtStart loads the SSTables that were copied into the folder of a table with views while the node was stopped.
+// refreshAtStart loads the SSTables that were copied into a table's folder while the node was stopped. It is used for tables that have
+// materialized views, and rebuilds those views.
 func (ops *tableOps) refreshAtStart(t *schema.Table) {
 	log := ops.opts.Log.With(slog.String("table", t.Keyspace+"."+t.Name))
 	count, err := ops.engine.Transfers().Refresh(ops.life, t.ID)
@@ -116,8 +117,8 @@ func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning 
 	return ops.imports.now(t), err
 }
 
-// dropForeign removes the imported rows of a table for which this node is not a replica. The node would miss deletions of such rows, and
-// the rows would come back if it later gained their range.
+// dropForeign removes imported rows from a table if this node is not one of their replicas. The node would miss the deletions of such
+// rows. So deleted rows would come back if the node later gained their range.
 func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	brought := ops.events.Records().Millis(tableevents.Imported, t.ID)
 	if brought <= ops.events.Records().Millis(tableevents.ImportSorted, t.ID) || !ops.HasPeers() || len(ops.inRing().Tokens) == 0 {
@@ -145,8 +146,8 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	return ops.events.Note(tableevents.ImportSorted, brought, t.ID)
 }
 
-// dropAllForeign removes, from all tables, the imported rows for which this node is not a replica. It runs at the start, for SSTables that
-// were copied in while the node was stopped, and for imports that a crash has interrupted.
+// dropAllForeign goes through all tables, and removes the imported rows that this node does not replicate. It runs at the start. It thus
+// covers SSTables that were copied in while the node was stopped, and imports that a crash has interrupted.
 func (ops *tableOps) dropAllForeign() {
 	for _, t := range ops.engine.Tables() {
 		if err := ops.unlessGone(t, ops.dropForeign(ops.life, t)); err != nil && ops.life.Err() == nil {
@@ -229,8 +230,9 @@ func (ops *tableOps) ImportForeign(ctx context.Context, f *foreign.Data, o forei
 	return nil
 }
 
-// importOnce imports the SSTables in a table folder of Cassandra, unless the table has imported the same SSTables before. The files of the
-// earlier import may have been compacted away by now, and a second import would bring back rows that were truncated or purged since.
+// importOnce imports the SSTables in one of Cassandra's table folders, unless the same SSTables were imported into the table before. The
+// files of the earlier import may have been compacted away by now. A second import would bring back rows that have since been truncated or
+// purged.
 func (ops *tableOps) importOnce(ctx context.Context, t *schema.Table, dir string, o transfer.ImportOptions) (int, error) {
 	id, err := folder.Identify(ops.opts.FS, dir, t.ID)
 	if err != nil {

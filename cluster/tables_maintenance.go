@@ -50,7 +50,7 @@ func (ops *tableOps) recompress(ctx context.Context, m *compaction.Manager, t *s
 	return m.Rewrite(ctx, t.ID, jobs, func(x *compaction.Table) bool { return differs[x.ID] })
 }
 
-// checkTokens returns an error if an SSTable has a partition of which this node is no replica.
+// checkTokens returns an error if an SSTable holds a partition that this node does not replicate.
 func (ops *tableOps) checkTokens(ctx context.Context, t *schema.Table, f *table.File) error {
 	placement, err := ops.placement(t)
 	if err != nil {

@@ -27,8 +27,8 @@ import (
 
 // SnapshotOptions say which snapshots and backups a node makes by itself.
 type SnapshotOptions struct {
-	// Auto (auto_snapshot) takes a snapshot when a table is truncated or dropped. It expires after AutoTTL
-	// (auto_snapshot_ttl), or never if that is 0.
+	// Auto stands for the setting auto_snapshot: the node takes a snapshot when a table is truncated or dropped. Such a snapshot expires
+	// after AutoTTL, which stands for auto_snapshot_ttl. If AutoTTL is 0, the snapshot never expires.
 	Auto    bool
 	AutoTTL time.Duration
 }
@@ -99,8 +99,8 @@ func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, t
 	if errors.Is(err, snapshot.ErrExists) {
 		return admin.Refused("%v", err)
 	}
-	// The snapshot leaves out a table that is being dropped. Wait until the schema shows that drop, because a backup would otherwise take the
-	// table for lost.
+	// The snapshot leaves out a table that is being dropped. Wait until the schema shows that drop. Otherwise a backup would conclude that
+	// the table was lost.
 	if slices.ContainsFunc(tables, func(t *schema.Table) bool { return !ops.engine.Serves(t) }) {
 		ops.SchemaAfterChange()
 	}
@@ -154,8 +154,8 @@ func (ops *tableOps) expireSnapshots() {
 	}
 }
 
-// snapshotParcel returns the metadata that a snapshot of table t must carry besides its rows. It returns nil unless t is the nodeCarrier
-// or the schemaCarrier.
+// snapshotParcel returns the metadata that a snapshot of the given table must carry besides its rows. Only two system tables carry
+// metadata (see the functions nodeCarrier and schemaCarrier). For all other tables the result is nil.
 func (ops *tableOps) snapshotParcel(t *schema.Table) ([]byte, error) {
 	switch s := ops.meta.State(); t.ID {
 	case nodeCarrier(s.Schema).ID:

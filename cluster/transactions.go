@@ -30,7 +30,7 @@ type transactionHost struct {
 	ticking sync.Once
 }
 
-// voterOptions returns the options of the transaction voter that package replica cannot fill in itself.
+// voterOptions returns some of the options for the transaction voter. They are the options that package replica cannot fill in itself.
 func (h *transactionHost) voterOptions() transaction.Options {
 	return transaction.Options{
 		Clock: timers{}, Epoch: func() uint64 { return h.state.Load().epoch }, Fence: h.members.fence, Keep: time.Minute, Land: h.land,
@@ -63,8 +63,8 @@ func (h *transactionHost) assemble() {
 // hasTransactions reports whether the cluster has ever had a transactional table.
 func (n *core) hasTransactions() bool { return n.metadata().Format >= format.V8 }
 
-// follow passes a new schema to transaction.Modes, and starts the periodic search for unfinished transactions if it is not running yet.
-// old is the previous schema, or nil at the start.
+// follow passes a new schema to transaction.Modes. It also starts the periodic search for unfinished transactions, unless that search is
+// already running. The parameter is the previous schema, or nil at the start.
 func (h *transactionHost) follow(old *schema.Snapshot) {
 	if !h.hasTransactions() || !h.loaded.Load() {
 		return

@@ -18,8 +18,9 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// These are the steps that a coordinator sends before and after the truncation itself. The body of a TruncateStep message is the step, the
-// table's id, and the coordinator's time. That time and the message's epoch form a tableevents.Moment.
+// These are the steps that a coordinator sends before and after the truncation itself. The body of a TruncateStep message holds the step,
+// the table's id, and the coordinator's time. Together with the message's epoch, that time identifies the truncation (see
+// tableevents.Moment).
 const (
 	truncationBegins byte = iota
 	truncationCompleted
@@ -89,8 +90,8 @@ func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	return nil
 }
 
-// sendViewUpdates implements replica.Options.Send. During a TRUNCATE it sends nothing, and the updates stay in the batch log. The replay
-// of that log later knows whether they are older than the truncation.
+// sendViewUpdates implements replica.Options.Send. During a TRUNCATE it sends nothing, and the updates stay in the batch log. When the
+// batch log is replayed later, the node can tell whether the updates are older than the truncation.
 func (tr *truncator) sendViewUpdates(to *ring.Node, view schema.UUID, record []byte, done func(error)) {
 	flying := tr.coord.Depart()
 	end := func(_ []byte, err error) {
@@ -146,9 +147,9 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	if err != nil {
 		return err
 	}
-	// The rows are already gone, so no error may fail the TRUNCATE now. That is safe, because engine.Truncate has already made a first
-	// record of the truncation durable, and the engine retries a failed flush. The second record is flushed to an SSTable, because it must
-	// survive a loss of the commit log, as the truncation itself does.
+	// The rows are already gone, so the TRUNCATE must succeed even if an error occurs here. Going on is safe: engine.Truncate has already
+	// stored a first record of the truncation durably, and the engine retries a failed flush. The second record is flushed to an SSTable,
+	// because it must survive a loss of the commit log, as the truncation itself does.
 	if err = note(); err == nil && tr.HasPeers() && tr.engine.HasFiles() {
 		err = tr.engine.Flush(tr.life, tr.events.Table.ID)
 	} else if err == nil {
@@ -160,10 +161,11 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	return nil
 }
 
-// rewriteEvery is how often the node retries to write a truncation to disk after that write has failed.
+// rewriteEvery is the interval at which the node tries again to write a truncation to disk, after a write has failed.
 const rewriteEvery = 100 * time.Millisecond
 
-// awaitDurableTruncation reports whether a truncation that has happened in memory becomes durable within the timeout.
+// awaitDurableTruncation is called when a truncation has happened in memory only. It waits until the truncation is on disk, and reports
+// whether that succeeded within the timeout.
 func (tr *truncator) awaitDurableTruncation() bool {
 	ctx, cancel := context.WithTimeout(tr.life, tr.coord.Timeouts().Truncate)
 	defer cancel()

@@ -15,7 +15,7 @@ import (
 )
 
 // dropsBetween returns the tables that were dropped between two metadata states. It includes tables that were created again with the same
-// id. old may be nil.
+// id. The earlier state may be nil.
 func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 	if old == nil || old.Schema == next.Schema {
 		return nil
@@ -33,8 +33,8 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 	return list
 }
 
-// remadeSince returns the tables that were dropped and then created again with the same id, after the given epoch of the schema. The
-// callback reports whether the node had a table at that epoch. A node that skips the changes in between must drop the earlier table first,
+// remadeSince returns the tables that were dropped after the given schema epoch, and then created again with the same id. The callback
+// reports whether the node had a given table at that epoch. A node that skips the changes in between must drop the earlier table first,
 // because the two tables may have nothing but the id in common.
 func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (ids []schema.UUID) {
 	if s.Schema.Epoch <= epoch+1 { // a drop and a creation are two changes
@@ -48,11 +48,11 @@ func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (i
 	return ids
 }
 
-// without returns a copy of the schema s from which some tables and their views are removed. It serves to drop tables that were created
-// again with the same id.
+// without copies a schema, and leaves out the given tables and their views. The copy is used to drop tables that were created again with
+// the same id.
 //
-// The copy has the given epoch, for which callers pass the node's previous epoch. If the node crashes, its next start then detects again
-// that the tables were recreated, and finishes dropping the earlier ones.
+// The copy gets the given epoch, and callers pass the node's previous epoch. So if the node crashes, its next start detects again that the
+// tables were recreated, and finishes dropping the earlier ones.
 func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Snapshot {
 	var changes []schema.Change
 	removed := map[schema.UUID]bool{}
@@ -99,14 +99,15 @@ func (tr *truncator) noteGone(list []tableevents.Drop) {
 	}
 }
 
-// catchUpDrops carries out the drops that the metadata log has brought before the engine was open.
-// last is the previous run, or nil.
+// catchUpDrops carries out the table drops that the metadata log has delivered before the engine was open. The parameter "last" describes
+// the node's previous run, or is nil.
 func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) (err error) {
 	s := tr.metadata()
 	if last == nil {
 		return nil
 	}
-	// The previous run may have ended when a drop had reached a snapshot of the metadata log, but had not reached the storage engine yet.
+	// The previous run may have ended in the middle of a drop. The drop is then in a snapshot of the metadata log, but the storage engine
+	// has not carried it out.
 	for id, made := range s.Reused {
 		if last.Had(id) && tr.HasPeers() && s.Generation == last.Generation && tr.events.Records().Drop(id).Epoch < last.Epoch {
 			drops = append(drops, tableevents.Drop{Table: id, Epoch: made - 1, Generation: s.Generation, Exact: false})
@@ -122,8 +123,8 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table, nil)))
 		}
 	}
-	// unrecorded collects the drops that are in the metadata log but have no record here, because the commit log has failed or lost its
-	// end.
+	// Collect the drops that are in the metadata log, but missing from this node's own records. A record can be missing because the commit
+	// log has failed or has lost its end.
 	var unrecorded []tableevents.Drop
 	for _, id := range last.Dropped(s.Generation, tr.Schema()) {
 		if tr.events.Records().Drop(id).Epoch < last.Epoch {

@@ -26,10 +26,10 @@ type viewBuilder struct {
 	*core
 	proxy *proxy
 	slots slots
-	// running counts the view builds that are reading their base table, or are waiting for a slot to do so.
+	// running is the number of view builds that are reading their base table, or are waiting for a slot to do so.
 	running atomic.Int32
 
-	// noting is held while a view's record in system.built_views is written. It also guards voided.
+	// noting is a mutex that is held while a view's record in system.built_views is written. It also guards the map "voided".
 	noting sync.Mutex
 	// voided counts, for each view, how often the view was marked as not built. If this number changes while a build runs, the build must
 	// run again.
@@ -39,8 +39,8 @@ type viewBuilder struct {
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
-	// seen is the set of views in the last schema that the builder has processed. It is nil before the first schema, and after forgetViews
-	// has reset a view.
+	// seen holds the views of the last schema that the builder has processed. The field is nil until the first schema arrives, and becomes
+	// nil again when forgetViews resets a view.
 	seen *persistent.Map[schema.UUID, *schema.Table]
 }
 
@@ -98,8 +98,8 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
-// forgetViews marks a view as not built if it has the id of an earlier view, and was created after the given epoch of the schema. Call it
-// before the engine gets the schema of s. After that point, a restart would no longer notice that the id was reused.
+// forgetViews marks a view as not built if the view reuses the id of an earlier view, and was created after the given schema epoch. Call
+// it before the engine gets the new schema. After that point, a restart would no longer notice that the id was reused.
 func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {
 	if len(s.Reused) == 0 {
 		return
@@ -124,8 +124,8 @@ func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch u
 	}
 }
 
-// complete calls build, and then records that the view is built. If voidView was called for the view meanwhile, it calls build again
-// first.
+// complete runs the callback that builds a view, and then records that the view is built. If the view was marked as not built while the
+// callback ran (see voidView), the callback runs again first.
 func (vb *viewBuilder) complete(id schema.UUID, build func() error) error {
 	vb.noting.Lock()
 	defer vb.noting.Unlock()
@@ -237,8 +237,8 @@ func statusKey(t *schema.Table) []byte {
 	return request.JoinKey([][]byte{[]byte(t.Keyspace), []byte(t.Name)})
 }
 
-// writeBuildStatus writes this node's build status to system_distributed.view_build_status. The status is "" for a dropped
-// view. at is the timestamp of the write.
+// writeBuildStatus writes this node's build status to system_distributed.view_build_status, with the given write timestamp. For a dropped
+// view, the caller passes an empty status, and the row is deleted.
 func (vb *viewBuilder) writeBuildStatus(ctx context.Context, key []byte, status string, at int64) {
 	to := vb.Schema().Table("system_distributed", "view_build_status")
 	var b request.Builder
@@ -289,8 +289,8 @@ func (vb *viewBuilder) ViewBuildStatus(ctx context.Context, keyspace, view strin
 	return out, it.Err()
 }
 
-// renewViews empties and rebuilds views after a loss of rows. t is either a base table, whose views are all rebuilt, or a single view. Use
-// it only on a node without peers, because only there all rows of a view come from the node's own base rows.
+// renewViews empties and rebuilds views after a loss of rows. The given table is either a single view, or a base table whose views are all
+// rebuilt. Use the function only on a node without peers, because only such a node has all the base rows of its views.
 func (vb *viewBuilder) renewViews(t *schema.Table) error {
 	views := t.Views
 	if t.View != nil {

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// slots is a semaphore whose size can change. resize must be called first.
+// slots is a semaphore whose size can change. Call its method "resize" before the first use.
 type slots struct {
 	mu         sync.Mutex // guards the rest
 	size, used int
