@@ -20,8 +20,8 @@ import (
 // maxOutput is how many bytes of a command's output an error shows.
 const maxOutput = 1 << 10
 
-// runCommand runs a program after substituting placeholders in its arguments. names holds pairs of a placeholder and its value. If the
-// program fails, the error includes the start of its output.
+// runCommand runs a program after substituting placeholders in its arguments. The variadic parameter holds pairs of a placeholder and its
+// value. If the program fails, the error includes the start of its output.
 func runCommand(ctx context.Context, command []string, names ...string) error {
 	args := make([]string, len(command))
 	r := strings.NewReplacer(names...)
@@ -69,8 +69,8 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 	return nil
 }
 
-// archivedFiles yields the path of each file in restore_directories. If a restore_command is set, archivedFiles runs the command to copy
-// each file into the given folder, and yields the path of the copy instead.
+// archivedFiles yields the path of each file in restore_directories. If a restore_command is set, that command first copies each file into
+// the given folder. The path of the copy is then yielded instead.
 func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, dir := range a.RestoreDirs {
@@ -91,8 +91,8 @@ func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq
 	}
 }
 
-// fetched yields one archived file, and reports whether the iteration should continue. If a restore_command is set, fetched yields the
-// command's copy of the file, and removes the copy afterwards.
+// fetched yields the path of one archived file, and reports whether the iteration should continue. If a restore_command is set, that
+// command first copies the file. The function then yields the path of the copy, and removes the copy afterwards.
 func fetched(ctx context.Context, a *config.Archiving, name, to string, yield func(string, error) bool) bool {
 	if len(a.Restore) == 0 {
 		return yield(name, nil)

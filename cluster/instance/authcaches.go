@@ -23,7 +23,7 @@ type authCaches struct {
 	changed map[string]string
 }
 
-// cacheNames maps the names that nodetool uses for the auth caches to the caches.
+// cacheNames identifies each auth cache by the name that nodetool uses for it.
 var cacheNames = map[string]auth.Cache{
 	"RolesCache": auth.RolesCache, "NetworkPermissionsCache": auth.RolesCache,
 	"PermissionsCache": auth.PermissionsCache, "CredentialsCache": auth.CredentialsCache,

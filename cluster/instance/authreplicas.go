@@ -15,8 +15,9 @@ import (
 // authLook is how often a node compares the replication of system_auth with the size of the ring.
 const authLook = time.Second
 
-// followRing keeps the replication factor of system_auth equal to the number of nodes, up to limit, until ctx ends. A fixed factor would
-// not work: a single node can never meet the quorum for three replicas, and with a single replica the roles are lost with one volume.
+// followRing keeps the replication factor of system_auth equal to the number of nodes, but not above the given limit. It runs until ctx
+// ends. A fixed factor would not work. With a factor of three, a single node could never reach a quorum. With a factor of one, the loss of
+// one volume would lose the roles.
 func followRing(ctx context.Context, node *cluster.Node, limit int, log *slog.Logger) {
 	for backoff.Sleep(ctx, authLook) == nil {
 		_, err := node.Schemas.ApplySchema(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {

@@ -12,16 +12,16 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Budget divides a node's memory among its uses. A size that is set explicitly is kept, and the other sizes are fractions of the limit.
-// All fields except compactors and flushWriters are in bytes.
+// Budget divides a node's memory among its uses. A size that the operator has set explicitly is kept. The other sizes are fractions of the
+// memory limit. All fields except compactors and flushWriters are in bytes.
 type Budget struct {
 	// limit is the limit on the node's resident memory.
 	limit int64
-	// heap is the Go runtime's memory limit. It is lower than the field limit by two amounts: the resident part of the binary, and
-	// headroom for what large requests allocate while a garbage collection is still running.
+	// heap is the Go runtime's memory limit. It is lower than the limit on resident memory, to leave room for two things. One is the
+	// resident part of the binary. The other is what large requests allocate while a garbage collection is still running.
 	heap      int64
 	memtables int64
-	// cache is for cached pages of SSTables.
+	// cache is the memory for cached pages of SSTables.
 	cache int64
 	// sstables is the memory for Bloom filters, index summaries and everything else that open SSTables keep in memory. The cache of
 	// SSTable pages shrinks to make room for these data.
@@ -39,9 +39,9 @@ type Budget struct {
 	compactionBytes int64
 }
 
-// Each of these constants divides the memory limit to give the size of one part of a Budget. The parts are rarely all full at once. The
-// part for open SSTables comes from sstable.ShareOf. The remaining memory is left for buffers and garbage. Making the parts larger would
-// leave less room for garbage, and so cause more collections.
+// These constants are divisors. Dividing the memory limit by one of them gives the size of one part of a Budget. The parts are rarely all
+// full at once. The part for open SSTables comes from sstable.ShareOf instead. The remaining memory is left for buffers and garbage.
+// Larger parts would leave less room for garbage, and so cause more collections.
 const (
 	memtablePart = 4
 	cachePart    = 4
@@ -58,28 +58,29 @@ const (
 	compactionPart = 8
 )
 
-// Some defaults are multiplied by a scale factor on a large machine. The factor is the number of cores divided by scaleCores, and at most
-// maxScale. A pod may see many cores but have little memory, so each step of the factor also requires a certain amount of the memory
-// limit.
+// On a large machine, some defaults are multiplied by a scale factor. The factor is the number of cores divided by scaleCores, and at most
+// maxScale. A pod may see many cores but have little memory, so the memory limit caps the factor too.
 const (
 	scaleCores = 8
 	maxScale   = 8
-	// backgroundStep is the memory that each step of the scale factor requires, for the defaults of flushes and compactions.
+	// backgroundStep caps the scale factor for the defaults of flushes and compactions. A factor of n requires a memory limit of at least
+	// n times backgroundStep.
 	backgroundStep = 1 << 30
-	// boundsStep is the memory that each step of the scale factor requires, for the upper bounds of memtables, cache and requests. Raising
-	// these bounds takes memory that is otherwise left for garbage. The step is so large that over a tenth of the limit still remains for
-	// garbage.
+	// boundsStep caps the scale factor for the upper bounds of memtables, cache and requests. A factor of n requires a memory limit of at
+	// least n times boundsStep. Raising these bounds takes memory that is otherwise left for garbage. The value is so large that over a
+	// tenth of the limit still remains for garbage.
 	boundsStep = 16 << 30
 )
 
-// machine describes what a node runs on. memory and group are the bytes of the machine and of the cgroup; 0 means unknown or unlimited.
+// machine describes the computer that a node runs on. The field "memory" is the size of the physical memory, and the field "group" is the
+// cgroup's memory limit. Both are in bytes. A value of 0 means unknown or unlimited.
 type machine struct {
 	memory, group int64
 	cores         int
 }
 
-// scale returns the factor by which some defaults are multiplied on a large machine. The factor grows with the number of cores, but is at
-// most the memory limit divided by step. It is never below 1.
+// scale returns the factor that multiplies some defaults on a large machine. The factor grows with the number of cores. It is capped at
+// the given memory limit divided by the given step size, but is never below 1.
 func (m machine) scale(limit, step int64) int64 {
 	return min(max(min(int64(m.cores/scaleCores), limit/step), 1), maxScale)
 }
@@ -90,8 +91,8 @@ const (
 	minLimit   = 64 << 20
 	smallLimit = 512 << 20
 	codeSize   = 32 << 20 // the resident part of the binary
-	// maxMemtables limits the memory of all memtables. So it also limits how much commit log a start has to replay, which goes at about
-	// 500 MB/s on two cores.
+	// maxMemtables limits the memory of all memtables. It thus also limits how much of the commit log a starting node has to replay. The
+	// replay runs at about 500 MB/s on two cores.
 	maxMemtables  = 1 << 30
 	maxCache      = 8 << 30
 	maxRequests   = 256 << 20
@@ -120,7 +121,8 @@ func Share(cfg *config.Config, nodes int) (Budget, error) {
 	return divide(cfg, machine{memory: memory, cores: runtime.GOMAXPROCS(0)})
 }
 
-// divide computes the budget for a machine. The default limit is half of the machine's memory, or three quarters of the cgroup's.
+// divide computes the budget for a machine. The default memory limit is half of the machine's memory, or three quarters of the cgroup's
+// limit.
 func divide(cfg *config.Config, m machine) (Budget, error) {
 	b := Budget{limit: cfg.MemoryLimitBytes, memtables: cfg.MemtableHeapBytes + cfg.MemtableOffheapBytes,
 		cache: cfg.FileCacheBytes + cfg.KeyCacheBytes, requests: cfg.RequestBytes, prepared: cfg.PreparedStatementsBytes}
@@ -155,8 +157,8 @@ func divide(cfg *config.Config, m machine) (Budget, error) {
 		part(&b.cache, smallCachePart, maxCache)
 	}
 	part(&b.cache, cachePart, scale*maxCache)
-	// If the operator has given memtables and cache more than their default shares, the excess is subtracted before the share for open
-	// SSTables is computed.
+	// The operator may have given memtables and cache more than their default shares. That excess is subtracted first, and the share for
+	// open SSTables is computed from the remainder.
 	b.sstables = sstable.ShareOf(rest - max(b.memtables+b.cache-rest/memtablePart-min(rest/cachePart, scale*maxCache), 0))
 	part(&b.requests, requestPart, scale*maxRequests)
 	part(&b.work, workPart, maxWork)

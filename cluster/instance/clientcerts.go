@@ -18,7 +18,7 @@ type clientCerts struct {
 	log      *slog.Logger
 
 	mu sync.Mutex // guards seen
-	// seen is when the certificate files were last checked for changes.
+	// seen is the time of the last check for changes in the certificate files.
 	seen time.Time
 }
 
@@ -36,7 +36,7 @@ func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clie
 	return &clientCerts{Store: s, optional: e.Optional, log: log, seen: time.Now()}, nil
 }
 
-// policy describes for the log whether connections on a port are encrypted. Source:
+// policy returns a text for the log that says whether the connections on a port are encrypted. Source:
 // org.apache.cassandra.config.EncryptionOptions.TlsEncryptionPolicy.
 func (c *clientCerts) policy(optional bool) string {
 	switch {
@@ -51,7 +51,7 @@ func (c *clientCerts) policy(optional bool) string {
 // certsFresh is the least time between two checks of the certificate files.
 const certsFresh = 10 * time.Second
 
-// refresh reloads the certificate files if they have changed. It checks them at most once in certsFresh.
+// refresh reloads the certificate files if they have changed. It skips the check if the last one was less than certsFresh ago.
 func (c *clientCerts) refresh() {
 	c.mu.Lock()
 	due := time.Since(c.seen) > certsFresh

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
-// control is a part of the server that nodetool can change.
+// control is a part of the server whose settings nodetool can change.
 type control interface {
-	// settings returns the values in force, by their names in system_views.settings.
+	// settings returns the current values of the part's settings, keyed by their names in system_views.settings.
 	settings() map[string]string
 	verbs() []admin.Handler
 }

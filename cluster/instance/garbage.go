@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// By default, Go lets as much garbage build up between collections as there is live heap, so a node would use twice the memory that it
-// needs. Helenus keeps that default only while the live heap has at most freeGarbage bytes. A larger heap gets a smaller GC percentage,
-// down to leastGarbage. The extra collections are cheap, because memtables and cached pages contain no pointers.
+// By default, Go lets the garbage grow as large as the live heap before it collects. A node would then use twice the memory that it needs.
+// Helenus keeps that default only while the live heap has at most freeGarbage bytes. A larger heap gets a smaller GC percentage, down to
+// leastGarbage. The extra collections are cheap, because memtables and cached pages contain no pointers.
 const (
 	freeGarbage  = 256 << 20
 	leastGarbage = 25

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// haltTime is how long requests in flight may take after a failure of a disk.
+// haltTime is how long the requests in flight get to finish after a disk failure.
 const haltTime = 2 * time.Second
 
-// obeyHalts stops gossip and the CQL server when the disk or commit log failure policy demands it, until ctx ends. The admin endpoint
-// keeps running, so nodetool still works.
+// obeyHalts runs until ctx ends. It stops gossip and the CQL server when disk_failure_policy or commit_failure_policy demands that. The
+// admin endpoint keeps running, so nodetool still works.
 func (r *Instance) obeyHalts(ctx context.Context) {
 	select {
 	case <-r.accepting:

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
-// inspection handles the admin verbs that query all nodes: checkup and vitals.
+// inspection handles the two admin operations that query all nodes, "checkup" and "vitals".
 type inspection struct{ *cluster.Inspector }
 
 // newInspection makes the node answer its peers' requests for nodetool checkup and vitals. From then on, peers can ask for the node's

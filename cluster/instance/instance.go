@@ -1,8 +1,8 @@
 // Package instance builds a node, its CQL server and its admin endpoint from the settings. An Instance starts and stops these parts in the
 // right order.
 //
-// The package imports the packages that a node consists of. The commands and the programs that embed a node import it, so it must not
-// import them.
+// This package imports the packages that make up a node. It must not import the commands or the packages that embed a node, because they
+// depend on this package.
 package instance
 
 import (
@@ -24,8 +24,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// After SIGTERM, requests get shutdownTime to finish and memtables get flushTime to flush. Many supervisors kill a
-// process after 10 seconds.
+// These constants limit the two phases of a shutdown after SIGTERM: finishing the requests in flight, and flushing the memtables. Many
+// supervisors kill a process after 10 seconds.
 const (
 	shutdownTime = 10 * time.Second
 	flushTime    = 8 * time.Second
@@ -35,7 +35,7 @@ const (
 type Options struct {
 	// Version is the release of the program, or "" if it is not known.
 	Version string
-	// Memory keeps everything in memory, nothing on disk.
+	// Memory makes the node keep all data in memory, and write nothing to disk.
 	Memory bool
 	// Insecure allows listening beyond loopback without authentication, or with the default password.
 	Insecure bool
@@ -52,7 +52,8 @@ type Options struct {
 	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests use both to inject faults.
 	Wall func() time.Time
 	Disk func(vfs.FS) vfs.FS
-	// Name translates a command-line flag to the caller's name for that option, for error messages. Nil keeps the flag.
+	// Name is used in error messages. It translates a command-line flag into the name that the caller uses for the same option. If Name is
+	// nil, the messages show the flag.
 	Name func(flag string) string
 
 	// NoDefaultRole prevents a new cluster from creating the role cassandra, unless superuser_password is set.
@@ -281,7 +282,7 @@ func (r *Instance) Accept() error {
 }
 
 // Finish stops serving clients and flushes all memtables. It announces the shutdown to other nodes only after the clients are
-// disconnected, because a driver ignores the news that a node is down while it is still connected to that node.
+// disconnected. The reason is that a driver ignores a DOWN event for a node to which it is still connected.
 func (r *Instance) Finish() error {
 	r.log.Info("Stopping: finishing requests in flight")
 	stop, cancel := context.WithTimeout(context.Background(), shutdownTime)

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// connections applies the internode settings to p.
+// connections copies the settings for connections between nodes into the given PeerOptions.
 func connections(c *config.Internode, p *cluster.PeerOptions, log *slog.Logger) (err error) {
 	p.Limits = messaging.Limits{
 		Send: c.SendBytes, SendPeer: c.SendPeerBytes, SendAll: c.SendAllBytes,

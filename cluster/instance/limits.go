@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// limitClients adds the settings for idle and overloading clients to l.
+// limitClients copies the settings for idle clients and for overload into the given server limits.
 func limitClients(l *server.Limits, c *config.Clients) {
 	l.IdleTimeout, l.ThrowOnOverload, l.MaxConnBytes = c.IdleTimeout, c.ThrowOnOverload, int(min(c.QueueBytes, math.MaxInt32))
 	if c.RateLimited {

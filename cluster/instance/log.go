@@ -21,12 +21,13 @@ type logHandler struct {
 	attrs  string
 }
 
-// NewLogHandler returns a log handler whose levels an operator can change while the node runs. It writes each line to every writer in out.
+// NewLogHandler returns a log handler whose levels an operator can change while the node runs. It writes each line to all of the given
+// writers.
 func NewLogHandler(out ...io.Writer) slog.Handler {
 	return &logHandler{levels: newLogLevels(), mu: new(sync.Mutex), out: out}
 }
 
-// AtLeast returns a handler that drops what is below a level.
+// AtLeast wraps a log handler so that records below the given level are dropped.
 func AtLeast(level slog.Level, h slog.Handler) slog.Handler { return atLeast{h, level} }
 
 type atLeast struct {

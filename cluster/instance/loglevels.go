@@ -25,7 +25,8 @@ var levelNames = map[string]slog.Level{
 // rootLogger names the logger whose level is the default.
 const rootLogger = "ROOT"
 
-// logLevels holds the default log level and overrides for parts of the server, which go by Cassandra's package names.
+// logLevels holds the default log level, and the levels that override it for parts of the server. The parts are named after Cassandra's
+// packages.
 type logLevels struct {
 	least atomic.Int64 // the lowest level of any logger; records below it are not built
 
@@ -44,7 +45,7 @@ func (l *logLevels) reset() {
 	l.least.Store(int64(slog.LevelInfo))
 }
 
-// all returns the levels that are set, by logger.
+// all returns the level of each logger that has one, keyed by the logger's name.
 func (l *logLevels) all() map[string]string {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

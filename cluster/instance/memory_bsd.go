@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// physicalMemory returns the bytes of the machine's memory, 0 when that is not known.
+// physicalMemory returns the size of the machine's memory in bytes, or 0 if the size is not known.
 func physicalMemory() int64 {
 	name := "hw.physmem"
 	// On macOS, hw.physmem has only 32 bits.

@@ -2,7 +2,7 @@ package instance
 
 import "golang.org/x/sys/unix"
 
-// physicalMemory returns the bytes of the machine's memory, 0 when that is not known.
+// physicalMemory returns the size of the machine's memory in bytes, or 0 if the size is not known.
 func physicalMemory() int64 {
 	var info unix.Sysinfo_t
 	if unix.Sysinfo(&info) != nil {

@@ -2,5 +2,5 @@
 
 package instance
 
-// physicalMemory returns the bytes of the machine's memory, 0 when that is not known.
+// physicalMemory returns the size of the machine's memory in bytes, or 0 if the size is not known.
 func physicalMemory() int64 { return 0 }

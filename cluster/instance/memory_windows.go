@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// physicalMemory returns the bytes of the machine's memory, 0 when that is not known.
+// physicalMemory returns the size of the machine's memory in bytes, or 0 if the size is not known.
 func physicalMemory() int64 {
 	var status struct { // MEMORYSTATUSEX
 		length, load uint32

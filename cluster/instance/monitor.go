@@ -17,7 +17,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/metrics"
 )
 
-// These limits protect the server for metrics and probes, because its own port can be used without a token.
+// These limits protect the server that answers metrics requests and health probes. They are needed because that server's own port requires
+// no token.
 const (
 	maxScrapes      = 4
 	maxMonitorConns = 128
@@ -88,7 +89,8 @@ func (m *monitor) stop() {
 	}
 }
 
-// use calls f with the node. While the node is starting or stopping, use returns fallback instead.
+// use calls the callback with the node. While the node is starting or stopping, the callback is skipped and the given fallback error is
+// returned.
 func (m *monitor) use(f func(*cluster.Node) error, fallback error) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -21,7 +21,7 @@ import (
 
 // nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
-	// memory is the pool to which requests charge their memory.
+	// memory is the pool that accounts for the memory of client requests.
 	memory    *ram.Pool
 	address   netip.AddrPort
 	tlsPort   uint16 // a second port, which requires TLS; 0 means none
@@ -43,7 +43,8 @@ type nativeTransport struct {
 	failed     chan error // receives the error of an unexpected stop
 
 	mu sync.Mutex // held while it is turned on or off; guards the next four
-	// listener holds the client port from Launch until the first Start, and refuses all connections meanwhile. It is nil afterwards.
+	// listener keeps the client port bound between Launch and the first call of Start. During that time it refuses all connections. The
+	// field is nil afterwards.
 	listener     net.Listener
 	stopRefusing func()
 	serving      sync.WaitGroup
@@ -72,7 +73,7 @@ func (t *nativeTransport) Start() error {
 			return err
 		}
 	}
-	// ports maps each listener to whether TLS is optional on it.
+	// This map says, for each listener, whether TLS is optional on its port.
 	ports := map[net.Listener]bool{l: t.certs != nil && (t.certs.optional || t.tlsPort != 0)}
 	if t.tlsPort != 0 {
 		second, err := t.open(netip.AddrPortFrom(t.address.Addr(), t.tlsPort).String())
@@ -179,7 +180,7 @@ func (t *nativeTransport) clients() []server.Client {
 	return nil
 }
 
-// requests returns the number of requests running on their own goroutines, and the number completed since the transport
+// requests returns two counts: the requests that are running on their own goroutines, and the requests completed since the transport
 // started.
 func (t *nativeTransport) requests() (active, completed int64) {
 	if s := t.server.Load(); s != nil {

@@ -28,7 +28,7 @@ type process struct {
 	seeds   atomic.Pointer[[]string]
 	source  *seeds.List // nil without peers
 
-	// mu guards at and gc, which hold the time and the statistics of the last call of gcstats.
+	// mu guards the fields "at" and "gc". They hold the time of the last call of gcstats, and the runtime's statistics at that time.
 	mu sync.Mutex
 	at time.Time
 	gc runtime.MemStats
@@ -93,7 +93,7 @@ func (t *nativeTransport) queries() (out []system.Query) {
 	return out
 }
 
-// remote returns the addresses of the seeds whose names resolve, except this node's own address.
+// remote returns the addresses of the seeds. It leaves out this node, and any seed whose name does not resolve.
 func (p *process) remote(ctx context.Context, _ admin.Nothing) (out admin.Seeds, _ error) {
 	if p.source == nil {
 		return out, nil

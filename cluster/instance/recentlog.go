@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 )
 
-// system_views.system_logs keeps maxRecentLines lines of up to maxRecentLine bytes.
+// These constants limit how many lines system_views.system_logs keeps, and how many bytes each line may have.
 const (
 	maxRecentLines = 1000
 	maxRecentLine  = 2 << 10
@@ -18,14 +18,14 @@ const (
 
 // recentLog keeps the last warnings and errors.
 type recentLog struct {
-	// errors counts the errors that were logged since the node started.
+	// errors is the number of errors that were logged since the node started.
 	errors atomic.Int64
 
 	mu    sync.Mutex // guards lines
 	lines []system.LogLine
 }
 
-// tap returns a logger that writes to log and to l.
+// tap returns a logger that writes to the given logger, and also stores warnings and errors in this recentLog.
 func (l *recentLog) tap(log *slog.Logger) *slog.Logger {
 	return slog.New(slog.NewMultiHandler(log.Handler(), AtLeast(slog.LevelWarn, &logHandler{levels: newLogLevels(), recent: l})))
 }

@@ -32,9 +32,9 @@ type requestLog struct {
 	disableVerb admin.Verb[admin.Nothing, admin.Nothing]
 	getVerb     admin.Verb[admin.Nothing, audit.Options]
 	block       string
-	// standard holds the options from cassandra.yaml, and options holds the options that are in force.
+	// standard holds the log's options as cassandra.yaml gives them. The field "options" holds the values that are currently in force.
 	standard, options audit.Options
-	// open opens the log and attaches it to a Recording. remove detaches the log from a Recording.
+	// open is a function that opens the log and attaches it to a Recording. The function "remove" detaches the log from a Recording.
 	open   func(audit.Options, *session.Recording) (io.Closer, error)
 	remove func(*session.Recording)
 	files  io.Closer // nil while it is off
@@ -83,8 +83,8 @@ func startRecorders(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Conf
 // handover is how long a log stays open after it was replaced, so that requests which still refer to it can finish writing.
 const handover = 200 * time.Millisecond
 
-// apply restarts or stops a log according to the options o. If the log cannot be opened with the new options, it keeps running with the
-// old ones.
+// apply restarts or stops a log according to the given options. If the log cannot be opened with the new options, it keeps running with
+// the old ones.
 func (r *recorders) apply(l *requestLog, o audit.Options) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

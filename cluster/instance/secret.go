@@ -15,7 +15,7 @@ import (
 type secretKind struct {
 	name     string
 	minBytes int
-	// text says that people type the secret, so the file is decoded as text and its encoding does not affect the secret.
+	// text is true for a secret that people type. The file is then decoded as text, so that its encoding does not affect the secret.
 	text bool
 }
 
@@ -32,9 +32,9 @@ func IsKubernetesVolume(dir string) bool {
 	return err == nil && info.Mode()&os.ModeSymlink != 0
 }
 
-// closedModes returns the permission bits that the file of a secret must not have. The file's group may read it, because Kubernetes
-// assigns such files to the pod's group. In the volume of a Kubernetes Secret everybody may read it, because only the pod sees that
-// volume.
+// closedModes returns the permission bits that a secret's file must not have. The file's group may read the file, because Kubernetes
+// assigns such files to the pod's group. If the file is in the volume of a Kubernetes Secret, everybody may read it, because only the pod
+// sees that volume.
 func closedModes(name string) os.FileMode {
 	if IsKubernetesVolume(filepath.Dir(name)) {
 		return 0o022
@@ -42,7 +42,8 @@ func closedModes(name string) os.FileMode {
 	return 0o027
 }
 
-// readSecret returns the secret in a file, after checking the file's permissions and the secret's length. It returns "" if name is empty.
+// readSecret returns the secret in a file, after checking the file's permissions and the secret's length. It returns "" if no file name is
+// given.
 func readSecret(name string, kind secretKind) (string, error) {
 	if name == "" {
 		return "", nil

@@ -135,9 +135,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	return o, nil
 }
 
-// lookOut keeps a node without seeds and with an empty data folder from creating a second cluster. Such a node may be a former member that
-// has lost its folder. So lookOut listens briefly for members of an existing cluster, which would try to reach the node. A node at the
-// default address 127.0.0.1 skips this wait.
+// lookOut keeps a node from creating a second cluster by accident. It applies to a node that has no seeds and an empty data folder. Such a
+// node may be a former member that has lost its folder. So lookOut listens briefly for members of an existing cluster, which would try to
+// reach the node. A node at the default address 127.0.0.1 skips this wait.
 func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	if f.NewCluster || o.Dir == "" || o.Internode.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || o.Internode.Addr().IsUnspecified() {
 		return nil
@@ -153,8 +153,8 @@ func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	return nil
 }
 
-// isMember reports whether the data folder of a node without seeds belongs to a member of a cluster. It logs a warning and returns false
-// if the other members could not reach the node at its current address.
+// isMember is called for a node without seeds. It reports whether the node's data folder belongs to a member of a cluster. If the other
+// members could not reach the node at its current address, it logs a warning and returns false.
 func isMember(o *cluster.Options) bool {
 	if o.Dir == "" {
 		return false
@@ -168,8 +168,8 @@ func isMember(o *cluster.Options) bool {
 	return member
 }
 
-// listenForPeers opens the port for other nodes, and returns the options for talking to them. own is the address by which other nodes know
-// this node.
+// listenForPeers opens the port for other nodes, and returns the options for talking to them. The given address is the one by which other
+// nodes know this node.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,

@@ -33,7 +33,7 @@ func (c *Config) Logins() (password, certificate bool) {
 // Superuser is the first role of a cluster with logins.
 type Superuser struct{ Name, Password, PasswordFile string }
 
-// secret returns the setting s with its value redacted in system_views.settings.
+// secret marks a setting as secret. The returned copy shows a redacted value in system_views.settings.
 func secret(s setting) setting {
 	value := s.value
 	s.value, s.shown = nil, func(c *Config) string {

@@ -15,21 +15,22 @@ import (
 // is a program with its arguments, run without a shell. Commands can only be set at the start, so nothing that can be
 // changed on a running node can start a program. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
 type Archiving struct {
-	// Archive is the command that is run for each complete segment, or is empty if segments are not archived. %path and %name in it stand
-	// for the segment's path and name.
+	// Archive is the command that is run for each complete segment. It is empty if segments are not archived. The placeholders %path and
+	// %name stand for the segment's path and name.
 	Archive []string
-	// Restore is run for each file in RestoreDirs, with %from for its path and %to for the destination. If it is empty,
-	// files are read where they are.
+	// Restore is the command that is run for each file in RestoreDirs. The placeholders %from and %to stand for the file's path and its
+	// destination. If there is no command, the files are read in place.
 	Restore     []string
 	RestoreDirs []string
-	// Until is the greatest timestamp to restore, in the unit of the clients' timestamps; math.MaxInt64 means all.
+	// Until is the greatest write timestamp that is restored, in the unit that clients use for timestamps. With math.MaxInt64, everything
+	// is restored.
 	Until int64
 
 	point time.Time // restore_point_in_time, or zero
 	unit  int64     // the precision in microseconds, or 0
 }
 
-// precisions maps units of timestamps to microseconds.
+// precisions gives the length of each timestamp unit in microseconds.
 var precisions = map[string]int64{"MICROSECONDS": 1, "MILLISECONDS": 1e3, "SECONDS": 1e6}
 
 // loadArchiving reads commitlog_archiving.properties. Without that file, nothing is archived or restored.

@@ -13,8 +13,9 @@ import (
 
 var errUnknownOption = errors.New("unknown option")
 
-// block returns a setting whose value is a block of options. An environment variable gives the block as YAML text. The function set must
-// add each option that system_views.settings may show to Config.Given, under the name block.option.
+// block returns a setting whose value is a block of options. An environment variable gives the block as YAML text. The callback applies
+// the block. If an option may be shown in system_views.settings, the callback must add it to Config.Given, under a name of the form
+// "block.option".
 func block(name string, set func(*Config, *yaml.Node) error) setting {
 	return setting{name: name, nested: true, set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.ScalarNode {
@@ -46,7 +47,8 @@ func eachOption(v *yaml.Node, f func(name string, value *yaml.Node) error) error
 	return nil
 }
 
-// parameterized parses the name of a class, or {class_name: ..., parameters: ...}.
+// parameterized parses a value that selects a class. The value is either just the class name, or a block of the form {class_name: ...,
+// parameters: ...}.
 func (c *Config) parameterized(name string, v *yaml.Node) (class string, parameters map[string]string, err error) {
 	v, parameters = only(v), map[string]string{}
 	if class, err = scalar(cmp.Or(member(v, "class_name"), v)); err != nil {

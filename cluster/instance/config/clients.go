@@ -16,7 +16,7 @@ type Clients struct {
 	RateLimited, ThrowOnOverload bool
 	RequestsPerSecond            int
 	ParallelLogins               int
-	// QueueBytes limits the bytes of the requests in flight on one connection.
+	// QueueBytes limits the total size of the requests in flight on one connection.
 	QueueBytes                   int64
 	ReadThresholds               bool
 	ReadWarnBytes, ReadFailBytes int64 // 0 means no limit
@@ -39,7 +39,7 @@ var clientSettings = []setting{
 	renamed("tracetype_query_ttl", seconds("trace_type_query_ttl", func(c *Config) *time.Duration { return &c.Clients.TraceTTL })),
 }
 
-// atLeast returns a number setting with a lower bound.
+// atLeast returns a numeric setting with a lower bound.
 func atLeast(least int, name string, at func(*Config) *int) setting {
 	s := number(name, at)
 	set := s.set

@@ -68,8 +68,8 @@ type Config struct {
 	CommitlogSyncPeriod   time.Duration
 	CommitlogGroupWindow  time.Duration
 	CommitlogSegmentBytes int64
-	// CommitlogTotalBytes limits the disk space of the commit log. With 0 the limit is the size of the memtables, kept between 1 and 8
-	// GiB, and at most a quarter of the volume.
+	// CommitlogTotalBytes limits the disk space of the commit log. If it is 0, the limit equals the size of the memtables. That default is
+	// kept between 1 and 8 GiB, and never exceeds a quarter of the volume.
 	CommitlogTotalBytes int64
 	MaxMutationBytes    int64 // 0 means half a segment
 	// MemoryLimitBytes limits the resident memory. With 0 the limit is a share of the memory of the machine or of the control group.
@@ -105,7 +105,7 @@ type Config struct {
 	TombstonesWarn            int // per read; -1 means no limit
 	TombstonesFail            int
 	MaxFrameBytes             int64
-	// RequestBytes limits the bytes of the requests in flight. With 0 the limit is a share of the memory limit.
+	// RequestBytes limits the total size of the requests in flight. With 0 the limit is a share of the memory limit.
 	RequestBytes             int64
 	MaxConnections           int // -1: no limit
 	MaxConnectionsPerIP      int // -1: no limit
@@ -126,17 +126,18 @@ type Config struct {
 	Logs                     Logs
 	Functions                Functions
 	OlderProtocols           bool // support versions 3 and 4 of the native protocol
-	// Given holds the supported settings that were set, by their new names, with their original text.
+	// Given holds the original text of each supported setting that was set. The key is the setting's current name, even if an old name was
+	// used.
 	Given map[string]string
-	// from says where each supported setting was set, by its new name: file and line, an environment variable, or a
-	// flag.
+	// from records where each supported setting was set: in which file and line, in which environment variable, or with which flag. The
+	// key is the setting's current name.
 	from map[string]string
-	// notices holds messages for the method Notices. unused holds the names of settings that were given but have no effect, which that
-	// method also reports.
+	// The method Notices reports these two lists. The list "notices" holds informational messages. The list "unused" holds the names of
+	// settings that were given but have no effect.
 	notices, unused []string
 	// rackDC is the path of the cassandra-rackdc.properties file that was read, or is empty.
 	rackDC string
-	// unnamed lists which of the keys dc and rack are missing in cassandra-rackdc.properties.
+	// unnamed lists the keys that cassandra-rackdc.properties lacks. The possible entries are "dc" and "rack".
 	unnamed []string
 }
 
@@ -188,8 +189,9 @@ func readDefaults() map[string]string {
 	return m
 }
 
-// Load reads the cassandra.yaml at path, and overrides the values in c with it. An unknown name is an error if strict is set, and causes a
-// warning otherwise. A setting that requests something unsupported also causes a warning. Errors and warnings give the file and the line.
+// Load reads a cassandra.yaml file, and applies its values on top of the current ones. An unknown name is an error in strict mode, and
+// causes a warning otherwise. A setting that requests something unsupported also causes a warning. Errors and warnings give the file and
+// the line.
 func (c *Config) Load(path string, strict bool) (warnings []string, err error) {
 	text, err := readFile(path)
 	if err != nil {
@@ -281,18 +283,18 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 	return warnings, nil
 }
 
-// known reports whether name is a setting of Cassandra 5.0 that Helenus does not support.
+// known reports whether the given name belongs to a setting of Cassandra 5.0 that Helenus does not support.
 func known(name string) bool {
 	_, ok := knownDefaults[name]
 	return ok
 }
 
-// Partly returns a warning for each setting that was set but only has a part of the effect that it has in Cassandra.
+// Partly returns a warning for each setting that was set, but that Helenus implements only in part.
 func (c *Config) Partly() []string {
 	return slices.Concat(c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace())
 }
 
-// nearest returns the name of a setting that is spelled similarly to name, or "" if there is none.
+// nearest returns the name of a setting that is spelled similarly to the given name, or "" if there is none.
 func nearest(name string) string {
 	names := slices.Collect(maps.Keys(knownDefaults))
 	for i := range settings {

@@ -14,8 +14,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// parseYAML returns the value that a text holds, or nil if it holds none. Aliases and merge keys are replaced by what
-// they stand for. Errors contain path and line.
+// parseYAML parses a YAML text and returns its top-level value, or nil if the text has no value. Aliases and merge keys are expanded.
+// Errors give the file and the line.
 func parseYAML(path string, text []byte) (top *yaml.Node, err error) {
 	if err := checkUTF8(path, text); err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ const (
 	maxDepth  = 50
 )
 
-// expansion copies a YAML document and replaces each alias by the value that it refers to. values counts the values copied so far.
+// expansion copies a YAML document, and replaces each alias by the value that it refers to. It also counts the values that it has copied.
 type expansion struct {
 	path   string
 	values int
@@ -102,8 +102,8 @@ func (x *expansion) expand(v *yaml.Node, depth int) (*yaml.Node, error) {
 	return &out, x.merge(&out)
 }
 
-// merge replaces each merge key (<<) in a block by the entries of the blocks that the key refers to. An entry is skipped if the block
-// already has its key.
+// merge expands the merge keys (<<) in a block. Each merge key is replaced by the entries of the blocks that it refers to. An entry is
+// skipped if the block already has an entry with the same name.
 func (x *expansion) merge(block *yaml.Node) error {
 	var own, sources []*yaml.Node
 	has := map[string]bool{}
@@ -152,7 +152,7 @@ func nest(path string, top *yaml.Node) error {
 	return nil
 }
 
-// put stores value at the path names within nested blocks, and creates any block on the path that is missing.
+// put stores a value inside nested blocks. The given names form the path to the value. Any missing block on that path is created.
 func put(block *yaml.Node, names []string, value *yaml.Node, line int) error {
 	if len(names) > maxDepth {
 		return errors.New("the name has too many parts")
@@ -178,5 +178,5 @@ func put(block *yaml.Node, names []string, value *yaml.Node, line int) error {
 	return put(at, names[1:], value, line)
 }
 
-// isUsed reports whether a text has an alias of an anchor.
+// isUsed reports whether a YAML text contains an alias that refers to the given anchor.
 func isUsed(anchor string, text []byte) bool { return bytes.Contains(text, []byte("*"+anchor)) }

@@ -34,8 +34,9 @@ func guardrailSettings() (list []setting) {
 	return list
 }
 
-// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. Two older settings counted the system keyspaces or
-// system tables too, which the guardrails do not. The field named system is the number of those keyspaces or tables.
+// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. Two of the older settings included the system
+// keyspaces or the system tables in their counts, and the guardrails do not. For those two, the field "system" gives the number of system
+// keyspaces or tables.
 var oldGuardrails = map[string]struct {
 	name, unit string
 	system     int

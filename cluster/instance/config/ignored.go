@@ -50,7 +50,7 @@ var renames = map[string]string{
 
 var unitSuffix = regexp.MustCompile(`_(in_[a-z]+|ms|seconds|megabits_per_sec)$`)
 
-// groupOf returns the paragraph of ignored.txt that lists a setting. name may be the setting's old or new name.
+// groupOf returns the paragraph of ignored.txt that lists a setting. The setting may be given by its old or its new name.
 func groupOf(name string) ignoredGroup {
 	names := []string{name, renames[name], unitSuffix.ReplaceAllString(name, ""), strings.TrimPrefix(name, "enable_") + "_enabled"}
 	for _, g := range ignoredGroups() {
@@ -77,7 +77,8 @@ func Ignored(name string) string {
 	return name + " is not supported: " + g.instead
 }
 
-// asksForNothing reports whether a setting without effect has Cassandra's default, or is a block that is turned off.
+// asksForNothing is called for a setting that has no effect in Helenus. It reports whether the value is Cassandra's default, or is a block
+// that is turned off.
 func asksForNothing(name string, v *yaml.Node) bool {
 	if v.Kind == yaml.ScalarNode {
 		return v.Tag == "!!null" || cmp.Or(v.Value, "(empty)") == knownDefaults[name]
@@ -90,8 +91,8 @@ func asksForNothing(name string, v *yaml.Node) bool {
 	return len(v.Content) == 0 || name == "sstable" && (format == nil || format.Value == "big")
 }
 
-// ignore returns the warning for a setting in cassandra.yaml that has no effect. If the value gives no reason to warn, ignore returns ""
-// and records the name, so that Notices lists it.
+// ignore handles a setting in cassandra.yaml that has no effect, and returns a warning about it. If the value gives no reason to warn, the
+// result is "". The name is then recorded, so that the method Notices lists it.
 func (c *Config) ignore(name string, v *yaml.Node) string {
 	if !asksForNothing(name, v) || groupOf(name).mark == markSafety && v.Kind == yaml.ScalarNode {
 		return Ignored(name)

@@ -8,14 +8,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// netInterface is the name of a network interface whose address is used instead of a given one.
+// netInterface names a network interface. The node uses that interface's address instead of an explicitly configured address.
 type netInterface struct {
 	Name       string // "" for none
 	PreferIPv6 bool
 }
 
-// addressSettings returns the settings that give an address, either directly or through a network interface. kind is "listen" or "rpc". If
-// both ways are used, the one that was set last wins.
+// addressSettings returns the settings that give an address, either directly or through a network interface. The first parameter is the
+// prefix of their names, "listen" or "rpc". If both an address and an interface are set, the one that was set last wins.
 func addressSettings(kind string, address func(*Config) *string, from func(*Config) *netInterface) []setting {
 	return []setting{
 		{name: kind + "_address", set: func(c *Config, v *yaml.Node, old bool) error {

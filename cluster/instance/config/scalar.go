@@ -80,7 +80,7 @@ func member(v *yaml.Node, name string) (found *yaml.Node) {
 	return found
 }
 
-// shown returns a value for error messages.
+// shown formats a YAML value for an error message.
 func shown(v *yaml.Node) string {
 	switch v.Kind {
 	case yaml.ScalarNode:

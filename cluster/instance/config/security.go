@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// A misspelt or misplaced setting usually causes only a warning. This file makes it an error for security settings, because the node would
-// otherwise be more open than its operator thinks.
+// A misspelt or misplaced setting usually causes only a warning. For security settings, this file makes such a mistake an error, because
+// the node would otherwise be more open than its operator thinks.
 
 // securitySettings lists the settings that restrict access or record what clients do.
 var securitySettings = []string{

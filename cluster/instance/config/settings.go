@@ -18,14 +18,14 @@ import (
 // setting is a supported setting.
 type setting struct {
 	name string
-	// old is the setting's name before Cassandra 4.1. Under that name, the value is a plain number in the given unit, such as "ms" or
-	// "KiB".
+	// old is the name that the setting had before Cassandra 4.1. Under that name, the value is a plain number. The field "unit" gives the
+	// unit of that number, such as "ms" or "KiB".
 	old, unit string
 	set       func(c *Config, v *yaml.Node, old bool) error
-	// shown returns the value as Cassandra shows it. If it is nil, the original text is shown.
+	// shown is a function that formats the value as Cassandra shows it. If the function is nil, the original text is shown.
 	shown func(c *Config) string
-	// value returns the value as it would be written in cassandra.yaml, or "" if the node chooses the value itself. The function is nil if
-	// shown gives the same text, and for blocks.
+	// value is a function that formats the setting as it would be written in cassandra.yaml. It returns "" if the node chooses the value
+	// itself. The field is nil for a block, and also if the function "shown" gives the same text.
 	value func(c *Config) string
 	// nullable says that an empty value in cassandra.yaml is applied like any other value. If nullable is false, an empty value keeps the
 	// default.
@@ -158,8 +158,8 @@ var settings = slices.Concat([]setting{
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
-// otherOldNames handles the settings that have two older names. The field setting.old can hold only one of these names. This map
-// translates the second old name to the one in setting.old.
+// otherOldNames handles the settings that have two older names. The field setting.old can hold only one of them. This map translates the
+// other name into that one.
 var otherOldNames = map[string]string{
 	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
 	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",
@@ -180,7 +180,7 @@ func find(name string) (s *setting, old bool) {
 	return nil, false
 }
 
-// Honoured reports whether name, old or new, is a supported setting.
+// Honoured reports whether Helenus supports a setting. The setting may be given by its old or its new name.
 func Honoured(name string) bool {
 	s, _ := find(name)
 	return s != nil
@@ -236,7 +236,7 @@ func setSeeds(c *Config, v *yaml.Node, _ bool) (err error) {
 	return err
 }
 
-// only returns the last element of a list, and any other value unchanged.
+// only returns the last element if the value is a list. It returns any other value unchanged.
 func only(v *yaml.Node) *yaml.Node {
 	if v != nil && v.Kind == yaml.SequenceNode && len(v.Content) > 0 {
 		return v.Content[len(v.Content)-1]
@@ -277,7 +277,8 @@ func number(name string, at func(*Config) *int) setting {
 	}, shown: func(c *Config) string { return strconv.Itoa(*at(c)) }}
 }
 
-// choice returns a setting whose value must be one of words. The value may be given with or without prefix, and is stored with prefix.
+// choice returns a setting whose value must be one of the given words. The operator may write the value with or without the given prefix.
+// The value is always stored with the prefix.
 func choice(name string, at func(*Config) *string, prefix string, words ...string) setting {
 	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
 		w := strings.TrimPrefix(v.Value, prefix)
@@ -327,7 +328,8 @@ func size(name, old, unit string, at func(*Config) *int64) setting {
 	return quantity(name, old, unit, at, sizeUnits, parseSize)
 }
 
-// quantity returns a setting whose value has one of the units. Under its old name, the value is a plain number of oldUnit.
+// quantity returns a setting whose value is a number followed by one of the given units. Under the setting's old name, the value is a
+// plain number, and its unit is the parameter oldUnit.
 func quantity(name, old, oldUnit string, at func(*Config) *int64, units []unit, parse func(string) (int64, error)) setting {
 	return setting{name: name, old: old, unit: oldUnit, set: func(c *Config, v *yaml.Node, isOld bool) error {
 		text := v.Value

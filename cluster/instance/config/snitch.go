@@ -14,8 +14,8 @@ import (
 )
 
 // Locate resolves the addresses that are given as network interfaces. It then determines the node's data center and rack as
-// endpoint_snitch demands, either from a file in dir or from the node's address. dir is the folder of cassandra.yaml, or "" if there is no
-// such file. Call Locate after all settings are loaded.
+// endpoint_snitch demands, either from a file or from the node's address. The file is looked up in the given directory, which is the
+// folder of cassandra.yaml, or "" if there is no cassandra.yaml. Call Locate after all settings are loaded.
 //
 // A node determines only its own location, and announces it to the other nodes.
 func (c *Config) Locate(dir string) error {
@@ -38,8 +38,8 @@ func (c *Config) Locate(dir string) error {
 // broadcast returns the address that other nodes use for this node.
 func (c *Config) broadcast() string { return cmp.Or(c.BroadcastAddress, c.ListenAddress) }
 
-// inferRack uses the second number of the node's address as its data center, and the third as its rack. Source:
-// org.apache.cassandra.locator.RackInferringSnitch.
+// inferRack derives the node's location from its IPv4 address. The second octet names the data center, and the third octet names the rack.
+// Source: org.apache.cassandra.locator.RackInferringSnitch.
 func (c *Config) inferRack() error {
 	ip, err := netip.ParseAddr(c.broadcast())
 	if err != nil || !ip.Unmap().Is4() {
@@ -96,7 +96,7 @@ func SnitchReadsFile(snitch string) bool {
 		strings.HasPrefix(snitch, "Azure") || strings.HasPrefix(snitch, "Alibaba") || strings.HasPrefix(snitch, "Cloudstack")
 }
 
-// loadRackDC reads dc and rack from a properties file. If it is missing, the names in Cassandra's default file are
+// loadRackDC reads the data center and the rack from a properties file. If the file is missing, the names in Cassandra's default file are
 // used.
 func (c *Config) loadRackDC(path string) error {
 	c.DC, c.Rack = "dc1", "rack1"
@@ -121,8 +121,8 @@ func (c *Config) loadRackDC(path string) error {
 	if c.DC += suffix; errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	// An unknown key in a file that lacks dc or rack is probably a misspelling. It is an error only for GossipingPropertyFileSnitch,
-	// because the cloud snitches have further keys.
+	// If the file lacks the key "dc" or "rack", an unknown key is probably a misspelling. The unknown key is an error only for
+	// GossipingPropertyFileSnitch, because the cloud snitches have further keys.
 	if err == nil && unknown != nil && len(unnamed) > 0 && c.Snitch == "GossipingPropertyFileSnitch" {
 		return fmt.Errorf("%w, and no line %s=NAME", unknown, unnamed[0])
 	}

@@ -33,8 +33,8 @@ import (
 const (
 	maxCalls = 16
 	maxBody  = 16 << 20
-	// copies is how many copies of a statement or an answer the console holds at once. A call is charged that many times the size of its
-	// data.
+	// copies is the number of copies of a statement or an answer that the console holds at once. So the memory that is charged to a call
+	// is the size of its data multiplied by this number.
 	copies = 5
 	// sendTime is how long a browser may take to read an answer.
 	sendTime = 30 * time.Second
@@ -47,7 +47,7 @@ type Options struct {
 	// Repairs returns the repairs that this node coordinates. Sample finds the node's busiest partitions.
 	Repairs func() []admin.RepairSession
 	Sample  func(context.Context, admin.Sampling) (admin.Samples, error)
-	// Memory is charged for the console's copies of statements and answers.
+	// Memory is the pool that accounts for the console's copies of statements and answers.
 	Memory *ram.Pool
 	// Reach returns an error if the visitor could not connect to the CQL port now.
 	Reach func(admin.Visitor) error
@@ -116,7 +116,7 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 	return nil, &refusal{http.StatusNotFound, admin.KindArgument, fmt.Sprintf("unknown call %q", name)}
 }
 
-// with decodes the arguments of f and calls it.
+// with decodes a JSON body into the argument of the given function, and calls the function.
 func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A) (R, error)) (any, error) {
 	var a A
 	if err := json.Unmarshal(body, &a); err != nil {
@@ -157,7 +157,7 @@ func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visi
 	out.Encode(result)
 }
 
-// charged charges an account for the bytes that are read.
+// charged is a reader that charges all bytes it reads to a memory account.
 type charged struct {
 	io.Reader
 	account *ram.Account
@@ -180,8 +180,8 @@ type refusal struct {
 	Message string `json:"error"`
 }
 
-// These kinds of refusal add to the error kinds of cluster/admin. kindStatement means that the server has refused a statement. kindLogin
-// means that the caller must log in again.
+// These are the console's own kinds of refusal, in addition to the error kinds of cluster/admin. kindStatement means that the server has
+// refused a statement. kindLogin means that the caller must log in again.
 const (
 	kindStatement = "statement"
 	kindLogin     = "login"

@@ -37,7 +37,7 @@ type statement struct {
 	Consistency string // "" is ONE
 	// Rows is the number of rows per page.
 	Rows int32
-	// Page is the paging state from the field Next of the previous page, or nil for the first page.
+	// Page is the paging state, which the previous page has returned in its field Next. It is nil for the first page.
 	Page  []byte
 	Trace bool
 }
@@ -98,7 +98,8 @@ func lacksMemory(err error) bool {
 	return ok && strings.Contains(e.Message, "memory_limit leaves for requests")
 }
 
-// execute sends a statement to the CQL server once. The returned page has no columns or rows yet: page.fill adds them from res.
+// execute sends a statement to the CQL server once. It returns the server's result, and a page that has no columns or rows yet. The method
+// page.fill adds them from the result.
 func (k *call) execute(ctx context.Context, a statement) (res client.Result, p page, err error) {
 	level, ok := cql.ParseConsistency(cmp.Or(a.Consistency, "ONE"))
 	if !ok {

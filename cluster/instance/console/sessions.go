@@ -24,8 +24,8 @@ const (
 	idleTime    = 30 * time.Minute
 	// answerTime is how long the console waits for the CQL server. It is only a last resort, because the server has its own timeouts.
 	answerTime = 10 * time.Minute
-	// keptBytes is the largest answer after which a session's connection stays open. A connection keeps its grown buffer, so it is closed
-	// after a larger answer.
+	// keptBytes is a limit on the size of an answer. After a larger answer, the session's connection is closed, because the connection
+	// would otherwise keep its enlarged buffer.
 	keptBytes = 256 << 10
 )
 
@@ -46,7 +46,7 @@ type login struct {
 	cql  remote.Session
 	// account is the memory account of the call that is using this session.
 	account ram.Account
-	// read counts the bytes that this call has read from the connection.
+	// read is the number of bytes that the current call has read from the connection.
 	read int
 }
 
@@ -112,7 +112,7 @@ func (s *sessions) endLocked(key string) {
 	}
 }
 
-// use waits until no other call uses the session's connection, and then calls f with the connection.
+// use waits until no other call is using the session's connection, and then passes the connection to the callback.
 func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Session) error) error {
 	select {
 	case l.turn <- struct{}{}:
@@ -133,7 +133,7 @@ func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Ses
 	return err
 }
 
-// metered is a session's connection. It charges what it reads to the running call.
+// metered is a session's connection. All bytes that it reads are charged to the memory account of the running call.
 type metered struct {
 	net.Conn
 	login   *login
@@ -225,8 +225,8 @@ func (k *call) isSuperuser(ctx context.Context, l *login) bool {
 	return k.opts.Superuser == nil || k.opts.Superuser(ctx, l.role, l.from)
 }
 
-// needSuperuser returns an error unless the caller's session belongs to a superuser. It guards the checkup, and the calls that show keys
-// and values of all tables regardless of permissions and masks.
+// needSuperuser returns an error unless the caller's session belongs to a superuser. This check protects the checkup. It also protects the
+// calls that show keys and values of all tables, regardless of permissions and masks.
 func (k *call) needSuperuser(ctx context.Context) error {
 	l, err := k.session()
 	if err == nil && !k.isSuperuser(ctx, l) {

@@ -27,7 +27,7 @@ type Inspector interface {
 }
 
 const (
-	// listed is the length of the lists of hot and large partitions.
+	// listed is how many hot partitions, and how many large partitions, the console shows.
 	listed     = 8
 	sampleTime = 3 * time.Second
 )
@@ -120,7 +120,7 @@ type slowRead struct {
 	Query string `json:"query"`
 }
 
-// slow returns the last slow reads, newest first.
+// slow returns the most recent slow reads, newest first.
 func (k *call) slow(ctx context.Context) ([]slowRead, error) {
 	if err := k.needSuperuser(ctx); err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (k *call) slow(ctx context.Context) ([]slowRead, error) {
 	return out, nil
 }
 
-// hot samples the requests for sampleTime, as nodetool toppartitions does.
+// hot finds the busiest partitions. It samples the requests for sampleTime, as nodetool toppartitions does.
 func (k *call) hot(ctx context.Context) (admin.Samples, error) {
 	if err := k.needSuperuser(ctx); err != nil {
 		return nil, err
