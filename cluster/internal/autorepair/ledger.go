@@ -20,7 +20,7 @@ type Ledger struct {
 	ByTime func(*schema.Table) bool
 
 	mu sync.Mutex // guards repairs and newest
-	// newest is an upper bound on the times in repairs.
+	// newest is an upper bound on the times of all recorded repairs.
 	newest time.Time
 	// repairs holds the last repairs of each table. The ranges of one table's entries do not overlap.
 	repairs map[schema.UUID][]Repaired
@@ -28,7 +28,8 @@ type Ledger struct {
 	limits sync.Map
 }
 
-// Repaired records a repair. All replicas of Ranges have the data that any of them had at the time At.
+// Repaired records a repair of some token ranges. Any data that one replica of these ranges had at the recorded time are now on all
+// replicas.
 type Repaired struct {
 	Ranges token.Ranges `json:"ranges"`
 	At     time.Time    `json:"at"`
@@ -98,7 +99,7 @@ func (l *Ledger) Repairs(table schema.UUID) []Repaired {
 	return slices.Clone(l.repairs[table])
 }
 
-// At returns the time of the last repair of a token, or the zero time if none is known.
+// At returns when the range that contains the given token was last repaired, or the zero time if no repair is known.
 func (l *Ledger) At(table schema.UUID, at token.Token) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -139,8 +140,8 @@ func (l *Ledger) Shared(p *ring.Placement) token.Ranges {
 	return p.Ranges(l.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) > 1 && ring.Has(replicas, l.Self) })
 }
 
-// Slack is how long before a repair a write must have been made to count as repaired. It covers writes that were on
-// their way, and small differences of clocks.
+// Slack returns a safety margin for repairs. A write counts as repaired only if it was made at least this long before the repair. The
+// margin covers writes that were still in flight, and small differences between clocks.
 func Slack(t *schema.Table) time.Duration {
 	return min(time.Duration(t.Options.GCGraceSeconds)*time.Second/4, time.Hour)
 }
@@ -173,7 +174,7 @@ func (l *Ledger) copies(p *ring.Placement) bool {
 		slices.ContainsFunc(ring.Shifts(l.Partitioner, p, p.Other()), func(x ring.Shift) bool { return ring.Has(x.Takers(), l.Self) })
 }
 
-// Forget drops what is known of the tables that no longer exist.
+// Forget removes the records of the tables that no longer exist.
 func (l *Ledger) Forget(exists func(schema.UUID) bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -40,8 +40,8 @@ type Options struct {
 	Parts func() map[Part]time.Duration
 	// Ready reports whether all replicas of a Part's token range are up.
 	Ready func(Part) bool
-	// Repair starts to repair a Part, and calls done on the Env's goroutine. The repair slows down in favor of client traffic, unless the
-	// parameter late is true.
+	// Repair starts to repair a Part, and reports the result to the callback on the Env's goroutine. The repair slows down in favor of
+	// client traffic, unless the parameter "late" is true.
 	Repair func(ctx context.Context, p Part, late bool, done func(error))
 	Log    *slog.Logger
 }
@@ -49,11 +49,11 @@ type Options struct {
 // State is the repair status of a part.
 type State struct {
 	Part
-	// Every is the interval within which the part must be repaired again.
+	// Every is the repair interval. The part must be repaired again within this time.
 	Every time.Duration
 	// Last is the start of the last successful repair, or zero if none is known.
 	Last time.Time
-	// Due is the time by which the next repair must have succeeded.
+	// Due is the deadline for the next successful repair.
 	Due     time.Time
 	Running bool
 	// Failure is the error of the last attempt, or empty if that attempt did not fail.
@@ -67,10 +67,11 @@ type Scheduler struct {
 	paused bool
 	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
 	parts  map[Part]*part
-	// begun holds, for each repair interval, the start time of the latest repair among the Parts that have that interval.
+	// begun has an entry for each repair interval that is in use. The entry says when the scheduler last started to repair a Part with
+	// that interval.
 	begun map[time.Duration]time.Time
-	// rested is the end of the pause that follows each repair with a short interval. Until then, no Part whose repair interval is below
-	// shortInterval is repaired.
+	// rested is the time at which the current pause ends. A pause follows the repair of each Part whose interval is below shortInterval.
+	// No such Part is repaired during the pause.
 	rested  time.Time
 	running *part
 	cancel  context.CancelFunc
@@ -97,7 +98,7 @@ const (
 	shortInterval, shortRest = time.Hour, 4
 )
 
-// New returns a scheduler. known holds the persisted repair times; the scheduler takes ownership of it.
+// New returns a scheduler. The given map holds the repair times that were persisted. The scheduler takes ownership of the map.
 func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
 	if known == nil {
 		known = map[Part]time.Time{}
@@ -179,8 +180,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 	return least
 }
 
-// gap returns the time between the starts of two repairs. It is chosen so that the repairs of all of this node's ranges are spread over a
-// quarter of their interval.
+// gap returns the time between the starts of two repairs. The time is chosen to spread the repairs of all of this node's ranges over a
+// quarter of the given repair interval.
 func (s *Scheduler) gap(every time.Duration) time.Duration {
 	return every / 4 / time.Duration(len(s.parts))
 }
@@ -192,7 +193,7 @@ func (s *Scheduler) sorted() []*part {
 	})
 }
 
-// pick begins the most urgent repair of those that can be made now.
+// pick starts the most urgent repair that can run now.
 func (s *Scheduler) pick(now time.Time) {
 	for _, p := range s.sorted() {
 		late := now.After(p.Due.Add(-p.Every / 8))

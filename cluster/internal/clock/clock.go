@@ -23,8 +23,8 @@ import (
 const (
 	// tolerance is how far two clocks may differ and count as equal.
 	tolerance = int64(time.Second / time.Microsecond)
-	// leastCount is the lowest value of Count, a time in 1973. It distinguishes a Count from the small version numbers that earlier
-	// releases used in its place.
+	// leastCount is the lowest value that the method Count returns. Read as a time, it lies in 1973. This lower bound distinguishes a
+	// counter value from the small version numbers that earlier releases used instead.
 	leastCount = int64(1e14)
 	// plausible is the start of 2025. A clock that shows an earlier time must be wrong, because this program was written later.
 	plausible = int64(1735689600e6)
@@ -45,10 +45,10 @@ type Options struct {
 type Clock struct {
 	now, wall func() time.Time
 	state     atomic.Pointer[state]
-	// timestamp and count are the last values that the methods Timestamp and Count have returned.
+	// The fields "timestamp" and "count" hold the last values that the methods Timestamp and Count have returned.
 	timestamp, count atomic.Int64
-	// saveDue is the value of the node's counter at which the clock's saved state (see Past) becomes out of date. The first use of the
-	// clock after that asks for a new save, by a signal on the channel unsaved.
+	// saveDue says when the clock's saved state (see Past) becomes out of date. It is a value of the node's counter. The first use of the
+	// clock after that point requests a new save, by a signal on the channel "unsaved".
 	saveDue atomic.Int64
 	unsaved chan struct{} // capacity 1
 
@@ -56,15 +56,15 @@ type Clock struct {
 	peers map[schema.UUID]sample
 	// unreporting holds the peers that run an older version, which does not report its clocks.
 	unreporting map[schema.UUID]bool
-	// unheard is set while this node has peers but has not heard from any of them. The node then trusts no later time than the end of its
-	// previous run, plus the time for which it has run since. pastEnd is that limit, stored as an offset: the current uptime must be added
-	// to it.
+	// unheard is true while this node has peers but has not heard from any of them. During that time, the trusted time is capped. The cap
+	// is the time at which the previous run ended, plus the current uptime. The field pastEnd holds the cap without the uptime.
 	unheard bool
 	pastEnd int64
 	born    time.Time
-	// slept is the total time for which the machine had been suspended when the clock was last checked.
+	// slept is the total time that the machine has spent suspended, as of the last check of the clock.
 	slept int64
-	// changed is the uptime at which the wall clock last jumped, or last came back to the time that the node had expected.
+	// changed records when the wall clock last jumped, or last came back to the time that the node had expected. The value is the node's
+	// uptime at that moment.
 	changed int64
 }
 
@@ -73,15 +73,16 @@ type Clock struct {
 type state struct {
 	reading
 	at time.Time
-	// lowest is how far the slowest node of the cluster is behind this node. Both nodes are compared by their trusted times.
+	// lowest is the amount by which the slowest node of the cluster lags behind this node. The comparison uses the trusted times of both
+	// nodes.
 	lowest int64
 }
 
-// reading holds the values of all clocks at one moment. own is the node's own reckoning of the time, which follows the wall clock except
-// when the wall clock jumps.
+// reading holds the values of all clocks at one moment. The field named "own" is the node's own estimate of the time, which follows the
+// wall clock except when the wall clock jumps.
 type reading struct{ wall, own, trusted, count int64 }
 
-// step returns how far the wall clock has jumped away from the node's own reckoning. It is positive for a jump ahead.
+// step returns how far the wall clock has jumped away from the node's own estimate of the time. The result is positive for a jump ahead.
 func (r reading) step() int64 { return r.wall - r.own }
 
 func (r reading) latest() int64 { return max(r.wall, r.trusted) }
@@ -140,9 +141,9 @@ func (c *Clock) wallAt(now time.Time) time.Time {
 // Wall returns what the machine's clock says.
 func (c *Clock) Wall() time.Time { return c.wallAt(c.now()).Round(0) }
 
-// Request returns the wall time of a client's request that has just arrived. It also returns the earliest deletion time, in Unix seconds,
-// that the request's tombstones may have. A tombstone with an earlier time could seem older than the last repair, and so be purged before
-// all replicas have it.
+// Request returns two times for a client's request that has just arrived. The first is the wall time. The second is the earliest deletion
+// time that the request's tombstones may have, in Unix seconds. A tombstone with an earlier time could seem older than the last repair,
+// and so be purged before all replicas have it.
 func (c *Clock) Request(arrived time.Time) (wall time.Time, deletedAt int64) {
 	s := c.state.Load()
 	c.use(s.count + arrived.Sub(s.at).Microseconds())
@@ -168,8 +169,8 @@ func (c *Clock) Latest() time.Time {
 	return time.UnixMicro(r.latest())
 }
 
-// Lowest returns a lower bound for the deletion time of every tombstone that any node creates from now on. known is false while this node
-// has peers and has not heard from any of them.
+// Lowest returns a lower bound for the deletion times of future tombstones. The bound holds for tombstones that any node creates from now
+// on. The second result is false while this node has peers and has not heard from any of them.
 func (c *Clock) Lowest() (at time.Time, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -192,7 +193,7 @@ func (c *Clock) Timestamp() int64 {
 	return advance(&c.timestamp, r.latest())
 }
 
-// TimestampAt returns a write timestamp as Timestamp does, but usually avoids reading the clock. wall is a wall time that the caller has
+// TimestampAt returns a write timestamp as Timestamp does, but usually avoids reading the clock. The caller passes a wall time that it has
 // just read.
 func (c *Clock) TimestampAt(wall int64) int64 {
 	s := c.state.Load()
@@ -224,7 +225,8 @@ func (c *Clock) Pass(count int64) {
 	advance(&c.count, count)
 }
 
-// advance sets last to the greater of least and last+1, and returns the new value.
+// advance atomically increases a counter, and returns its new value. The counter grows by at least 1, and reaches at least the given
+// minimum.
 func advance(last *atomic.Int64, least int64) int64 {
 	for {
 		old := last.Load()

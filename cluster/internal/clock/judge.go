@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// These constants say when a wall clock that has jumped ahead is accepted as right. The clock must have kept its new time for holdFactor
-// times the size of the jump, or for longestHold if that is shorter.
+// These constants say when a wall clock that has jumped ahead is accepted as right. The clock must keep its new time for a waiting period.
+// That period is the size of the jump multiplied by holdFactor, but at most longestHold.
 const (
 	holdFactor  = 10
 	longestHold = int64(24 * time.Hour / time.Microsecond)
@@ -24,13 +24,13 @@ type report struct {
 	unheard bool
 }
 
-// sample is a peer's report as this node stores it. This node's uptime has been subtracted from the three times, so adding the current
-// uptime gives their current values.
+// sample is a peer's report of its clocks, in the form in which this node stores it. The report's three times are stored minus this node's
+// uptime. Adding the current uptime thus gives their current values.
 type sample struct {
 	report
 	// blur is the possible error of the times, which is half of the request's round trip.
 	blur int64
-	// steadySince is this node's uptime at which the peer's clock became steady.
+	// steadySince records when the peer's clock became steady. The value is this node's uptime at that moment.
 	steadySince int64
 }
 
@@ -49,7 +49,7 @@ func (c *Clock) tell() report {
 	return out
 }
 
-// note stores a peer's report. asked is the time of the monotonic clock at which the request for it was sent.
+// note stores a peer's report of its clocks. The last parameter says when the request for that report was sent, on the monotonic clock.
 func (c *Clock) note(peer schema.UUID, r report, asked time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,8 +77,8 @@ func (c *Clock) PeerLacksClockReports() bool {
 	return len(c.unreporting) > 0
 }
 
-// look brings the clock up to date, and forgets the nodes that are no longer members. The parameter heard is true if a peer has answered,
-// or if the node has no peers.
+// look brings the clock up to date, and forgets the nodes that are no longer members. The parameter "heard" is true if a peer has
+// answered, or if the node has no peers.
 func (c *Clock) look(members []schema.UUID, heard bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -130,8 +130,9 @@ func (c *Clock) confirmedLocked(r reading, uptime int64) bool {
 	return votes > 0 || ahead && uptime-c.changed > min(holdFactor*r.step(), longestHold)
 }
 
-// publishLocked stores a reading of the clocks, from which later readings are derived. It sets the trusted time to the median of the times
-// that this node and its peers each estimate for themselves. With an even number of nodes, it takes the earlier of the two middle values.
+// publishLocked stores a reading of the clocks, from which later readings are derived. It also computes the trusted time. This node and
+// each of its peers have their own estimate of the time, and the trusted time is the median of these estimates. With an even number of
+// nodes, the earlier of the two middle values is used.
 func (c *Clock) publishLocked(now time.Time, r reading) reading {
 	uptime := c.uptimeLocked(now)
 	var votes []int64

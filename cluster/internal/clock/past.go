@@ -13,12 +13,12 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the name of the file in a node's folder in which the clock's Past is saved.
+// Name is the name of the file that holds the clock's saved state (see Past). The file is in the node's folder.
 const Name = "node.clock"
 
 const (
-	// saveEvery is how often a clock that is in use is saved. After a crash, the clock is assumed to have run for margin beyond its last
-	// save.
+	// saveEvery is how often the clock is saved while it is in use. After a crash, the clock is assumed to have run on after its last
+	// save. The constant "margin" says for how long.
 	saveEvery = int64(5 * time.Second / time.Microsecond)
 	margin    = 2 * saveEvery
 	maxPast   = 1 << 10 // bytes
@@ -26,14 +26,14 @@ const (
 
 // Past is what a clock remembers across restarts, as JSON.
 type Past struct {
-	// Own is the node's own reckoning of the time, and Count is the value of its counter.
+	// Own is the node's own estimate of the time. Count is the value of the node's counter.
 	Own   int64 `json:"own"`
 	Count int64 `json:"count"`
-	// Jump is the size of a forward jump of the wall clock that was not yet accepted as right. Jumped is the time of that jump, by the
-	// node's own reckoning.
+	// Jump is the size of a forward jump of the wall clock that was not yet accepted as right. Jumped says when that jump happened,
+	// according to the node's own estimate of the time.
 	Jump   int64 `json:"jump,omitempty"`
 	Jumped int64 `json:"jumped,omitempty"`
-	// Stopped is set if the node shut down in order, so that the clock was not used after this save.
+	// Stopped is true if the node shut down cleanly. The clock was then not used after this save.
 	Stopped bool `json:"stopped,omitempty"`
 }
 
@@ -53,7 +53,7 @@ func ReadPast(fsys vfs.FS, dir string) (p Past, err error) {
 	return p, nil
 }
 
-// resume returns the first reading of a new run, given the current wall time and the saved state p.
+// resume returns the first reading of the clocks in a new run. It combines the saved state with the given current wall time.
 func (p Past) resume(wall int64) reading {
 	r, unsaved := reading{wall: wall, own: wall, count: max(wall, leastCount)}, margin
 	if p.Stopped {

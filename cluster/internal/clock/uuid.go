@@ -15,7 +15,7 @@ type UUIDs struct {
 	node  [8]byte
 
 	mu sync.Mutex // guards the rest
-	// read is the clock's time when the last UUID was made.
+	// read is the time that the clock showed when the last UUID was made.
 	read int64
 	// last is the time in the last UUID, in steps of 100 ns since 1582.
 	last uint64
@@ -24,7 +24,7 @@ type UUIDs struct {
 // gregorianOffset is the number of 100 ns steps from 1582-10-15 to 1970-01-01.
 const gregorianOffset = 0x01b21dd213814000
 
-// NewUUIDs returns a generator of UUIDs. It draws the clock sequence and node fields of the UUIDs from r.
+// NewUUIDs returns a generator of UUIDs. The given source of random numbers supplies the clock sequence and the node field of the UUIDs.
 func NewUUIDs(c *Clock, r *rand.Rand) *UUIDs {
 	t := &UUIDs{clock: c}
 	binary.BigEndian.PutUint64(t.node[:], r.Uint64())

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The result is negative if the peer is behind, and it is
-// reduced by the possible error of the measurement. known is false if the peer has not reported its clock.
+// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The offset is negative if the peer is behind, and it is
+// reduced by the possible error of the measurement. The second result is false if the peer has not reported its clock.
 func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -31,8 +31,8 @@ func (c *Clock) Error() time.Duration {
 }
 
 func (c *Clock) errorLocked(r reading) int64 {
-	// Until a peer has answered, the trusted time is too early by the time for which the node was down. So the wall clock is compared with
-	// the node's own estimate of the time instead.
+	// Until a peer has answered, the trusted time lags behind by the node's downtime. So the wall clock is compared with the node's own
+	// estimate of the time instead.
 	if c.unheard {
 		return r.step()
 	}

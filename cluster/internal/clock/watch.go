@@ -27,7 +27,8 @@ const (
 	// lookEvery is how often a Watch checks the clock and asks some peers for their time. It is also the timeout, because a slower answer
 	// would be too imprecise.
 	lookEvery = time.Second
-	// asked is how many peers are asked in each round, and firstAsked is how many are asked at the start.
+	// asked is the number of peers that a Watch queries for their time in each round. firstAsked is the number that it queries at the
+	// start.
 	asked, firstAsked = 3, 8
 )
 
@@ -36,14 +37,14 @@ type Watch struct {
 	Clock *Clock
 	Env   Env
 	Peers func() []Peer
-	// Looked is called after each check of the clock, when the clock's readings may have changed.
+	// Looked is a callback that runs after each check of the clock. The clock's readings may have changed at that point.
 	Looked func()
 
 	next int // the peer whose turn it is
 }
 
-// Start asks the first few peers for their time, whether or not they are up, and then begins the periodic checks. It calls done when those
-// peers have answered or timed out.
+// Start asks the first few peers for their time, whether or not they are up, and then begins the periodic checks. It runs the callback
+// when those peers have answered or timed out.
 func (w *Watch) Start(done func()) {
 	peers := w.Peers()
 	w.ask(peers[:min(len(peers), firstAsked)], func() {
@@ -101,7 +102,8 @@ func (c *Clock) Serve(_ *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// CountIn extracts the value of a peer's counter from its answer to messaging.ReadClock. The counter follows the report of the clocks.
+// CountIn extracts the value of a peer's counter from the peer's answer to messaging.ReadClock. In that answer, the counter comes after
+// the report of the clocks.
 func CountIn(answer []byte) (count int64, ok bool) {
 	if len(answer) < reportSize+8 {
 		return 0, false

@@ -24,10 +24,10 @@ type Acks struct {
 	Consistency cql.Consistency
 	// Need is the number of answers that the level requires. Errors report it to the client.
 	Need int
-	// quotas are the numbers of answers that the consistency level requires from certain groups of replicas. The level is met when all of
-	// them are reached. There are several quotas at EACH_QUORUM, and for a write to a range that is moving.
+	// quotas says how many answers the consistency level requires from each group of replicas. The level is met when all quotas are
+	// reached. There are several quotas at EACH_QUORUM, and for a write to a range that is moving.
 	quotas []quota
-	// one is the backing array of quotas in the usual case of one quota. It saves an allocation.
+	// one is an array that backs the slice of quotas in the usual case, where there is a single quota. It saves an allocation.
 	one [1]quota
 	// received is the number of answers that have counted for at least one quota.
 	received int
@@ -39,17 +39,17 @@ type Acks struct {
 type quota struct {
 	// dc is the data center whose replicas count. If it is empty, the replicas of all data centers count.
 	dc string
-	// need is the number of answers that are still missing. The request fails when so many replicas have failed that fewer than this
-	// number can still answer.
+	// need is the number of answers that are still missing. The request fails as soon as fewer replicas than that can still answer.
 	need int
-	// open counts the contacted replicas that have neither answered nor failed.
+	// open is the number of contacted replicas that have neither answered nor failed.
 	open int
-	// If limited is set, only the answers of certain nodes count. Those nodes are listed in quota.among.
+	// limited is true if only the answers of certain nodes count. The field "among" lists those nodes.
 	limited bool
 	among   []*ring.Node
 }
 
-// newAcks returns the Acks that count the answers of the asked replicas towards consistency level c. dc is the coordinator's data center.
+// newAcks returns an Acks that counts answers until the given consistency level is met. The parameters also give the coordinator's data
+// center, and the replicas that the request is sent to.
 func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node) *Acks {
 	a := &Acks{Consistency: c, Need: p.BlockFor(c, dc)}
 	a.quotas = append(a.one[:0], quota{need: a.Need})
@@ -67,15 +67,15 @@ func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node
 	return a
 }
 
-// newWriteAcks returns the Acks for a write to the partition with token tok. While that token moves to other nodes, the consistency level
-// must be met among both the old and the new replicas.
+// newWriteAcks returns the Acks for a write to the partition with the given token. While that token moves to other nodes, the consistency
+// level must be met among both the old and the new replicas.
 func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
 }
 
-// joint makes a write wait for both the old and the new replicas while its token moves to other nodes. The answers that were required so
-// far must then come from the replicas in the placement p. Further answers are required from the replicas in the move's other placement.
-// joint changes nothing if tok is not moving.
+// joint makes a write wait for both the old and the new replicas while its token moves to other nodes. It restricts the existing quotas to
+// the replicas in the given placement. It then adds quotas for the replicas on the other side of the move. If the token is not moving,
+// nothing changes.
 func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	others := p.OtherQuotas(a.Consistency, dc, tok)
 	if len(others) == 0 {
@@ -104,7 +104,8 @@ func (a *Acks) expect(asked []*ring.Node) {
 	}
 }
 
-// newCount returns an Acks that requires need answers from asked nodes, regardless of the keyspace's replication.
+// newCount returns an Acks that requires a fixed number of answers, regardless of the keyspace's replication. The two numbers are how many
+// answers are needed, and how many nodes are asked.
 func newCount(c cql.Consistency, need, asked int) *Acks {
 	a := &Acks{Consistency: c, Need: need}
 	a.quotas = append(a.one[:0], quota{need: need, open: asked})
@@ -163,8 +164,8 @@ func (a *Acks) WriteTimeout(t cql.WriteType) *cql.Error {
 	}
 }
 
-// CASTimeout returns the client's error for a conditional write that timed out. t is WriteCAS if Paxos has not decided the write yet, and
-// WriteSimple if only its commit timed out. Source: CasWriteTimeoutException.
+// CASTimeout returns the client's error for a conditional write that timed out. The write type is WriteCAS if Paxos has not decided the
+// write yet, and WriteSimple if only its commit timed out. Source: CasWriteTimeoutException.
 func (a *Acks) CASTimeout(t cql.WriteType, contentions int) *cql.Error {
 	return &cql.Error{
 		Code:    cql.CodeWriteTimeout,
@@ -175,7 +176,7 @@ func (a *Acks) CASTimeout(t cql.WriteType, contentions int) *cql.Error {
 	}
 }
 
-// WriteFailure is the error of a write in state Failed. Source: WriteFailureException.
+// WriteFailure returns the client's error for a write whose status is Failed. Source: WriteFailureException.
 func (a *Acks) WriteFailure(t cql.WriteType) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeWriteFailure, Message: a.failureText(),
@@ -183,7 +184,8 @@ func (a *Acks) WriteFailure(t cql.WriteType) *cql.Error {
 	}
 }
 
-// ReadTimeout is the error of a read that timed out. data says whether any replica sent rows rather than a digest.
+// ReadTimeout returns the client's error for a read that timed out. The parameter is true if any replica has sent rows rather than a
+// digest.
 func (a *Acks) ReadTimeout(data bool) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeReadTimeout, Message: a.timeoutText(),
@@ -191,7 +193,7 @@ func (a *Acks) ReadTimeout(data bool) *cql.Error {
 	}
 }
 
-// ReadFailure is the error of a read in state Failed.
+// ReadFailure returns the client's error for a read whose status is Failed.
 func (a *Acks) ReadFailure(data bool) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeReadFailure, Message: a.failureText(),
@@ -199,7 +201,8 @@ func (a *Acks) ReadFailure(data bool) *cql.Error {
 	}
 }
 
-// counted returns the number of answers to report in an error. It stays below Need, or drivers would assume success.
+// counted returns the number of answers to report in an error. The result is always lower than the required number, because drivers would
+// otherwise assume success.
 func (a *Acks) counted() int { return min(a.received, a.Need-1) }
 
 func (a *Acks) timeoutText() string {

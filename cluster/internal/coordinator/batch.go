@@ -134,8 +134,8 @@ const (
 // the batches.
 const evenMicros = 2000
 
-// rankKeepers orders the candidates for storing a logged batch by the BatchlogStrategy, the best first. near holds the live nodes of this
-// node's rack, and far holds the live nodes of the other racks.
+// rankKeepers orders the candidates for storing a logged batch, best first, according to the BatchlogStrategy. It takes two lists of live
+// nodes: the nodes in this node's rack, and the nodes in other racks.
 func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
 	slowness := func(n *ring.Node) int { return bucket(c.speeds.of(n.ID).micros.Load() / evenMicros) }
 	rank := func(list []*ring.Node) []*ring.Node {
@@ -180,13 +180,13 @@ type batch struct {
 	// spares are the nodes that will be asked to store the batch, in this order, when another node refuses to store it.
 	spares []*ring.Node
 	acks   *Acks
-	// left is the number of requests to store the batch that have not ended.
+	// left is the number of nodes that were asked to store the batch, and whose results are still missing.
 	left int
 	done func(error) // nil once it was called
 }
 
-// store sends the batch to the nodes that keep it in their batch logs. It calls done when enough of them have stored it, or when that has
-// failed.
+// store sends the batch to the nodes that keep it in their batch logs. It runs the callback when enough of them have stored the batch, or
+// when that has failed.
 func (b *batch) store(record []byte, done func(error)) {
 	b.left, b.done, b.body = len(b.keepers), done, append(b.id[:], record...)
 	for _, n := range b.keepers {
@@ -208,7 +208,7 @@ func (b *batch) ask(n *ring.Node) {
 	})
 }
 
-// end records the result of asking node n to store the batch. If n has refused, end asks a spare node instead.
+// end records a node's answer to the request to store the batch. If the node has refused, a spare node is asked instead.
 func (b *batch) end(n *ring.Node, err error) {
 	b.mu.Lock()
 	b.left--
@@ -258,8 +258,8 @@ func (b *batch) remove() {
 // KeptBatch is a batch in a node's batch log.
 type KeptBatch struct {
 	ID schema.UUID
-	// Made is when the node stored the batch, by the node's own counter (see Options.Count). At is the same moment by the node's trusted
-	// time.
+	// Made and At both say when the node stored the batch. Made is read from the node's own counter (see Options.Count), and At from the
+	// node's trusted clock.
 	Made, At time.Time
 	Record   []byte
 }
@@ -305,9 +305,9 @@ func (c *Coordinator) ReplayBatches() error {
 // ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second
 
-// outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. That is
-// so after gc_grace_seconds or after an hour, whichever is longer. It is also so as soon as some node may have purged tombstones that are
-// as new as the batch, except in a table whose gc_grace_seconds is 0.
+// outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. A batch
+// is too old in two cases. First, its age exceeds both gc_grace_seconds and one hour. Second, some node may already have purged tombstones
+// that are as new as the batch. The second case does not apply if the table's gc_grace_seconds is 0.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
 	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)

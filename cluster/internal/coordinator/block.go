@@ -36,10 +36,11 @@ type block struct {
 	c   *Coordinator
 	ctx context.Context
 	rd  *request.Read
-	// replicas are the live replicas that count for the consistency level, nearest first. need is how many of them must answer.
+	// replicas lists the live replicas that count for the consistency level, nearest first. The field "need" says how many of them must
+	// answer.
 	replicas []*ring.Node
 	need     int
-	// epoch is the epoch of the placement from which replicas were taken.
+	// epoch is the epoch of the placement from which the list of replicas was taken.
 	epoch uint64
 	begun time.Time
 	// doubted is set if the replicas are known to differ. Then all of them are asked for data instead of digests.
@@ -51,27 +52,30 @@ type block struct {
 	stop  func()    // stops the speculative retry timer; may be nil
 	done  func(*answer.Answer, error)
 
-	// three and two are the backing arrays of replicas and asked. They save allocations at the usual replication factor.
+	// The arrays "three" and "two" provide the storage for the slices "replicas" and "asked". They save allocations at the usual
+	// replication factor.
 	three [3]*ring.Node
 	two   [2]contact
 }
 
 // contact is the state of the request to one replica.
 type contact struct {
-	// data is set if the replica was asked for data rather than a digest. ended is set when its reply or error has arrived.
+	// data is true if the replica was asked for rows rather than a digest. The flag "ended" is set when the replica's reply or error has
+	// arrived.
 	data, ended bool
 	err         error
 	answer      []byte // nil when only the digest was sent
 	digest      answer.Digest
 }
 
-// startBlock reads rd from replicas and calls done with the merged answer. rd must not use filters or an index.
+// startBlock reads one block of rows from the given replicas, and passes the merged answer to the callback. The read must not use filters
+// or an index.
 func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	(&block{c: c, ctx: ctx, rd: rd, done: done}).start(p, replicas, cl)
 }
 
-// startDoubted reads rd from replicas that are known to differ, and calls done with the merged answer. It asks all of them for data at
-// once. That saves the round trip in which their digests would be compared.
+// startDoubted reads one block of rows from replicas that are known to differ, and passes the merged answer to the callback. It asks all
+// the replicas for data at once. That saves the round trip in which their digests would be compared.
 func (c *Coordinator) startDoubted(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	(&block{c: c, ctx: ctx, rd: rd, doubted: true, done: done}).start(p, replicas, cl)
 }
@@ -102,12 +106,13 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	}
 }
 
-// candidates returns the live replicas whose answers count at a level, the nearest first.
+// candidates returns the live replicas whose answers count for the given consistency level, nearest first.
 func (c *Coordinator) candidates(replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
 	return c.appendCandidates(make([]*ring.Node, 0, len(replicas)), replicas, cl)
 }
 
-// appendCandidates appends to the empty slice out the live replicas whose answers count at level cl, the nearest first.
+// appendCandidates selects the live replicas whose answers count for the given consistency level. It appends them to the first slice,
+// which must be empty, and sorts them nearest first.
 func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
 	for _, n := range replicas {
 		if c.alive(n) && (!cl.IsLocal() || n.DC == c.self.DC) {
@@ -120,7 +125,7 @@ func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consis
 	return out
 }
 
-// ofEach picks from each data center as many of the first replicas as the consistency level needs there.
+// ofEach picks replicas from each data center, as many as the consistency level needs there. It takes them in the given order.
 func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	var out []*ring.Node
 	taken := map[string]int{}
@@ -135,9 +140,9 @@ func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	return out
 }
 
-// nextLocked picks one more replica to ask. It returns a function that sends the request, which the caller must call after releasing the
-// lock. The request asks for data unless some replica has already sent data, because the replica that was asked for data may be the one
-// that hangs or has failed.
+// nextLocked picks one more replica to ask. It returns a function that sends the request, and the caller must call that function after
+// releasing the lock. The request asks for data unless some replica has already sent data. A digest might not be enough, because the
+// replica that was first asked for data may be the one that hangs or has failed.
 func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
@@ -145,7 +150,7 @@ func (b *block) nextLocked() func() {
 	return func() { b.send(i, data) }
 }
 
-// send asks the i-th replica for data, or else for a digest.
+// send sends the read to the i-th replica. The boolean parameter selects data rather than a digest.
 func (b *block) send(i int, data bool) {
 	kind := AskDigest
 	if data {
@@ -154,7 +159,8 @@ func (b *block) send(i int, data bool) {
 	b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
 }
 
-// ask sends a read to one replica. A local read runs synchronously. epoch is the epoch of the placement.
+// ask sends a read to one replica. A local read runs synchronously. The given epoch is the epoch of the placement from which the replica
+// was chosen.
 func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
 	if c.isSelf(n) {
 		var reply []byte
@@ -183,7 +189,8 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	})
 }
 
-// Reply runs a read on a replica and appends the reply to dst. kind is one of the Ask constants, and says what the reply contains.
+// Reply runs a read on a replica and appends the reply to dst. The last parameter says what the reply contains, and is a constant such as
+// AskData or AskDigest.
 func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
 	if rd.Within != nil && (kind != AskMatches || !rd.Searches()) {
 		return replyRanges(ctx, r, dst, rd, kind)
@@ -339,9 +346,9 @@ func (b *block) endLocked(a *answer.Answer, err error) func() {
 	return func() { done(a, err) }
 }
 
-// StartReadAmong reads the first block of rows of one partition at QUORUM, for a caller that expects the replicas to differ. The caller
-// lists the nodes that have just responded to it. If enough of them are live replicas, only they are asked, and each sends data instead of
-// a digest. Otherwise StartReadAmong falls back to StartRead.
+// StartReadAmong reads the first block of a partition's rows at QUORUM. It is meant for a caller that expects the replicas to differ. The
+// caller lists the nodes that have just responded to it. If enough of those nodes are live replicas, only they are asked, and each sends
+// data instead of a digest. Otherwise StartReadAmong falls back to StartRead.
 func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd *request.Read, responsive []*ring.Node, done func(*answer.Answer, error)) {
 	replicas := p.Replicas(c.token(rd.Keys[0]))
 	responds := func(n *ring.Node) bool { return c.alive(n) && ring.Has(responsive, n.ID) }
@@ -352,7 +359,7 @@ func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd 
 	c.startDoubted(ctx, p, rd, lists.Filter(replicas, responds), cql.Quorum, done)
 }
 
-// StartRead reads the first block of one partition asynchronously and calls done with the merged answer.
+// StartRead reads the first block of one partition asynchronously, and passes the merged answer to the callback.
 func (c *Coordinator) StartRead(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, done func(*answer.Answer, error)) {
 	replicas := p.Replicas(c.token(rd.Keys[0]))
 	if cl.IsSerial() {

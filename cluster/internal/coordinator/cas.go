@@ -17,10 +17,10 @@ import (
 // Conditional is a compare-and-set on one partition.
 type Conditional struct {
 	Placement *ring.Placement
-	// Read selects the rows that Decide needs. It has exactly one key.
+	// Read selects the rows that the function Decide needs. It names exactly one partition key.
 	Read *request.Read
-	// Decide checks the condition and returns the mutations, or applied = false. The mutations must have ballot, which is in microseconds,
-	// as their timestamp. Decide is called again for each Paxos retry.
+	// Decide checks the condition. If the condition holds, it returns the mutations and true. The mutations must use the given ballot
+	// time, which is in microseconds, as their timestamp. Decide is called again for each Paxos retry.
 	Decide func(it row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
 	// Serial is the consistency level of the Paxos rounds. Commit is the consistency level at which the decided write is applied.
 	Serial, Commit cql.Consistency
@@ -127,8 +127,8 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 	r.begin()
 }
 
-// startSerial reads the first block of one partition at SERIAL or LOCAL_SERIAL, and calls done with the answer. The read is linearizable
-// with the partition's conditional writes.
+// startSerial reads the first block of one partition at SERIAL or LOCAL_SERIAL, and passes the answer to the callback. The read is
+// linearizable with the partition's conditional writes.
 func (c *Coordinator) startSerial(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	if err := c.canAgree(replicas, cl); err != nil {
 		done(nil, err)
@@ -158,7 +158,7 @@ func (r *round) beginRead(done func(*answer.Answer, error)) {
 	r.begin()
 }
 
-// finishRounds waits until a majority has applied all decided conditional writes in the partitions of rd.
+// finishRounds waits until a majority has applied all decided conditional writes in the partitions that the given read names.
 func (c *Coordinator) finishRounds(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) error {
 	for _, key := range rd.Keys {
 		one := &request.Read{Table: rd.Table, Keys: [][]byte{key}, Now: rd.Now, RowLimit: 1}

@@ -5,8 +5,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// The checks in this file refuse a write that all replicas would refuse, before any part of it is stored. Later is too late: once a hint,
-// a batch log or a Paxos vote holds the write, the replicas have to accept it.
+// The checks in this file detect a write that all replicas would refuse, and reject it before any part of it is stored. A later check
+// would come too late. Once a hint, a batch log or a Paxos vote holds the write, the replicas have to accept it.
 
 // messageOverhead is an upper bound on the bytes that a message needs besides its mutations and their keys.
 const messageOverhead = 4 << 10
@@ -26,13 +26,13 @@ func (c *Coordinator) checkWrite(ms []request.Mutation) error {
 	return nil
 }
 
-// CheckProposal returns an error if mutations must not be proposed in a conditional write or a transaction. The mutations may fill only
-// half of a message, because a Paxos promise carries two changes: the last committed one and the accepted one.
+// CheckProposal returns an error if the given mutations cannot be proposed in a conditional write or a transaction. The mutations may fill
+// only half of a message, because a Paxos promise carries two changes: the last committed one and the accepted one.
 func (c *Coordinator) CheckProposal(ms []request.Mutation) error {
 	return c.check(ms, (c.maxMessage-messageOverhead)/2)
 }
 
-// check returns an error if the local replica would refuse the mutations, or if they have more than limit bytes.
+// check returns an error if the local replica would refuse the mutations, or if their encoded size in bytes exceeds the given limit.
 func (c *Coordinator) check(ms []request.Mutation, limit int) error {
 	if err := c.local.Check(ms); err != nil {
 		return err

@@ -19,14 +19,14 @@ const (
 	// askOutline asks for a summary of the replica's answer: its digest, its number of row hashes (elements), and the position at which it
 	// ends.
 	askOutline byte = iota
-	// askSums divides the hashes of the replica's rows (the elements) into groups, and asks for one checksum for each group. The request's
-	// only number is the count of groups.
+	// askSums divides the hashes of the replica's rows (the elements) into groups, and asks for one checksum for each group. The request
+	// carries a single number, which says how many groups to form.
 	askSums
-	// askElements asks for the hashes of the rows (the elements) in some groups. The request's numbers are the count of groups, followed
-	// by the wanted groups.
+	// askElements asks for the hashes of the rows (the elements) in some groups. The request carries the total number of groups, followed
+	// by the indexes of the wanted groups.
 	askElements
-	// askParts asks for the rows that have the given hashes, encoded as an answer. The request's numbers are those hashes (see
-	// answer.Element).
+	// askParts asks for the rows that have certain hashes, encoded as an answer. The request carries those hashes as its list of numbers
+	// (see answer.Element).
 	askParts
 	// askAll asks for the whole answer.
 	askAll
@@ -140,8 +140,7 @@ func compare(ctx context.Context, r Replica, step byte, numbers []uint64, rd *re
 	return nil, row.ErrEncoding
 }
 
-// maxGroups is the largest number of groups into which a repair divides the rows that it compares at one time. Each group gets its own
-// checksum.
+// maxGroups limits the number of groups into which a repair divides the rows of one comparison. Each group gets its own checksum.
 const maxGroups = 1 << 12
 
 // group assigns the hash of a row to one of n groups.
@@ -154,14 +153,14 @@ func appendWords(dst []byte, words []uint64) []byte {
 	return dst
 }
 
-// outline summarizes a replica's answer. If the answer stops before the end of the range, key is its last partition and
-// after is its last row. after is nil if that partition is complete.
+// outline summarizes a replica's answer. If the answer stops before the end of the range, two fields say where it stops. The field "key"
+// is the answer's last partition key. The field "after" is the clustering of its last row, or nil if that partition is complete.
 type outline struct {
 	digest answer.Digest
 	count  int // upper bound on the number of elements
 	key    []byte
 	after  [][]byte
-	// before is set if the range was cut before key, so that the partition with that key has not been compared yet.
+	// before is true if the range was cut just ahead of the answer's last partition. That partition has then not been compared yet.
 	before bool
 }
 
@@ -179,8 +178,8 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 	return p
 }
 
-// restrict recomputes the digest and the count for a repair that compares only recent data. The given answer must hold only the data from
-// the timestamp Repair.Since on.
+// restrict recomputes the digest and the count for a repair that compares only recent data. The given answer must hold only data whose
+// timestamps are at least Repair.Since.
 //
 // The new digest covers only the hashes of the rows, and not the encoded answer. Equal replicas can have different encoded answers here,
 // because they read different SSTables and so stop at different positions.
@@ -224,8 +223,8 @@ func decodeOutline(b []byte, t *schema.Table) (*outline, error) {
 	return p, nil
 }
 
-// reaches reports whether a replica's answer covers the whole range of rd. The coordinator has cut rd at the end of an earlier answer, so
-// the new answer falls short only if the data have grown since then.
+// reaches reports whether a replica's answer covers the whole range of the given read. The coordinator has cut that range at the end of an
+// earlier answer. So the new answer falls short only if the data have grown since then.
 func reaches(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 {
 		return true

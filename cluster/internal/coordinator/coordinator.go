@@ -31,8 +31,8 @@ import (
 // Replica is the local replica. It also leads counter and conditional writes, which read before they write. It is safe
 // for concurrent use.
 type Replica interface {
-	// Apply writes the mutations atomically and returns when they are as durable as commitlog_sync requires. It does
-	// not retain ms.
+	// Apply writes the mutations atomically, and returns when they are as durable as commitlog_sync requires. It keeps no reference to the
+	// mutations.
 	Apply(ms []request.Mutation) error
 	// ApplyDecided applies a write that other replicas have or will get. Unlike Apply, it does not refuse the write because of its size or
 	// content. If the write fails anyway, it is reported as a stuck write of the given kind.
@@ -43,15 +43,15 @@ type Replica interface {
 	// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the
 	// contexts, and returns them for the other replicas.
 	Lead(ms []request.Mutation) ([]request.Mutation, error)
-	// Agree runs a conditional write in one step, for a partition with no other replica. It is ordered with the Paxos
-	// rounds of other nodes. decide receives the timestamp and returns the mutations, if any.
+	// Agree runs a conditional write in one step, for a partition with no other replica. The write is ordered with the Paxos rounds of
+	// other nodes. The callback receives the write timestamp, and returns the mutations, if there are any.
 	Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error
 	// Read returns the rows, deletions included. The iterator's own errors are failures of the replica.
 	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
-	// Answer appends the answer to a read, as package answer encodes it.
+	// Answer runs a read, and appends the result to dst in the encoding of package answer.
 	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
-	// KeepBatch stores a logged batch until DropBatch is called with its id. Batches calls f for each batch that has been stored for
-	// longer than age.
+	// KeepBatch stores a logged batch until DropBatch is called with its id. The method Batches runs its callback for each stored batch
+	// that is older than the given age.
 	KeepBatch(id schema.UUID, record []byte) error
 	DropBatch(id schema.UUID) error
 	Batches(age time.Duration, f func(KeptBatch)) error
@@ -61,24 +61,25 @@ type Replica interface {
 
 // Network reaches the other nodes.
 type Network interface {
-	// Call sends a request. It calls done exactly once, and never before Call returns.
+	// Call sends a request. It runs the callback exactly once, and never before Call returns.
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 	// Alive says whether n is believed to be up.
 	Alive(n *ring.Node) bool
 }
 
-// Clock supplies the monotonic time and timers. AfterFunc calls f after d, unless stop is called first.
+// Clock supplies the monotonic time and timers. AfterFunc runs the callback after the given duration. It returns a function that cancels
+// the timer.
 type Clock interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
 }
 
-// Hints keep writes for nodes that missed them.
+// Hints stores writes for the nodes that have missed them.
 type Hints interface {
-	// Keep stores a hint for n and reports whether it did. mutations belong to one partition, and are encoded by request.EncodeMutations.
-	// made is the time of the write, as Options.Count gave it.
+	// Keep stores a hint for a node, and reports whether it did. The mutations belong to one partition, and are encoded by
+	// request.EncodeMutations. The last parameter is the time of the write, taken from Options.Count.
 	Keep(n *ring.Node, mutations []byte, made time.Time) bool
-	// Save syncs all hints and reports the result to done.
+	// Save syncs all hints to disk, and passes the result to the callback.
 	Save(done func(ok bool))
 }
 
@@ -105,7 +106,7 @@ type Options struct {
 	Micros func() int64
 	Random func(n int64) int64
 	// Count returns the node's own counter, which never goes back. Trusted returns the node's best guess of the time. Package clock
-	// explains both. If either is nil, Clock is used instead.
+	// explains both. If either function is nil, the time comes from Options.Clock instead.
 	Count   func() int64
 	Trusted func() time.Time
 	// NewID returns a unique version 1 UUID.
@@ -113,18 +114,19 @@ type Options struct {
 	// Table looks up a table by id. Placement returns the replicas of a table. Both return nil if the table or its keyspace was dropped.
 	Table     func(id schema.UUID) *schema.Table
 	Placement func(t *schema.Table) *ring.Placement
-	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. It may be nil.
+	// TruncatedAt returns when this node last truncated a table, or 0 if it never has. The time is in milliseconds, and is read from the
+	// node's counter (see Options.Count). The function may be nil.
 	TruncatedAt func(table schema.UUID) int64
-	// Purged returns the time, in Unix seconds, before which tombstones of a table may have been purged on some node. Nil
-	// means 0.
+	// Purged returns a time in Unix seconds. Some node may already have purged the table's tombstones that are older than this time. If
+	// the function is nil, the time is 0.
 	Purged func(*schema.Table) int64
-	// Lacks reports whether the local replica would refuse a read with ErrLacking. Nil means never.
+	// Lacks reports whether the local replica would refuse a read with ErrLacking. If the function is nil, the replica never does.
 	Lacks func(*request.Read) bool
 	// Held estimates how many partitions and rows of a table the local replica holds. If Held is nil, every table counts as empty.
 	Held func(*schema.Table) request.Held
-	// PeerLacksPaxosRead reports whether a peer is known to run a version without messaging.PaxosRead. Nil means never.
+	// PeerLacksPaxosRead reports whether a peer is known to run a version without messaging.PaxosRead. A nil function counts as false.
 	PeerLacksPaxosRead func() bool
-	// Fence returns the oldest epoch whose requests the local replica accepts. Nil means 0.
+	// Fence returns the oldest epoch whose requests the local replica accepts. If the function is nil, that epoch is 0.
 	Fence func() uint64
 	// Contended, unless nil, is called when a Paxos round has to be repeated because of a competing ballot.
 	Contended func(t *schema.Table, key []byte)
@@ -150,7 +152,7 @@ type Coordinator struct {
 	replaying bool
 }
 
-// state holds the fields that a Coordinator shares with the copies that its methods With and Within return.
+// state holds the fields that all copies of a Coordinator share. The methods With and Within make such copies.
 type state struct {
 	self    *ring.Node
 	clock   Clock
@@ -172,11 +174,11 @@ type state struct {
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
 	yields             yields
-	// paces holds the recent read latencies from which the delay of speculative retries is computed. It maps a paceKey to a *pace.
+	// paces holds the recent read latencies, which determine the delay of speculative retries. It maps a paceKey to a *pace.
 	paces   sync.Map
 	layouts [256]atomic.Pointer[row.Layout]
 	repairs atomic.Int64
-	// rounds counts the Paxos ballots of this node, to make them unique. It starts at a random number.
+	// rounds is a counter that makes this node's Paxos ballots unique. It starts at a random number.
 	rounds atomic.Uint32
 
 	maxMessage  int
@@ -234,7 +236,8 @@ func (c *Coordinator) With(local func(Replica) Replica, net func(Network) Networ
 	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts, traced: true}
 }
 
-// Within returns a copy of the coordinator in which all timeouts are d. If d is 0, it returns c itself.
+// Within returns a copy of the coordinator that uses the given duration for all timeouts. If the duration is 0, it returns the coordinator
+// itself.
 func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	if d == 0 {
 		return c
@@ -262,8 +265,8 @@ func (c *Coordinator) SetTimeouts(t Timeouts) {
 	c.timeouts.Store(&t)
 }
 
-// made returns the time with which a write is stored as a hint or in a batch log. The time comes from the node's counter, so it can be
-// compared with Options.TruncatedAt even if the wall clock jumps.
+// made returns the creation time for a write that is stored as a hint or in a batch log. The time comes from the node's counter, so it can
+// be compared with Options.TruncatedAt even if the wall clock jumps.
 func (c *Coordinator) made() time.Time { return time.UnixMicro(c.counter()) }
 
 // isSelf reports whether n is this node. It compares ids too, because a ring change creates new Node values.
@@ -290,7 +293,7 @@ func (c *Coordinator) call(n *ring.Node, m messaging.Message, done func([]byte, 
 // alive reports whether n is this node or believed to be up.
 func (c *Coordinator) alive(n *ring.Node) bool { return c.isSelf(n) || c.net.Alive(n) }
 
-// answerOf returns the client-facing error that err is or wraps, or nil.
+// answerOf extracts the client-facing error from err, which may wrap it. It returns nil if there is no such error.
 func answerOf(err error) error {
 	if answer, ok := errors.AsType[*cql.Error](err); ok {
 		return answer

@@ -70,8 +70,8 @@ func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl 
 	c.askLeader(p, ms, cl, slices.DeleteFunc(nodes, c.isSelf), done)
 }
 
-// askLeader asks one of nodes to lead a counter write, and prefers the local data center. If that node has lost its counter shard or
-// refuses writes, askLeader asks the next node.
+// askLeader asks one of the given nodes to lead a counter write, and prefers the local data center. If that node has lost its counter
+// shard or refuses writes, askLeader asks the next node.
 func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, nodes []*ring.Node, done func(error)) {
 	if len(nodes) == 0 {
 		done(cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0))
@@ -104,8 +104,8 @@ func isOverloaded(err error) bool {
 	return ok && e.Code == cql.CodeOverloaded
 }
 
-// lacksShard reports whether this node may have lost its own shard of the counter that m changes. The node cannot lead the write then,
-// because a leader adds the increment to its shard.
+// lacksShard reports whether this node may have lost its own shard of the counter that the given mutation changes. The node cannot lead
+// the write then, because a leader adds the increment to its shard.
 func (c *Coordinator) lacksShard(m request.Mutation) bool {
 	return m.Counter && c.lacks(&request.Read{Table: m.Table, Keys: [][]byte{m.Key}})
 }
@@ -137,7 +137,8 @@ type Server interface {
 // errNoTable is returned for increments of a table that is not known here.
 var errNoTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 
-// Serve answers the requests of other coordinators. spawn runs blocking work off the network goroutine.
+// Serve registers the handlers for the requests of other coordinators. The given function must run blocking work outside the network
+// goroutine.
 func (c *Coordinator) Serve(s Server, spawn func(func())) {
 	c.serveRelays(s)
 	s.Handle(messaging.CounterLead, func(q *messaging.Request, reply func([]byte, error)) {

@@ -11,11 +11,11 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// differences finds out which rows the replicas lack. It looks only at the given groups of rows, whose checksums differ. has[i] is the set
-// of row hashes that the i-th replica has in those groups. The second result holds the data that at least one replica lacks.
+// differences finds out which rows the replicas lack. It looks only at the given groups of rows, whose checksums differ. The first result
+// has, for each replica, the set of its row hashes in those groups. The second result holds the data that at least one replica lacks.
 //
 // A write between two steps of the comparison changes the row's hash, and would hide an older difference in the same row. So each step is
-// checked against the step before. If a replica has changed meanwhile, differences asks for more in a single step: for the hashes of all
+// checked against the step before. If a replica has changed meanwhile, the function asks for more in a single step: for the hashes of all
 // groups, or for all rows.
 func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, sums, err := r.elements(rd, differing)
@@ -36,8 +36,8 @@ func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[an
 	return has, parts, err
 }
 
-// elements asks each replica for the hashes of its rows in some groups. has[i] is the set of hashes that the i-th replica has sent, and
-// sums[i] is their sum.
+// elements asks each replica for the hashes of its rows in some groups. For each replica, it returns the set of these hashes and their
+// sum.
 func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.Element]bool, sums []uint64, err error) {
 	has, sums = make([]map[answer.Element]bool, len(r.nodes)), make([]uint64, len(r.nodes))
 	err = r.all(askElements, groups, rd, func(i int, b []byte) error {
@@ -55,8 +55,8 @@ func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.E
 	return has, sums, err
 }
 
-// whole returns the same results as differences, but each replica sends all its rows of rd at once. That needs only one step, so no write
-// can come between steps.
+// whole finds out which rows the replicas lack, and returns the same results as the method "differences". But here each replica sends all
+// rows of the given read at once. That needs only one step, so no write can come between two steps.
 func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, all := make([]map[answer.Element]bool, len(r.nodes)), make([]*answer.Answer, len(r.nodes))
 	err = r.all(askAll, nil, rd, func(i int, b []byte) (err error) {
@@ -91,9 +91,9 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 	return has, parts, nil
 }
 
-// groups divides the hashes of the rows into groups, and compares the replicas' checksums of each group. The parameter count is the
-// approximate number of hashes. The first number of the result is the number of groups. The other numbers are the groups in which the
-// replicas differ.
+// groups divides the hashes of the rows into groups, and compares the replicas' checksums of each group. The caller passes the approximate
+// number of hashes. The result begins with the total number of groups. It continues with the indexes of the groups in which the replicas
+// differ.
 func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	n := uint64(min(max(count/groupElements, 1), maxGroups))
 	r.sums = make([]uint64, len(r.nodes))
@@ -124,8 +124,8 @@ func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	return differing, nil
 }
 
-// sources picks, for each row hash that some replica lacks, a replica from which to fetch the row. It prefers this node, and then this
-// node's data center.
+// sources decides where to fetch each row that some replica lacks. Among the replicas that have the row, it prefers this node, and then
+// the nodes in this node's data center.
 func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	order := make([]int, len(has))
 	for i := range order {
@@ -147,8 +147,8 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	return from
 }
 
-// fetch reads from each replica i the rows whose hashes are listed in from[i]. The result changed is true if a replica no longer has some
-// of these rows.
+// fetch reads rows from the replicas by their hashes. The caller passes one list of hashes for each replica. The boolean result is true if
+// a replica no longer has some of these rows.
 func (r *repair) fetch(rd *request.Read, from [][]uint64) (out []*answer.Answer, changed bool, err error) {
 	var nodes []*ring.Node
 	var names [][]uint64

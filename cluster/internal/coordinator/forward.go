@@ -78,8 +78,8 @@ type stop struct {
 // maxStops is the largest number of replicas that one relayed write can name.
 const maxStops = 256
 
-// routeRoom returns an upper bound on the bytes of the route that a relayed write to these replicas carries. It returns 0 if all replicas
-// are in the local data center.
+// routeRoom returns an upper bound on the size of the route in a relayed write, in bytes. The route lists the given replicas for the node
+// that forwards the write. The result is 0 if all replicas are in the local data center.
 func (c *Coordinator) routeRoom(replicas []*ring.Node) (bytes int) {
 	const frameBytes, stopBytes = 3 + 8 + 4, 16 + 1 + 18
 	for _, n := range replicas {
@@ -130,14 +130,14 @@ func decodeReport(b []byte) (ticket uint64, at int, result []byte, ok bool) {
 	return binary.LittleEndian.Uint64(b), int(b[8]), b[9:], true
 }
 
-// These are the values of the first byte of a replica's result, as a forwarder reports it.
+// A forwarder reports a result for each replica. These are the possible values of the result's first byte.
 const (
 	resultApplied   byte = iota
 	resultFailed         // the replica's reason (2 bytes) and text follow
 	resultNotPassed      // the forwarder could not reach the replica
 )
 
-// errNotPassed is the result of a replica that the forwarder could not reach.
+// errNotPassed is the result for a replica that the forwarder could not reach.
 var errNotPassed = errors.New("the write was not passed on")
 
 func appendResult(dst []byte, err error) []byte {
@@ -150,7 +150,8 @@ func appendResult(dst []byte, err error) []byte {
 	return append(dst, resultNotPassed)
 }
 
-// decodeResult returns the error that appendResult was given, or errNotPassed.
+// decodeResult decodes a replica's result that appendResult has encoded. It returns nil if the replica has applied the write, the
+// replica's error if it has failed, and errNotPassed otherwise.
 func decodeResult(b []byte) error {
 	switch {
 	case len(b) == 1 && b[0] == resultApplied:

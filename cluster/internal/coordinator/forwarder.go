@@ -25,16 +25,17 @@ const (
 	// probeEvery is the pause between two probes of a forwarder that is silent or slow. askOlderPeerEvery is the pause between two probes
 	// of a node that runs an older version.
 	probeEvery, askOlderPeerEvery = time.Second, 10 * time.Second
-	// evenTrip is the difference below which two round trips count as equal. A node that forwards writes counts as slow if its round trip
-	// exceeds 1.25 times the best such node's round trip by more than evenTrip.
+	// evenTrip is a tolerance for comparing round trips. A node that forwards writes is compared with the fastest such node. It counts as
+	// slow if its round trip exceeds the fastest one by more than 25 % plus evenTrip.
 	evenTrip = 5 * time.Millisecond
-	// spareTime and byteTime set how long the coordinator waits for a write that a node in another data center forwards. It waits for two
-	// round trips, plus spareTime, plus byteTime for each byte of the write.
+	// spareTime and byteTime set how long the coordinator waits for the results of a forwarded write to another data center. It waits for
+	// two round trips, plus spareTime, plus byteTime for each byte of the write.
 	spareTime, byteTime = 50 * time.Millisecond, time.Microsecond
 )
 
-// pickForwarder chooses the first of nodes that is trusted to forward writes and is not slow. It returns the node's position and its
-// state, or a nil state if no node qualifies. It probes the nodes that are untrusted or slow, so that they can qualify later.
+// pickForwarder chooses a node to forward a write. It takes the first of the given nodes that is trusted and not slow. It returns that
+// node's position and its state, or a nil state if no node qualifies. It probes the nodes that are untrusted or slow, so that they can
+// qualify later.
 func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forwarder) {
 	var room [8]*forwarder // enough for most, without an allocation
 	all, best := room[:0], time.Duration(math.MaxInt64/2)
@@ -59,7 +60,7 @@ func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forward
 	return at, picked
 }
 
-// probe asks a node whether it forwards, and measures the round trip, unless it was asked a moment ago.
+// probe asks a node whether it forwards writes, and measures the round trip. It does nothing if the node was asked a moment ago.
 func (c *Coordinator) probe(n *ring.Node, f *forwarder) {
 	begun := c.clock.Now()
 	f.mu.Lock()
@@ -89,7 +90,8 @@ func (f *forwarder) state() (took time.Duration, trusted bool) {
 	return f.took, f.trusted
 }
 
-// patience returns how long the coordinator waits for the results of a relayed write of the given size, before the write is overdue.
+// patience returns how long the coordinator waits for the results of a relayed write of the given size. After that time the write counts
+// as overdue.
 func (f *forwarder) patience(bytes int) time.Duration {
 	took, _ := f.state()
 	return 2*took + spareTime + time.Duration(bytes)*byteTime
@@ -109,14 +111,14 @@ func (f *forwarder) heard(now time.Time) {
 	f.last = now
 }
 
-// silentSince reports whether the forwarder has neither answered nor reported since a time.
+// silentSince reports whether the forwarder has sent neither an answer nor a report since the given time.
 func (f *forwarder) silentSince(at time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return !f.last.After(at)
 }
 
-// distrust stops the use of this forwarder until it has answered a probe. No probe is sent before the time until.
+// distrust stops the use of this forwarder until it has answered a probe. No probe is sent before the given time.
 func (f *forwarder) distrust(until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// gather reads several partitions or token ranges in one round trip. Each of them is called a piece. Each chosen replica gets one request
-// with all its pieces. All replicas send data, because two replicas are asked for different pieces, and so their digests could not be
-// compared.
+// gather reads several partitions or token ranges in one round trip. Each partition or range is called a piece. Each chosen replica gets
+// one request with all its pieces. All replicas send data instead of digests. Digests could not be compared, because different replicas
+// are asked for different pieces.
 type gather struct {
 	c    *Coordinator
 	ctx  context.Context
@@ -32,20 +32,21 @@ type gather struct {
 	mu     sync.Mutex // guards the rest
 	pieces []piece
 	calls  []*call
-	// met is the number of pieces (partitions or token ranges) at the start of the list that have enough answers. The read is over when
-	// this number reaches the field end.
+	// met is the position of the first piece (partition or token range) that still lacks answers. All earlier pieces have enough. The read
+	// is over when this position reaches the field named "end".
 	met int
-	// end is the position of the first piece (partition or token range) that cannot get enough answers, and err is the error of that
-	// piece. If there is no such piece, end is len(pieces).
+	// end is the position of the first piece (partition or token range) that cannot get enough answers. The field "err" holds the error
+	// for that piece. If there is no such piece, the position is the total number of pieces.
 	end  int
 	err  error
 	stop func() // stops the speculative retry timer; may be nil
 	done func(fetched)
 }
 
-// piece is one of the partitions or token ranges that the type gather reads in one round trip.
+// piece is one of several partitions or token ranges that are read in one round trip (see the type "gather").
 type piece struct {
-	// replicas are the live replicas that count for the consistency level, nearest first. replicas[:next] have been asked.
+	// replicas lists the live replicas that count for the consistency level, nearest first. They are asked in this order, and the field
+	// named "next" says how many have been asked.
 	replicas []*ring.Node
 	next     int
 	calls    []*call
@@ -61,7 +62,8 @@ type call struct {
 	err    error
 	reply  []byte
 
-	// While the replies are merged, cursor is the position in this reply, and repairs collects the mutations that the replica lacks.
+	// cursor is the current position in this reply, while the replies are merged. During that merge, the field "repairs" collects the
+	// mutations that the replica lacks.
 	cursor  answer.Cursor
 	repairs []request.Mutation
 }
@@ -75,8 +77,9 @@ const (
 	leastBytes = 64 << 10
 )
 
-// startGather reads the keys or the range of rd in one round trip, and calls done with the merged block. If search is set, the replicas
-// send only the live rows that match the filters and the index. Otherwise they send all rows and tombstones.
+// startGather reads several partitions or token ranges in one round trip, and passes the merged block of rows to the callback. If the
+// parameter "search" is true, the replicas send only the live rows that match the filters and the index. Otherwise they send all rows and
+// tombstones.
 func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, search bool, done func(fetched)) {
 	g := &gather{c: c, ctx: ctx, p: p, rd: rd, cl: cl, need: p.BlockFor(cl, c.self.DC), begun: c.clock.Now(), done: done}
 	if search {
@@ -201,8 +204,8 @@ func (g *gather) speculateLocked() {
 	})
 }
 
-// proceedAndUnlock finishes the read if all partitions or token ranges before position g.end have enough answers. Otherwise it sends the
-// given new requests. It releases g.mu in both cases.
+// proceedAndUnlock finishes the read if every partition or token range has enough answers. Only the entries before position g.end are
+// checked. If answers are still missing, it sends the given new requests. It releases g.mu in both cases.
 func (g *gather) proceedAndUnlock(fresh []*call) {
 	for g.met < g.end && g.pieces[g.met].good >= g.need {
 		g.met++
@@ -220,7 +223,8 @@ func (g *gather) proceedAndUnlock(fresh []*call) {
 	g.finish(done)
 }
 
-// send sends calls to their replicas. This node is asked last, because a local read blocks, and the other replicas can work meanwhile.
+// send sends the given requests to their replicas. This node is asked last, because a local read blocks, and the other replicas can work
+// meanwhile.
 func (g *gather) send(calls []*call) {
 	for _, local := range [...]bool{false, true} {
 		for _, x := range calls {
@@ -231,7 +235,7 @@ func (g *gather) send(calls []*call) {
 	}
 }
 
-// readOf returns the read that asks a replica for all partitions or token ranges that were assigned to the request x.
+// readOf builds the read for one replica. The read covers all partitions or token ranges that were assigned to the given request.
 func (g *gather) readOf(x *call) *request.Read {
 	rd := *g.rd
 	if rd.MaxBytes = g.maxBytes; rd.Keys != nil {
@@ -282,7 +286,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 	g.proceedAndUnlock(fresh)
 }
 
-// lack returns how many answers a partition or token range will still lack, even if all replicas that were asked for it answer.
+// lack returns how many more answers a partition or token range needs, assuming that all pending requests for it succeed.
 func (g *gather) lack(x *piece) int {
 	n := g.need
 	for _, c := range x.calls {

@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// heldAtMost is how long the local write of a table with views waits for another replica.
+// heldAtMost limits how long the coordinator postpones its local write to a table with views, while it waits for another replica to apply
+// the write.
 const heldAtMost = 500 * time.Millisecond
 
 // heldWrite is the coordinator's postponed local write to a table with views. A replica updates the views as soon as it applies a write.
 // If the coordinator applied the write first and were lost before another replica had it, the views would differ from the table forever.
 type heldWrite struct {
 	apply func() error
-	// flying is the count of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write is included in it until the
-	// write has ended.
+	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted until it
+	// has ended.
 	flying *atomic.Int64
 	// stop cancels the timer that releases the write.
 	stop     func()

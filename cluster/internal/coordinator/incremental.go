@@ -7,13 +7,14 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// fewGroups decides how an incremental repair follows up on a difference in the unrepaired data. Rows are compared in groups that share a
-// checksum. If up to about fewGroups groups differ, the repair compares all data of only the affected partitions. If more differ, it
-// compares all data of the range that it is working on.
+// fewGroups is a threshold for an incremental repair that has found a difference in the unrepaired data. Rows are compared in groups that
+// share a checksum. If no more than about this many groups differ, the repair goes on to compare all data of the affected partitions only.
+// If more groups differ, it compares all data of the range that it is working on.
 const fewGroups = 32
 
-// recheck handles a part of a range in which the replicas' repaired or unrepaired data differ. That alone proves nothing: one replica can
-// have a row in a repaired SSTable and another in an unrepaired one. So recheck compares all data of the partitions concerned.
+// recheck handles a part of a range in which the replicas' repaired or unrepaired data differ. That alone proves nothing, because the same
+// row can be in a repaired SSTable on one replica and in an unrepaired SSTable on another. So recheck compares all data of the affected
+// partitions.
 func (r *repair) recheck(rd *request.Read, count int) error {
 	keys := rd.Keys
 	if keys == nil {

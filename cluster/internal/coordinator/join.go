@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// finish merges the replicas' replies into one block of rows, and passes the block to done. As for a single partition, read repair is
-// blocking: the replicas get the rows that they lack before the client sees the result.
+// finish merges the replicas' replies into one block of rows, and passes the block to the callback. Read repair is blocking, as it is for
+// a single partition: the replicas get the rows that they lack before the client sees the result.
 func (g *gather) finish(done func(fetched)) {
 	if g.end == 0 {
 		done(fetched{err: g.err})
@@ -104,9 +104,9 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	}
 }
 
-// joinPartition merges one partition from several replies into p. It takes the next partition of one reply, and looks for the same
-// partition in the other replies. If the replies have different versions of it, joinPartition records a read repair for each stale
-// replica. In a search by filters or an index, it sets p.Doubted instead, so that the partition is read again.
+// joinPartition merges one partition from several replies, and stores the result in p. It takes the next partition of one reply, and looks
+// for the same partition in the other replies. If the replies have different versions of the partition, a read repair is recorded for each
+// stale replica. A search by filters or an index sets p.Doubted instead, so that the partition is read again.
 func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
 	encoded := first.cursor.Take(p)
 	if err := first.cursor.Err(); err != nil {
@@ -160,7 +160,7 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 // reads only one, the read repair can use another replica instead.
 var errNotRepaired = errors.New("a replica has refused a read repair")
 
-// repair sends each replica the mutations that it lacks, and calls done when all replicas have applied them or one has failed.
+// repair sends each replica the mutations that it lacks. It runs the callback when all replicas have applied them, or when one has failed.
 func (g *gather) repair(done func(error)) {
 	if !slices.ContainsFunc(g.calls, func(x *call) bool { return len(x.repairs) > 0 }) {
 		done(nil)

@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// ErrLacking is the error with which a replica refuses a request because it has lost rows that the request needs. The replica has done
-// nothing, so the coordinator asks another replica. Nodes recognize the error by its text.
+// ErrLacking means that a replica refuses a request because it has lost rows that the request needs. The replica has done nothing, so the
+// coordinator asks another replica. Nodes recognize the error by its text.
 var ErrLacking = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replica has lost rows and does not have them back yet; its log says why"}
 
 // IsLacking reports whether err is ErrLacking, from this node or another.
@@ -30,26 +30,26 @@ func IsLacking(err error) bool {
 
 // Pruning says which rows Prune may remove.
 type Pruning struct {
-	// Before returns a timestamp for the partition with the given token. All rows of the partition with lower timestamps have reached the
-	// replicas with which Prune compares this node. Before returns 0 if no such timestamp is known.
+	// Before returns a timestamp limit for the partition with the given token. Prune compares this node with some other replicas, and all
+	// rows of the partition below the limit have reached those replicas. The function returns 0 if no such limit is known.
 	Before func(token.Token) int64
 	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless).
 	Timeless bool
-	// Begin is called before each removal.
+	// Begin is a callback that runs before each removal.
 	Begin func() error
 
-	// Prune makes two passes if it finds rows whose timestamps do not show their age. In the ranges with such rows, the first pass records
-	// in doubted the hashes of the data that only this node has. The second pass may remove only these data. The flag second is set during
-	// the second pass.
+	// Prune makes two passes if it finds rows whose timestamps do not show their age. The first pass looks in the ranges with such rows
+	// for data that only this node has, and records their hashes in the map "doubted". The second pass may remove only these data. The
+	// flag named "second" is true during the second pass.
 	doubted map[answer.Element]bool
 	second  bool
 }
 
-// Prune removes old data from this node that none of the witnesses has. The witnesses are other replicas that once had these data, so the
-// data must have been deleted and their tombstones purged.
+// Prune removes old data that this node has and that all witnesses lack. The witnesses are other replicas that once had these data. So the
+// data must have been deleted, and their tombstones purged.
 //
 // Data whose timestamps do not show their age may instead be new writes that are still on their way. If Prune finds such data, it returns
-// a function finish, which the caller must call. finish waits until those writes have timed out, and removes the data that the witnesses
+// a function that the caller must call. That function waits until those writes have timed out, and removes the data that the witnesses
 // still lack.
 func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
 	nodes := append([]*ring.Node{c.self}, witnesses...)
@@ -70,8 +70,8 @@ func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyR
 	}, nil
 }
 
-// dropSurplus removes the old data that only this node has, in the part of the range that Prune has just compared. has[0] holds the hashes
-// of this node's rows, and the other entries hold the hashes of the other replicas' rows.
+// dropSurplus removes the old data that only this node has, in the part of the range that Prune has just compared. The first parameter has
+// a set of row hashes for each replica, beginning with this node.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
 	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1

@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// readMatching reads the rows that match filters or an index. With several replicas, a row may match on one replica and be overwritten or
-// deleted on another. So unless all replicas find a row with the same cells, the row is read again from all of them, merged, and filtered
-// again.
+// readMatching reads the rows that match filters or an index. With several replicas, a row may match on one replica, and be overwritten or
+// deleted on another. So a row is accepted at once only if all replicas find it with the same cells. Any other row is read again from all
+// replicas, merged, and filtered again.
 //
 // Source: org.apache.cassandra.service.reads.ReplicaFilteringProtection.
 func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
@@ -52,11 +52,11 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
-// candidates returns a looser form of rd to send to the replicas. If a row matches rd after the replicas' versions are merged, at least
-// one replica finds that row with the looser read.
+// candidates returns a looser form of the given read, which is sent to the replicas. It guarantees that no row is missed: if the merged
+// version of a row matches the original read, at least one replica finds that row with the looser read.
 //
 // The looser read keeps the restrictions on the primary key, and on only one other column. It cannot keep two columns, because their
-// newest values may be on different replicas. The result ofRows is true if the looser read selects single rows rather than whole
+// newest values may be on different replicas. The second result is true if the looser read selects single rows rather than whole
 // partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd

@@ -35,7 +35,7 @@ const mostRanges = 16
 
 // askRanges reads several token ranges from a node that can answer only one range for each request. It requests the next n ranges in
 // parallel, and adds the replies to the answer.Chain. It repeats this with twice as many ranges, until the combined answer is full or no
-// range is left. Then it passes the combined answer to done.
+// range is left. Then it passes the combined answer to the last callback.
 func askRanges(chain *answer.Chain, n int, ask func(*request.Read, func([]byte, error)), done func([]byte, error)) {
 	if n = min(n, chain.Left(), mostRanges); n == 0 {
 		done(chain.Bytes(), nil)

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// PullFrom returns a function for the field Among of a Repair or a Part. The function selects the sources and this node, whatever the
-// replicas of the range are, so that this node can pull data from the sources.
+// PullFrom returns a function that selects the participants of a repair (see Repair.Among and Part.Among). The function always selects the
+// given sources and this node, regardless of which nodes replicate the range. This node can thus pull data from the sources.
 func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring.Node, error) {
 	if !c.holds(sources) {
 		sources = append(slices.Clip(sources), c.self)
@@ -19,8 +19,8 @@ func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring
 	return func([]*ring.Node) ([]*ring.Node, error) { return sources, nil }
 }
 
-// PullAsIs fetches the rows and deletions in a range that any of the sources has and this node lacks. lacking lists the sources that have
-// answered ErrLacking. They are asked for the rows that they still have.
+// PullAsIs repairs a range on this node only. It fetches all rows and deletions that one of the sources has and this node lacks. The last
+// parameter lists the sources that have answered ErrLacking. These sources are asked for the rows that they still have.
 func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) error {
 	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, Among: c.PullFrom(sources)})
 }
@@ -53,8 +53,8 @@ func (r *repair) copy() error {
 	return r.send([][]request.Mutation{ms})
 }
 
-// ScanNode passes the partitions that one node has in some ranges to a callback. The ranges must be in order and must not overlap. A wide
-// partition is passed in several calls. kind is AskData or AskAsIs.
+// ScanNode reads one node's partitions in the given ranges, and passes them to a callback. The ranges must be in order and must not
+// overlap. A wide partition is passed in several calls. The kind of read must be AskData or AskAsIs.
 func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Table, ranges []request.KeyRange, kind byte, take func(*answer.Partition) error) error {
 	rest := func() *request.Read {
 		rd := &request.Read{Table: t, Range: request.KeyRange{Start: ranges[0].Start, End: ranges[len(ranges)-1].End}}

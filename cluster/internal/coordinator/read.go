@@ -13,7 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Read returns the rows of rd at level cl, deletions included. The caller may reuse rd after closing the iterator.
+// Read carries out a read at the given consistency level, and returns the rows, including deletions. The caller may reuse the request
+// after closing the iterator.
 func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	local, err := c.judge(p, rd, cl)
 	if err != nil {
@@ -52,7 +53,8 @@ func (c *Coordinator) Read(ctx context.Context, p *ring.Placement, rd *request.R
 	return request.Resuming(merge.RowsIn(ctx, scratch, c.layoutOf(rd.Table), s), rd), nil
 }
 
-// Stored returns the merged partitions of a read without filters, with all their tombstones. rd must not change afterwards.
+// Stored carries out a read that has no filters, and returns the merged partitions with all their tombstones. The caller must not change
+// the request afterwards.
 func (c *Coordinator) Stored(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) (row.Source, error) {
 	if _, err := c.judge(p, rd, cl); err != nil {
 		return nil, err
@@ -71,15 +73,15 @@ func (c *Coordinator) layoutOf(t *schema.Table) *row.Layout {
 	return l
 }
 
-// IsLocal reports whether the local replica alone can answer rd.
+// IsLocal reports whether the local replica alone can answer the read.
 func (c *Coordinator) IsLocal(p *ring.Placement, rd *request.Read, cl cql.Consistency) bool {
 	local, err := c.judge(p, rd, cl)
 	return local && err == nil
 }
 
-// Route describes how a read would be executed. units is the number of partitions or token ranges in rd. asked is the number of replicas
-// that are asked for each unit, and replicas is the largest number of replicas that a unit has. local reports whether the local replica
-// alone can answer.
+// Route describes how a read would be executed. The read consists of units, which are its partitions or token ranges. The first result is
+// the number of units. The second is the number of replicas that are asked for each unit. The third is the largest number of replicas that
+// any unit has. The last result is true if the local replica alone can answer.
 func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool) {
 	for _, group := range c.asked(p, rd) {
 		replicas = max(replicas, len(group))
@@ -92,10 +94,11 @@ func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	return units, p.BlockFor(cl, c.self.DC), replicas, local
 }
 
-// judge checks that enough replicas are up for rd, and reports whether the local replica alone can answer.
+// judge checks that enough replicas are up for a read, and reports whether the local replica alone can answer.
 func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consistency) (local bool, err error) {
 	serial := cl.IsSerial() && rd.Keys != nil
-	// A serial read needs a Paxos round even with one replica, which may have accepted a proposal and not applied it yet.
+	// A serial read needs a Paxos round even if there is only one replica. That replica may have accepted a proposal, and not have applied
+	// it yet.
 	local = p.BlockFor(cl, c.self.DC) == 1 && (!serial || isAlone(p))
 	for _, replicas := range c.asked(p, rd) {
 		if serial {
@@ -111,7 +114,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	return local && !c.lacks(rd), nil
 }
 
-// asked returns the replica sets that rd touches.
+// asked returns the replica sets of the partitions or token ranges that a read covers.
 func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ring.Node) {
 	if len(p.Sets()) == 1 || rd.Keys == nil && rd.Range.Start.Open && rd.Range.End.Open {
 		return p.Sets()
@@ -127,7 +130,7 @@ func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ri
 	return groups
 }
 
-// holds reports whether this node is among replicas.
+// holds reports whether this node is one of the given replicas.
 func (c *Coordinator) holds(replicas []*ring.Node) bool {
 	return slices.ContainsFunc(replicas, c.isSelf)
 }

@@ -26,12 +26,13 @@ type readRepair struct {
 	done    func(*answer.Answer, error)
 
 	mu sync.Mutex // guards the rest
-	// left counts the pending requests of the current phase. The first phase reads the missing answers, and the second writes the repairs.
+	// left is the number of pending requests in the current phase. The first phase reads the missing answers, and the second writes the
+	// repairs.
 	left int
-	// spare is how many more requests may fail before the read misses its consistency level.
+	// spare is the number of further failures that the read can tolerate and still meet its consistency level.
 	spare  int
 	result *answer.Answer
-	// next runs when the current phase has no pending request. It is nil once it was called.
+	// next is the callback that runs when the current phase has no pending request. The field is nil once the callback was called.
 	next func()
 	// standIns are the replicas that were not read, but were sent the whole result because another replica refused its repair.
 	standIns []*ring.Node
@@ -58,8 +59,8 @@ func (m *readRepair) start() {
 	m.end(nil)
 }
 
-// await starts a phase. next runs when all requests of the phase have ended or too many have failed. The caller must
-// call end once after sending them.
+// await starts a phase of the read repair. The callback runs when all requests of the phase have ended, or when too many have failed.
+// After sending the requests, the caller must call the method "end" once.
 func (m *readRepair) await(next func()) { m.left, m.next = 1, next }
 
 func (m *readRepair) expect() {
@@ -150,7 +151,8 @@ func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
 	})
 }
 
-// writeRepair sends a read repair to a replica, which may be this node. It counts as a write under way until done has returned.
+// writeRepair sends a read repair to a replica, which may be this node. The repair counts as a running write until the callback has
+// returned.
 func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Mutation, done func(error)) {
 	flying := c.Depart()
 	end := func(_ []byte, err error) {

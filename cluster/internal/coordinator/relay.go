@@ -26,21 +26,21 @@ type relay struct {
 	ticket uint64
 	begun  time.Time
 	via    *forwarder
-	// flying counts the node's running writes, so that a TRUNCATE can wait for them (see Coordinator.Depart). This write stays counted
-	// until the node that forwards it can no longer pass it on.
+	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted for as
+	// long as the forwarding node may still pass it on.
 	flying *atomic.Int64
 
 	mu sync.Mutex // guards the rest
 	// legs has one entry for each replica. The first entry is for the forwarder itself.
 	legs []leg
 	stop func() // cancels the timer
-	// due holds callbacks that must not run under the lock. The method unlock runs them after it has released mu.
+	// due is a list of callbacks that must not run under the lock. The method "unlock" runs them after it has released the mutex.
 	due []func()
-	// over is set when the relay waits for no further report from the forwarder.
+	// over is true once the relay expects no further report from the forwarder.
 	over bool
 }
 
-// leg is the state of a write for one replica in a remote data center, to which another node there forwards the write.
+// leg is the state of a relayed write for one replica. The replica is in a remote data center, and gets the write from another node there.
 type leg struct {
 	to      *ring.Node
 	relayed bool // the forwarder may still report
@@ -49,9 +49,9 @@ type leg struct {
 	ended   bool // the write has the replica's result
 }
 
-// spread sends a write to other nodes, which must be up. For a remote data center, it sends the write to one node that forwards it, if
-// possible. spread reorders the slice of nodes, and may use the spare capacity of m.Body. The last parameter is the counter of running
-// writes that Depart has returned, and each request is added to it.
+// spread sends a write to other nodes, which must be up. If possible, each remote data center gets only one copy, which a node there
+// forwards. The function reorders the slice of nodes, and may use the spare capacity of m.Body. The last parameter is the counter of
+// running writes that Depart has returned. Each request is added to that counter.
 func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) {
 	c := w.c
 	for len(nodes) > 0 {
@@ -73,8 +73,8 @@ func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic
 	}
 }
 
-// relay sends a write to some nodes of one remote data center, through one of them as the forwarder. It sends nothing and returns false if
-// none of the nodes can forward.
+// relay sends a write to some nodes of one remote data center. It uses one of these nodes as the forwarder. If none of them can forward,
+// it sends nothing and returns false.
 func (w *writing) relay(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) bool {
 	c := w.c
 	first, via := c.pickForwarder(nodes)
@@ -141,7 +141,7 @@ func (r *relay) refused(err error) {
 	r.due = append(r.due, func() { r.w.spread(rest, r.remaining(), r.flying) })
 }
 
-// reported handles the result of one replica, as the forwarder has reported it. at is the replica's position in r.legs.
+// reported handles the result of one replica, as the forwarder has reported it. The first parameter is the replica's position in r.legs.
 func (r *relay) reported(at int, result error) {
 	r.mu.Lock()
 	defer r.unlock()
@@ -158,11 +158,11 @@ func (r *relay) reported(at int, result error) {
 	r.endLocked(l, result)
 }
 
-// overdue runs when a node in another data center is late with the results of a write that it was to forward. If that node has been
-// silent, the coordinator sends the write to the replicas directly.
+// overdue runs when a forwarder, the node that passes a write on in another data center, is late with its results. If the forwarder has
+// been silent, the coordinator sends the write to the replicas directly.
 //
-// If the node still reports other writes, the link between the data centers may just be saturated, and more copies of the write would make
-// that worse. The coordinator then sends the write directly only if the client is still waiting.
+// If the forwarder still reports other writes, the link between the data centers may just be saturated, and more copies of the write would
+// make that worse. The coordinator then sends the write directly only if the client is still waiting.
 func (r *relay) overdue() {
 	c := r.w.c
 	silent := r.via.silentSince(r.begun)
@@ -260,10 +260,10 @@ func (r *relay) remaining() messaging.Message {
 
 // relays is what a coordinator knows of its relayed writes and their forwarders.
 type relays struct {
-	// tickets numbers the relayed writes. It begins at a random number, so that a report for a write from before this node's restart
-	// matches no current write.
+	// tickets is a counter that gives each relayed write its number. It begins at a random value. So a late report for a write from before
+	// this node's restart matches no current write.
 	tickets atomic.Uint64
-	// open maps the ticket of each unfinished relayed write to its *relay.
+	// open holds the unfinished relayed writes. It maps a write's ticket to its *relay.
 	open sync.Map
 	// forwarders maps the address of a node to its *forwarder.
 	forwarders sync.Map

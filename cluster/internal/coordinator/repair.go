@@ -25,38 +25,40 @@ import (
 type Repair struct {
 	Table *schema.Table
 	Range request.KeyRange
-	// Among selects the replicas that take part. Nil selects all.
+	// Among is a function that selects the replicas that take part. If it is nil, all replicas take part.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
 	// Rows is how many live rows are compared at a time; 0 means the default.
 	Rows int
 	// Lane returns a name for a replica. Replicas with the same name are asked one at a time. If Lane is nil, all replicas are asked in
 	// parallel.
 	Lane func(*ring.Node) string
-	// Rest returns how long to pause after each step of the repair, given how long this node has worked on that step. Nil means no pause.
+	// Rest is a function that throttles the repair. It gets the time that this node has worked on a step, and returns how long to pause
+	// after that step. If it is nil, the repair never pauses.
 	Rest func(worked time.Duration) time.Duration
-	// Reached, unless nil, is called after each step of the repair, with the token up to which the range is now repaired.
+	// Reached is an optional callback that reports progress. After each step of the repair, it gets the token up to which the range is now
+	// repaired.
 	Reached func(token.Token)
 	// Preview finds the differences without repairing them.
 	Preview bool
 	// Pull makes the repair write only to this node. The other replicas serve as sources.
 	Pull bool
-	// Only restricts the search for differences to the repaired or to the unrepaired data.
+	// Only is a filter. It can limit the search for differences to either the repaired or the unrepaired data.
 	Only request.RepairState
-	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one.
+	// Since is a write timestamp. If it is positive, the repair covers only data with this timestamp or a higher one.
 	Since int64
 	// Tally receives the counts of what the repair does. It may be read while the repair runs.
 	Tally *Tally
 
-	// lacking lists replicas that have lost rows. These replicas take part with the rows that they still have, instead of answering
-	// ErrLacking. If Pull is set, this node always takes part with the rows that it has.
+	// lacking is a list of replicas that have lost rows. These replicas take part with the rows that they still have, instead of answering
+	// ErrLacking. If the field Pull is true, this node always takes part with the rows that it has.
 	lacking []*ring.Node
 	// prune, unless nil, makes the repair remove surplus data from this node instead of adding missing data (see Prune).
 	prune *Pruning
 	// source, unless nil, is a replica that has all rows that a pull needs. Its rows are copied without a comparison, if they fit into one
 	// answer.
 	source *ring.Node
-	// hasty makes the repair fail at the first timeout, without retrying. heard, unless nil, is called with the time that each answer
-	// took.
+	// hasty makes the repair fail at the first timeout, without retrying. The field "heard" is an optional callback, which gets the
+	// latency of each answer.
 	hasty bool
 	heard func(from *ring.Node, took time.Duration)
 }
@@ -66,9 +68,9 @@ type Tally struct {
 	Pieces, Differing atomic.Int64
 	// Elements counts the items of data, such as rows, that at least one replica lacked.
 	Elements atomic.Int64
-	// Compared counts the bytes of requests and hashes. Fetched counts the bytes of rows that were fetched from other replicas.
+	// Compared is the size of the requests and hashes in bytes. Fetched is the size of the rows that were fetched from other replicas.
 	Compared, Fetched atomic.Int64
-	// Sent counts the bytes of rows that were sent to replicas that lacked them.
+	// Sent is the size in bytes of the rows that were sent to the replicas that lacked them.
 	Sent atomic.Int64
 }
 
@@ -82,7 +84,7 @@ const (
 	repairTries = 4
 	repairPause = 500 * time.Millisecond
 	// lackingTries replaces repairTries as the number of attempts if a replica answers ErrLacking. That replica needs time to fetch its
-	// lost rows, and it may only just have noticed the loss, through the repair's own read.
+	// lost rows. It may have noticed the loss only just now, during the repair's own read.
 	lackingTries = 20
 )
 
@@ -170,20 +172,21 @@ type repair struct {
 	layout *row.Layout
 	// left is the part of the range that has not been repaired yet.
 	left request.KeyRange
-	// within is the position at which to resume a partition that is too large to compare in one step, or nil. The rest of that partition
-	// is repaired before the remaining range.
+	// within is set while the repair works through a partition that is too large to compare in one step, and is nil otherwise. It holds
+	// the position at which to resume. The rest of that partition is repaired before the remaining range.
 	within *request.Position
 	// rows is the number of live rows to compare in the next step. It shrinks when the rows of a step did not fit into one reply.
 	rows int
-	// rechecked is the last partition that recheck has compared in full.
+	// rechecked is the key of the last partition that the method "recheck" has compared in full.
 	rechecked []byte
-	// begun is when the current step of the repair began. waited is how much of the time since then was spent waiting for other nodes.
+	// begun is the time at which the current step of the repair began. The field "waited" says how much of the time since then was spent
+	// waiting for other nodes.
 	begun  time.Time
 	waited time.Duration
 	// copied is set once the repair has tried to copy the rows from Repair.source.
 	copied bool
 
-	// p and nodes are the placement and the replicas of the rows that are being compared.
+	// p is the placement of the rows that are being compared. The field "nodes" lists their replicas.
 	p     *ring.Placement
 	nodes []*ring.Node
 	// sums[i] is the sum of the row hashes of nodes[i]. Rows are compared in groups, and the sum covers only the groups in which the
@@ -204,7 +207,7 @@ func (r *repair) next() (more bool, err error) {
 		}
 	}
 	rd := &request.Read{Table: r.Table, Now: r.c.trusted().Unix(), RowLimit: r.rows, ForRepair: true, Only: r.Only, Since: r.Since}
-	// last is set if the range being compared reaches the end of the repair's range.
+	// This flag becomes true if the range being compared reaches the end of the repair's range.
 	last := false
 	if r.within != nil {
 		rd.Keys = [][]byte{r.within.Key}
@@ -248,8 +251,8 @@ func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) 
 	return r.left, nil, true
 }
 
-// pass advances the repair's position to the end of the rows that were just compared, and reports whether more of the range may be left.
-// The parameter last is true if rd reaches the end of the repair's range.
+// pass advances the repair's position past the rows that were just compared, and reports whether more of the range may be left. The
+// boolean parameter is true if the given read reaches the end of the repair's range.
 func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	switch {
 	case end.after != nil:
@@ -266,7 +269,7 @@ func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	return true
 }
 
-// piece repairs the first rows of rd, as many as are compared at a time, and returns the position at which it stopped.
+// piece repairs the first rows of the given read, as many as fit into one comparison. It returns the position at which it stopped.
 func (r *repair) piece(rd *request.Read) (*outline, error) {
 	outlines := make([]*outline, len(r.nodes))
 	err := r.all(askOutline, nil, rd, func(i int, b []byte) (err error) {
@@ -293,7 +296,7 @@ func (r *repair) piece(rd *request.Read) (*outline, error) {
 	return end, r.reconcile(r.until(rd, end), count)
 }
 
-// compare orders two answers by the position at which they end. The result is negative if a ends first.
+// compare orders two answers by the position at which they end. The result is negative if the first answer ends earlier.
 func (r *repair) compare(a, b *outline) int {
 	switch {
 	case a.key == nil || b.key == nil:
@@ -306,10 +309,10 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns a copy of rd that stops where a replica's answer has ended. The parameter end gives that position.
+// until returns a copy of a read that stops where a replica's answer has ended. The given outline holds that position.
 //
-// If the answer ends inside a partition, the copy normally stops before that partition, and until updates end to say so. The exception is
-// a partition with which rd begins. The copy then reads that partition's rows up to the end of the answer.
+// If the answer ends inside a partition, the copy normally stops before that partition, and the outline is updated to say so. The
+// exception is the partition at which the read begins. The copy then reads that partition's rows up to the end of the answer.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -332,8 +335,8 @@ func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	return &out
 }
 
-// reconcile finds the rows that each replica lacks, and sends them to that replica. The parameter count is the approximate number of row
-// hashes in rd.
+// reconcile finds the rows that each replica lacks, and sends them to that replica. The caller passes the approximate number of row hashes
+// that the read yields.
 func (r *repair) reconcile(rd *request.Read, count int) error {
 	differing, err := r.groups(rd, count)
 	if err != nil || len(differing) < 2 {
@@ -369,8 +372,8 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	return r.send(lacks)
 }
 
-// send writes lacks[i] to the i-th replica. During a move, the pending replicas of a partition also receive all writes to it, unless the
-// repair is a pull.
+// send writes to each replica the mutations that it lacks. The parameter has one list of mutations for each replica. During a move, a
+// partition's pending replicas get all mutations for that partition too, unless the repair is a pull.
 func (r *repair) send(lacks [][]request.Mutation) error {
 	nodes := slices.Clone(r.nodes)
 	for _, ms := range lacks[:len(r.nodes)] {
@@ -410,12 +413,12 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 	}, func(int, []byte) error { return nil })
 }
 
-// all runs a step on all replicas and passes each reply to take.
+// all runs one step of the comparison on all replicas, and passes each reply to the callback.
 func (r *repair) all(step byte, numbers []uint64, rd *request.Read, take func(i int, b []byte) error) error {
 	return r.each(r.nodes, func(i int, done func([]byte, error)) { r.ask(r.nodes[i], step, numbers, rd, done) }, take)
 }
 
-// ask runs a step on one replica.
+// ask runs one step of the comparison on one replica.
 func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read, done func([]byte, error)) {
 	if r.Pull && r.c.isSelf(n) || ring.Has(r.lacking, n.ID) {
 		own := *rd
@@ -442,7 +445,7 @@ func (r *repair) ask(n *ring.Node, step byte, numbers []uint64, rd *request.Read
 	})
 }
 
-// call sends a request to another node, and reports the time that the answer took to r.heard.
+// call sends a request to another node, and reports the latency of the answer to the callback r.heard.
 func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
 	begun := r.c.clock.Now()
 	r.c.call(n, m, func(b []byte, err error) {
@@ -468,7 +471,7 @@ func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, er
 	if lane == nil {
 		lane = func(n *ring.Node) string { return string(n.ID[:]) }
 	}
-	// waiting holds the nodes that have not been asked yet, by the name that Repair.Lane gives them.
+	// This map holds the nodes that have not been asked yet. They are grouped by the name that Repair.Lane gives them.
 	waiting := map[string][]int{}
 	self := -1
 	enter := func(i int) {

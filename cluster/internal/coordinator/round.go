@@ -27,17 +27,17 @@ type round struct {
 	rd  *request.Read
 	// serial is SERIAL or LOCAL_SERIAL.
 	serial cql.Consistency
-	// replicas are the nodes that serve the read. writers are the nodes that receive the commit. During a move, writers also has the
-	// pending replicas, which vote too.
+	// replicas lists the nodes that serve the read. The field "writers" lists the nodes that receive the commit. During a move, these
+	// include the pending replicas, which vote too.
 	replicas   []*ring.Node
 	writers    []*ring.Node
 	electorate ring.Electorate
 	// commitAt is the consistency level at which the client wants the decided write to be applied.
 	commitAt cql.Consistency
-	// reading is set if the round serves a read, and so has no change of its own.
+	// reading is true if the round serves a read. Such a round has no change of its own.
 	reading   bool
 	unanimous bool // every replica must take each step
-	// looked is set once a serial read has tried to read without a Paxos ballot (see the method look).
+	// looked is set once a serial read has tried to read without a Paxos ballot (see the method "look").
 	looked              bool
 	voterLacksPaxosRead bool // a voter does not know PaxosRead
 	decide              func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
@@ -48,8 +48,8 @@ type round struct {
 	seen     atomic.Int64 // the time of the newest ballot that replicas have reported
 	// contentions counts the retries that competing proposers have caused.
 	contentions int
-	// flying is the count of running writes that a TRUNCATE waits for (see Coordinator.Depart). The requests of the current ballot are
-	// included in it, because they can carry changes.
+	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). The requests of the current
+	// ballot are counted there, because they can carry changes.
 	flying atomic.Pointer[atomic.Int64]
 }
 
@@ -71,7 +71,7 @@ func (r *round) elect() {
 	if r.unanimous {
 		r.electorate.Majority = len(r.replicas)
 	}
-	// During a move the pending replicas vote too. The method ask then requires a majority of both the old and the new replicas.
+	// During a move the pending replicas vote too. The method "ask" then requires a majority of both the old and the new replicas.
 	if len(r.writers) > len(r.replicas) {
 		r.electorate.Voters = ring.Elect(r.writers, r.serial, r.c.self.DC).Voters
 	}
@@ -81,15 +81,15 @@ func (r *round) elect() {
 type votes struct {
 	mu   sync.Mutex // guards the rest
 	acks *Acks
-	// left counts the requests that have not ended, plus one until all requests were sent.
+	// left is the number of requests that have not ended. It is one higher until all requests have been sent.
 	left    int
 	replies []vote // from the voters that agreed
-	// refused counts the voters that have rejected the step.
+	// refused is the number of voters that have rejected the step.
 	refused  int
 	silent   int  // voters that did not answer and may have agreed
 	unserved bool // a voter does not know the verb
-	// held makes the step wait for this node's own vote, even if a majority has already agreed, because that vote brings the rows of the
-	// read.
+	// held is true if the step must wait for this node's own vote, even when a majority has already agreed. That vote is needed because it
+	// brings the rows of the read.
 	held bool
 	next func(*votes) // nil once it was called
 }
@@ -99,7 +99,7 @@ type vote struct {
 	*paxos.Reply
 }
 
-// ask sends a step to the voters. It calls next when a majority has agreed or can no longer agree.
+// ask sends a Paxos step to the voters. It runs the callback when a majority has agreed, or can no longer agree.
 func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
 	body := q.Append(nil)
@@ -154,8 +154,8 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 // were sent.
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
-	// The step has ended with a voter that does not know the verb. A late reply is dropped here, because round.lost then reads the votes
-	// without the lock.
+	// The step has already ended, because a voter does not know the verb. A late reply is dropped here, since the method round.lost then
+	// reads the votes without the lock.
 	if s.next == nil && s.unserved {
 		s.mu.Unlock()
 		return
@@ -310,9 +310,9 @@ func (r *round) lost(s *votes) {
 	}
 }
 
-// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes, so
-// prepared may have to do two things first. If a change was accepted but not committed, prepared finishes that change, because it may have
-// been decided. If some voters lack the last committed change, prepared sends it to them.
+// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes, so two
+// things may have to happen first. If a change was accepted but not committed, the round finishes that change, because it may have been
+// decided. If some voters lack the last committed change, the round sends it to them.
 func (r *round) prepared(s *votes) {
 	if s.acks.Status() != Met {
 		r.lost(s)
@@ -368,8 +368,8 @@ func (r *round) finish(change []byte) {
 	})
 }
 
-// commit sends a decided change to some nodes. When the needed number of nodes has acknowledged it, or all requests have ended, commit
-// passes the number of acknowledgements to the callback.
+// commit sends a decided change to the given nodes. It runs the callback when enough nodes have acknowledged the change, or when all
+// requests have ended. The callback gets the number of acknowledgements.
 func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func(ok int)) {
 	q.Table, q.Key = r.rd.Table.ID, r.rd.Keys[0]
 	body := q.Append(nil)
@@ -398,8 +398,8 @@ func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func
 	}
 }
 
-// read is the read step of the round. It reads the requested rows from a quorum of the replicas, and goes on with propose. A conditional
-// write reads block after block until it has all rows, while a serial read needs only the first block.
+// read is the read step of the Paxos round. It reads the requested rows from a quorum of the replicas, and then starts the propose step. A
+// conditional write reads block after block until it has all rows. A serial read needs only the first block.
 func (r *round) read() {
 	var all *answer.Answer
 	rd := *r.rd
@@ -428,9 +428,9 @@ func (r *round) read() {
 	r.c.startBlock(r.ctx, r.p, &rd, r.replicas, ring.QuorumOf(r.serial), next)
 }
 
-// propose is the propose step of the round. It evaluates the condition on the rows that were read, and proposes the resulting change. If
-// there is nothing to write, it proposes an empty change, so that an older proposal which a minority has accepted can never be finished.
-// The parameter noneOpen is true if no such older proposal can exist.
+// propose is the propose step of the Paxos round. It evaluates the condition on the rows that were read, and proposes the resulting
+// change. If there is nothing to write, it proposes an empty change. That ensures that an older proposal, which only a minority has
+// accepted, can never be finished. The parameter noneOpen is true if no such older proposal can exist.
 func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	ms, applied, err := r.decide(a, r.ballot.Time)
 	if err != nil {

@@ -25,25 +25,25 @@ type scan struct {
 	p   *ring.Placement
 	rd  *request.Read
 	cl  cql.Consistency
-	// start requests a block of rows from one partition, or from token ranges that have the same replicas. It is nil in a search by
-	// filters or an index, which uses startGather for every block.
+	// start is a function that requests a block of rows, either from one partition or from token ranges that have the same replicas. The
+	// field is nil in a search by filters or an index. Such a search uses startGather for every block.
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
-	// The next five fields describe what has not been fetched yet. resumed, unless nil, is the position inside a partition at which a
-	// range read continues. The rest of that partition is fetched first.
+	// The next five fields describe what has not been fetched yet. The field "resumed" is set if a range read continues in the middle of a
+	// partition, and holds that position. The rest of that partition is fetched first.
 	resumed *request.Position
 	keys    [][]byte
-	// after, unless nil, is the position inside the partition keys[0] at which the read continues.
+	// after is the position at which the read continues inside its first remaining partition, keys[0]. It may be nil.
 	after *request.Position
 	rest  request.KeyRange
-	// ranged is set while a range read has something left to fetch. The remaining range is in the field rest.
+	// ranged is true while a range read has something left to fetch. The remaining range is in the field named "rest".
 	ranged bool
 
 	size sizer
 	// narrow is set once the scan was refused memory for reading ahead. From then on it fetches one partition or token range at a time,
 	// and only on demand.
 	narrow bool
-	// next is the set of requests that fetches the next block of rows. The requests have been sent if next.reply is not nil.
+	// next holds the requests that fetch the next block of rows. Their reply channel is nil until they have been sent.
 	next wave
 	// block holds the partitions of the current block that have not been read yet.
 	block *answer.Answer
@@ -60,18 +60,19 @@ type wave struct {
 	pieces int  // the number of partitions or spans
 	last   bool // set if the wave reaches the end of the scan's range
 	reply  chan fetched
-	// ahead is the memory account for requests that read ahead, or that cover several partitions or token ranges. If this account is
-	// refused memory, the scan asks for less instead of failing.
+	// ahead is a memory account. It is used by requests that read ahead, or that cover several partitions or token ranges. If this account
+	// is refused memory, the scan asks for less instead of failing.
 	ahead ram.Account
 }
 
 // fetched is the result of the requests that fetch one block of rows.
 type fetched struct {
-	// block and err may both be set. The block is valid then, and err concerns the data that follow it.
+	// The block and the error may both be set. The block is valid then, and the error concerns the data that follow it.
 	block *answer.Answer
 	err   error
-	// If block.More is set, the fields keys and rest say where the block ends. In a read by partition keys, keys is the number of
-	// partitions that the block covers. In a range read, rest is the bound at which the remaining range begins.
+	// If block.More is set, one of two fields says where the block ends. A read by partition keys uses the field "keys", which is the
+	// number of partitions that the block covers. A range read uses the field "rest", which is the bound at which the remaining range
+	// begins.
 	keys int
 	rest request.KeyBound
 }
@@ -85,7 +86,7 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 		if s.rest.Start = (request.KeyBound{Token: c.token(a.Key), Key: a.Key}); a.Clustering != nil {
 			s.resumed = a
 		}
-	// Earlier pages have finished the partitions before the key at which this page resumes.
+	// This page resumes at a certain key. Earlier pages have finished the partitions before that key.
 	default:
 		i := slices.IndexFunc(s.keys, func(key []byte) bool { return bytes.Equal(key, a.Key) })
 		if i < 0 {
@@ -99,8 +100,8 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 	return s
 }
 
-// ask sends the requests for the next block of rows, unless nothing is left to read or such requests are already under way. The parameter
-// is true if the scan reads ahead, that is, if the reader does not wait for the block yet.
+// ask sends the requests for the next block of rows. It does nothing if nothing is left to read, or if such requests are already under
+// way. The parameter is true for a read-ahead, which means that the reader is not waiting for the block yet.
 func (s *scan) ask(ahead bool) {
 	if s.next.reply != nil || len(s.keys) == 0 && !s.ranged || ahead && s.narrow {
 		return
@@ -159,8 +160,8 @@ func (s *scan) send(w *wave, ahead bool) {
 	})
 }
 
-// replicasOf returns the replicas of rd, if it reads a single partition or spans that all have the same replicas. Otherwise it returns
-// nil.
+// replicasOf returns the replicas for a read, if one set of replicas serves the whole read. That is the case for a single partition, and
+// for token ranges that all have the same replicas. Otherwise it returns nil.
 func (s *scan) replicasOf(rd *request.Read) []*ring.Node {
 	switch {
 	case len(rd.Keys) > 1:
@@ -185,7 +186,7 @@ func (s *scan) await(w *wave) fetched {
 	}
 }
 
-// fetch returns the next block, or nil at the end and after an error.
+// fetch returns the next block of rows. It returns nil at the end of the scan, and after an error.
 func (s *scan) fetch() *answer.Answer {
 	if a := s.resumed; a != nil {
 		if s.resumed = nil; s.c.hasSmallPartitions(s.rd) {
@@ -317,21 +318,22 @@ type scanRows struct {
 	p *answer.Partition
 	// left holds the rows that were fetched but not returned yet.
 	left []row.Unfiltered
-	// whole is set if left reaches the end of the partition.
+	// whole is true once the partition has been fetched to its end.
 	whole bool
 	// doubted says that the replicas did not all find this partition with the same cells. It is copied from answer.Partition.Doubted in
 	// the current block of rows.
 	doubted bool
 	last    [][]byte // the clustering of the last row
-	// end is the last clustering that the current block covers in this partition, if the block ends inside the partition. It is copied
-	// from answer.Partition.End.
+	// end is set if the current block stops inside this partition. It is the last clustering that the block covers, and is copied from
+	// answer.Partition.End.
 	end [][]byte
-	// paid is the memory that the request is charged for the latest extra block of this partition, which the method more has fetched.
+	// paid is the memory that is charged to the request for this partition's latest extra block. Extra blocks are fetched by the method
+	// named "more".
 	paid ram.Tab
 	err  error
 }
 
-// fill reports whether a row is left, and fetches it if need be.
+// fill reports whether another row is available. It fetches the next block if necessary.
 func (r *scanRows) fill() bool {
 	for len(r.left) == 0 {
 		if r.whole || r.err != nil {

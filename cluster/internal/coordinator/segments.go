@@ -27,15 +27,15 @@ type witness struct {
 	profile
 }
 
-// sparsePart decides when a repair that only writes to this node (a pull) copies rows without comparing them. A source must have more than
-// sparsePart times as much data as this node.
+// sparsePart applies to a repair that only writes to this node (a pull). Such a repair copies rows without comparing them if a source has
+// more than sparsePart times as much data as this node.
 const sparsePart = 8
 
 // segments cuts a range into segments, and finds the segments that are equal on all replicas.
 //
-// Each replica has sent its checksums of the range up to several partition boundaries, which are called marks. The range is cut at the
-// marks of one chosen replica. The segments between two marks are equal if all replicas have both marks, and their checksums between those
-// marks agree.
+// Each replica has sent running checksums of the range, taken at several partition boundaries. These boundaries are called marks. The
+// range is cut at the marks of one chosen replica. The segments between two marks are equal if all replicas have both marks, and their
+// checksums between those marks agree.
 //
 // If a replica has stopped early, the last segment ends where it stopped, and the second result is the remainder of the range. A repair
 // that only writes to this node (a pull) ignores the replicas that have no data in the range.
@@ -84,8 +84,9 @@ func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) 
 	return out, &request.KeyRange{Start: start, End: keys.End}
 }
 
-// compareGuides orders replicas to choose the one whose checksum boundaries are used to cut a range into segments. The replica that
-// stopped reading earliest comes first. If two stopped at the same position, the replica with more data comes first.
+// compareGuides orders the replicas that have sent checksums for a range. The first replica in this order decides where the range is cut
+// into segments. The replica that stopped reading earliest comes first. If two stopped at the same position, the replica with more data
+// comes first.
 func (c *Coordinator) compareGuides(a, b witness) int {
 	x, y := a.last(), b.last()
 	switch {
@@ -100,8 +101,8 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 // pullFrom chooses the replicas whose checksums are compared in a repair that only writes to this node. Other nodes are left out if they
 // have no data in the range.
 //
-// The parameter weight is the approximate size of the range's data in bytes. If this node has only a small fraction of that, it is left
-// out too. The chosen replicas are then also returned as sources, from which this node can copy the rows.
+// The caller passes the approximate size of the range's data in bytes. If this node has only a small fraction of that size, it is left out
+// too. The chosen replicas are then also returned as sources, from which this node can copy the rows.
 func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {

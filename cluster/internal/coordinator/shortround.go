@@ -58,8 +58,9 @@ func noOpenRound(votes []vote) bool {
 	return paxos.NoOpenRound(replies)
 }
 
-// agreed returns the rows that came with the votes, if all voters have read the same rows and the round needs no further ones. Otherwise
-// it returns nil. The round then makes an ordinary quorum read, which repairs the replicas or reports their errors.
+// agreed returns the rows that came with the Paxos votes, if all voters have read the same rows and the round needs no further rows.
+// Otherwise it returns nil. After a nil result, the round makes an ordinary quorum read, which repairs the replicas or reports their
+// errors.
 func (r *round) agreed(votes []vote) *answer.Answer {
 	var data []byte
 	var digest answer.Digest

@@ -15,8 +15,8 @@ const (
 	// mostKeys is the largest number of partitions that a scan requests in one round trip. A replica can look them up one after the other
 	// well within a timeout, even on a cold disk.
 	mostKeys = 256
-	// mostTested is about the largest number of rows that the replicas test against filters in one round trip of a scan. That takes much
-	// less than a timeout.
+	// mostTested roughly limits how many rows the replicas test against filters in one round trip of a scan. Testing that many rows takes
+	// much less time than a timeout.
 	mostTested = 1_000_000
 	// filterShare is the share of rows that are assumed to pass the filters, until the first block shows the real share.
 	filterShare = 0.01
@@ -26,21 +26,21 @@ const (
 // nodes read rows that are thrown away. Neither changes the result.
 type sizer struct {
 	rd *request.Read
-	// most is the largest number of partitions or token ranges to request in one round trip. It is lowered after a failure. keys is the
-	// number of partitions to request next in a read by partition keys.
+	// most is an upper limit on the partitions or token ranges that one round trip requests. It is lowered after a failure. The field
+	// "keys" applies to a read by partition keys, and says how many partitions to request next.
 	most, keys int
 
-	// rows and blocks count the live rows and the blocks that have arrived.
+	// These two fields count the live rows and the blocks that have arrived.
 	rows, blocks int
-	// expected estimates what this read would return from the whole ring. held estimates how many rows of the whole ring the filters must
-	// test. Both are 0 before the first request.
+	// expected is an estimate of what this read would return from the whole ring. The field "held" estimates how many rows the filters
+	// would have to test in the whole ring. Both are 0 before the first request.
 	expected yield
 	held     float64
-	// begun is set once guess has made the first estimate.
+	// begun is true once the method "guess" has made the first estimate.
 	begun bool
 }
 
-// yield is the live rows and the bytes that a read would get from the whole ring.
+// yield is the size of a read's result if the read covered the whole ring. It is measured in live rows and in bytes.
 type yield struct {
 	read        uint32 // the hash of the read, without its position
 	rows, bytes float64
@@ -49,8 +49,8 @@ type yield struct {
 // yields caches the estimated result sizes of recent range reads, so that their next pages can use them.
 type yields [256]atomic.Pointer[yield]
 
-// limit returns the RowLimit for the scan's next requests. If the reader has received its limit of rows and still goes on, it must have
-// dropped rows. It may drop more, so the limit then grows.
+// limit returns the RowLimit for the scan's next requests. The reader may go on after it has received as many rows as it asked for. It
+// must then have dropped some rows, and may drop more. So the limit grows in that case.
 func (z *sizer) limit() int {
 	switch n := z.rd.RowLimit; {
 	case n == 0:
@@ -143,8 +143,8 @@ func liveRows(p *answer.Partition, now int64) (n int) {
 	return n
 }
 
-// learn updates the estimate of the read's result, from a block of rows that covers the ring between the two given bounds. It assumes that
-// the rest of the ring is as dense as this block.
+// learn updates the estimated size of the read's result, after a block of rows has arrived. The block covers the ring between the two
+// given bounds. The estimate assumes that the rest of the ring is as dense as this block.
 func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, from, to request.KeyBound) {
 	rows := z.got(block)
 	if w := width(&from, &to, endOf(p)); z.begun && w > 0 {

@@ -41,13 +41,14 @@ func clip(rg request.KeyRange, x *ring.Span) request.KeyRange {
 	return rg
 }
 
-// behind returns the start bound of the range that directly follows a range with the given end.
+// behind takes the end bound of a range, and returns the start bound of the range that directly follows.
 func behind(end request.KeyBound) request.KeyBound {
 	end.Inclusive = !end.Inclusive
 	return end
 }
 
-// width returns the length of a range as a fraction of 2^64 tokens. If the range has an open end, it ends at the position ringEnd.
+// width returns the length of a range as a fraction of 2^64 tokens. The last parameter is the position of the ring's end, and is used if
+// the range has an open end.
 func width(from, to *request.KeyBound, ringEnd float64) float64 {
 	start, end := position(from.Token), position(to.Token)
 	if from.Open {
@@ -70,11 +71,11 @@ func endOf(p *ring.Placement) float64 {
 	return 1
 }
 
-// fewSpans is the number of token ranges that a ring must exceed before endOf guesses the partitioner from its tokens. With fewer, all
-// tokens may lie in the first half of the ring by chance.
+// fewSpans is a threshold for the function endOf, which guesses the partitioner from a ring's tokens. It guesses only if the ring has more
+// token ranges than this. In a smaller ring, all tokens may lie in the first half by chance.
 const fewSpans = 8
 
-// sameNodes reports whether two lists of one placement have the same nodes, in any order.
+// sameNodes reports whether two lists contain the same nodes, in any order. Both lists must come from the same placement.
 func sameNodes(a, b []*ring.Node) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *ring.Node) bool { return !slices.Contains(b, n) })
 }

@@ -15,19 +15,20 @@ import (
 // pace holds a table's read latencies and the resulting delay of speculative retries. Source: the option
 // speculative_retry, org.apache.cassandra.service.reads.SpeculativeRetryPolicy.
 type pace struct {
-	// took holds the latencies of the recent reads, in microseconds.
+	// took is a histogram of the latencies of recent reads, in microseconds.
 	took  atomic.Pointer[latency.Histogram]
 	reads atomic.Int64
 	// wait is the delay before a speculative retry, in microseconds. While it is 0, half the timeout is used.
 	wait atomic.Int64
-	// policy is the value of speculative_retry from which wait was computed.
+	// policy is the value of speculative_retry from which the current delay was computed.
 	policy atomic.Pointer[string]
 }
 
 // judgeEvery is the number of reads after which the delay is recomputed. Older reads are then forgotten.
 const judgeEvery = 1024
 
-// paceKey identifies the reads that share one delay of speculative retries. wide is set for reads of a range or of several keys.
+// paceKey identifies the reads that share one delay of speculative retries. The flag "wide" is true for reads of a range or of several
+// keys.
 type paceKey struct {
 	table schema.UUID
 	wide  bool
@@ -43,12 +44,12 @@ func (c *Coordinator) paceOf(key paceKey) *pace {
 	return v.(*pace)
 }
 
-// leastWide is the shortest delay before a speculative retry of a read of a range or of several keys, if speculative_retry is a
-// percentile. Such reads vary much in size, and are expensive to repeat.
+// leastWide is the shortest delay before a speculative retry of a wide read, which is a read of a range or of several keys. It applies if
+// speculative_retry is a percentile. Such reads vary much in size, and are expensive to repeat.
 const leastWide = 50 * time.Millisecond
 
-// patience returns the latency statistics for reads like rd, and the delay after which a speculative retry asks one more replica. ok is
-// false if there is to be no speculative retry.
+// patience returns the latency statistics for reads like the given one. It also returns how long to wait before a speculative retry asks
+// one more replica. The last result is false if there must be no speculative retry.
 func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, ok bool) {
 	wide, timeout := len(rd.Keys) != 1, c.timeouts.Load().Read
 	if rd.Keys == nil {
@@ -115,7 +116,8 @@ func (p *pace) add(took time.Duration, policy string) {
 	}
 }
 
-// policyWait returns the delay for a valid speculative_retry: "99p", "50ms", "NONE", "ALWAYS", or MIN or MAX of two.
+// policyWait returns the delay for a valid value of speculative_retry. Such a value is a percentile like "99p", a time like "50ms",
+// "NONE", "ALWAYS", or the MIN or MAX of two values.
 func policyWait(policy string, d latency.Distribution) time.Duration {
 	policy = strings.ToLower(strings.TrimSpace(policy))
 	if name, args, ok := strings.Cut(policy, "("); ok {

@@ -24,8 +24,8 @@ type speed struct {
 // smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// slowAnswer is the least latency that is recorded for a request that failed or got no answer. A node counts as unresponsive once its
-// average latency reaches the constant asleep. Reads then choose that node last, even after the nodes of other data centers.
+// A request that has failed or got no answer is recorded with a latency of at least slowAnswer. The constant "asleep" is the average
+// latency at which a node counts as unresponsive. Reads choose such a node last, even after the nodes of other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond
 	asleep     = slowAnswer / 5

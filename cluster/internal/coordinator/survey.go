@@ -19,27 +19,28 @@ import (
 // which are partition boundaries that it chooses from the data alone. So equal replicas choose the same marks, and replicas that differ in
 // one place soon choose the same marks again.
 //
-// The body of a Survey request has a request.RepairState, then rows, rest, weight and time as uvarints, and then each read with its
-// length. A read with Since is preceded by a length of 0 and by that timestamp as a uvarint. A node that runs an older version fails on
-// such a read.
+// The body of a Survey request begins with a request.RepairState. The fields "rows", "rest", "weight" and "time" follow as uvarints, and
+// then each read with its length. If a read has a timestamp in its field Since, the read is preceded by a length of 0 and by that
+// timestamp as a uvarint. A node that runs an older version fails on such a read.
 type survey struct {
 	only request.RepairState
 	asIs bool
-	// rows is how many live rows the replica reads in one step. rest is a factor: after each step, the replica pauses that many times as
-	// long as the step took.
+	// rows is how many live rows the replica reads in one step. The field "rest" throttles the replica: the pause after a step is the
+	// duration of the step multiplied by this factor.
 	rows, rest int
-	// weight and time limit how many bytes of data, roughly, the replica reads, and for how long. When either limit is reached, the
-	// replica stops at the next partition boundary for which it reports a checksum.
+	// weight roughly limits how many bytes of data the replica reads. The field "time" limits how long it reads. When either limit is
+	// reached, the replica stops at the next partition boundary for which it reports a checksum.
 	weight int64
 	time   time.Duration
-	// reads are the ranges whose checksums are requested. Only the fields Table, Range, Now and Since of each read are used.
+	// reads lists the ranges whose checksums are requested. Only the fields Table, Range, Now and Since of each read are used.
 	reads []*request.Read
 }
 
-// profile is a replica's answer for one range of a Survey request: the checksums of the range up to several partition boundaries.
+// profile is a replica's answer for one range of a Survey request. It holds running checksums of the range, taken at several partition
+// boundaries.
 type profile struct {
-	// marks are the checksums up to each of several partition boundaries, in token order. If the replica has reached the end of the range,
-	// the last entry has no key. The list is empty if the replica could not read the range.
+	// marks holds running checksums, taken at several partition boundaries, in token order. If the replica has reached the end of the
+	// range, the last entry has no key. The list is empty if the replica could not read the range.
 	marks []mark
 }
 
@@ -50,7 +51,7 @@ type mark struct {
 	// sum is the checksum of the data, which is the sum of their answer.Element hashes.
 	sum    uint64
 	weight int64
-	// skipped counts the partitions that were too large to be read to their end.
+	// skipped is the number of partitions that were too large to be read to their end.
 	skipped int64
 }
 
@@ -60,9 +61,9 @@ const (
 	// A survey reports a checksum after every usualWeight bytes of data on average, and at the latest after mostWeight. The data between
 	// two checksums therefore fit into one answer, unless they end with a large partition.
 	usualWeight, mostWeight = 256 << 10, 640 << 10
-	// maxSurveyWeight is the most data that a replica reads for one Survey request, which bounds the number of checksums in its reply.
-	// Each checksum comes with a partition key. Each byte of such a key counts as keyCost bytes of data, so that long keys cannot make the
-	// reply too large.
+	// maxSurveyWeight limits how many bytes of data a replica reads for one Survey request. It thus bounds the number of checksums in the
+	// reply. Each checksum comes with a partition key. Each byte of such a key counts as keyCost bytes of data, so that long keys cannot
+	// make the reply too large.
 	maxSurveyWeight, keyCost = 256 << 20, 64
 	// leastRest is the shortest pause that a replica takes while it computes checksums. Shorter pauses are added up until they reach this
 	// length.
@@ -119,9 +120,9 @@ func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID)
 	return s.answer(ctx, r, now)
 }
 
-// answer runs the survey on a replica and returns the encoded reply. The reply begins with the microseconds that the survey took (8
-// bytes). A profile follows for each read that the replica got to. A profile is the number of its marks, followed by the marks. A mark is
-// its key with the key's length, its sum (8 bytes), its weight, and its count of skipped partitions.
+// answer runs the survey on a replica and returns the encoded reply. The reply begins with the duration of the survey in microseconds (8
+// bytes). One profile follows for each read that the replica has reached. A profile consists of the number of its marks, followed by the
+// marks. A mark consists of its key with the key's length, its checksum (8 bytes), its weight, and its count of skipped partitions.
 func (s *survey) answer(ctx context.Context, r Replica, now func() time.Time) ([]byte, error) {
 	x := &surveyor{survey: s, replica: r, now: now, begun: now()}
 	out := make([]byte, 8)
@@ -177,7 +178,7 @@ type surveyor struct {
 	begun   time.Time
 	buf     []byte
 	spent   int64 // the weight that was read
-	// owed is the time of the pauses that are due but have not been taken yet.
+	// owed is the total length of the pauses that are due, but have not been taken yet.
 	owed time.Duration
 }
 
@@ -185,9 +186,9 @@ func (x *surveyor) late() bool { return x.now().Sub(x.begun) > x.time }
 
 func (x *surveyor) tired() bool { return x.spent >= x.weight || x.late() }
 
-// profile reads a range, and returns its checksums up to several partition boundaries. It stops early, at such a boundary, when the
-// request has used up its limit of data or time. After an error it returns nil. The coordinator then compares the range with an ordinary
-// Repair, which reports the error.
+// profile reads a range, and returns running checksums that were taken at several partition boundaries. It stops early, at such a
+// boundary, when the request has used up its limit of data or time. After an error it returns nil. The coordinator then compares the range
+// with an ordinary Repair, which reports the error.
 func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	if of.Table == nil {
 		return nil
@@ -221,8 +222,9 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			if of.Since <= 0 || !counted[i].Empty() {
 				x.spent += m.weigh(&counted[i])
 			}
-			// If Since is set, older data do not count towards the next checksum boundary, so that boundary may be far away. If the
-			// request is out of time, an extra boundary is therefore set here, at which the replica can stop.
+			// A read with a timestamp in its field Since ignores older data. Those data do not count towards the next checksum boundary,
+			// so that boundary may be far away. If the request is out of time, an extra boundary is therefore set here, at which the
+			// replica can stop.
 			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
 			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true
@@ -277,8 +279,8 @@ func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
 type marker struct {
 	marks []mark
 	total mark
-	// partition is the approximate size of the current partition so far, in bytes. marked is the approximate size of the range up to the
-	// last checksum boundary.
+	// These two fields are approximate sizes in bytes. The field "partition" covers what has been read of the current partition. The field
+	// "marked" covers the range from its start up to the last checksum boundary.
 	partition, marked int64
 }
 

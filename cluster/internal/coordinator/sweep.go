@@ -19,24 +19,24 @@ import (
 // Sweep describes the repair of many ranges and tables.
 type Sweep struct {
 	Parts []Part
-	// Lane, Preview, Pull, Only and Tally have the same meaning as the fields of Repair with these names.
+	// The fields Lane, Preview, Pull, Only and Tally mean the same here as in the type Repair.
 	Lane          func(*ring.Node) string
 	Preview, Pull bool
 	Only          request.RepairState
 	Tally         *Tally
 	// Threads is how many tables are repaired at a time while all replicas are near, that is, have short round trips. 0 means 1.
 	Threads int
-	// Window limits the bytes of rows that are in flight to and from distant nodes. If it is 0, the sweep starts no goroutine, which the
-	// simulator requires.
+	// Window limits the total size in bytes of the rows that are in flight to and from distant nodes. If it is 0, the sweep starts no
+	// goroutine, which the simulator requires.
 	Window int64
-	// Rest, unless 0, slows the repair down in favor of clients. Each node then works in small steps, and after each step it pauses Rest
-	// times as long as the step took.
+	// Rest is a factor that slows the repair down in favor of clients. If it is not 0, each node works in small steps. The pause after a
+	// step is the duration of the step multiplied by this factor.
 	Rest int
-	// Reached is called for each token range that has been repaired, in any order. Ended is called with the position in Parts of each part
-	// that is complete. Both may be nil. No two calls of them run at the same time.
+	// Reached and Ended are callbacks that report progress, and either may be nil. Reached gets each token range that has been repaired,
+	// in any order. Ended gets the index of each entry of Parts that is complete. Their calls never overlap.
 	Reached func(token.Range)
 	Ended   func(part int)
-	// Excused, unless nil, reports whether an error in the repair of a table can be ignored, so that the sweep goes on.
+	// Excused is an optional function that reports whether an error in the repair of a table can be ignored. If so, the sweep goes on.
 	Excused func(ctx context.Context, t *schema.Table, err error) bool
 }
 
@@ -44,16 +44,16 @@ type Sweep struct {
 type Part struct {
 	Table *schema.Table
 	Range token.Range
-	// Since, if positive, restricts the repair to the data that have this timestamp or a higher one. It must not be set if a replica runs
-	// an older version.
+	// Since is a write timestamp. If it is positive, the repair covers only data with this timestamp or a higher one. It must not be set
+	// if a replica runs an older version.
 	Since int64
-	// Among selects the replicas that take part. Nil selects all.
+	// Among is a function that selects the replicas that take part. If it is nil, all replicas take part.
 	Among func(replicas []*ring.Node) ([]*ring.Node, error)
 }
 
 const (
-	// maxStretches and leastStretches bound the limit on the number of ranges in one Survey request. That limit adapts while the repair
-	// runs.
+	// maxStretches and leastStretches are the upper and lower bounds for a limit that adapts while the repair runs. That limit is how many
+	// ranges one Survey request may name.
 	maxStretches, leastStretches = 4096, 64
 	// surveyRows is how many live rows a replica reads at a time while it computes checksums. If Sweep.Rest is set, gentleRows is used
 	// instead, to keep the latency of clients low.
@@ -103,8 +103,8 @@ type sweep struct {
 	open []int
 }
 
-// stretch is a subrange of a Part in which all keys have the same replicas. Its field keys holds the range whose checksums have not been
-// compared yet, and so shrinks as the repair advances.
+// stretch is a subrange of a Part in which all keys have the same replicas. It covers only the keys whose checksums have not been compared
+// yet, and so it shrinks as the repair advances.
 type stretch struct {
 	part      int
 	keys      request.KeyRange
@@ -117,8 +117,8 @@ type surveyGroup struct {
 	*sweep
 	nodes []*ring.Node // nil if they are not known
 	left  []stretch
-	// The fields weight and stretches limit the next Survey request. weight is the amount of data that the request may cover, roughly in
-	// bytes. stretches is the number of ranges that it may name.
+	// Two fields limit the next Survey request. The field "weight" is roughly how many bytes of data the request may cover. The field
+	// "stretches" is how many ranges it may name.
 	weight    int64
 	stretches int
 	// noSurveys is set if one of the nodes runs an older version that does not know the Survey request.
@@ -184,7 +184,7 @@ func (p *Part) among(replicas []*ring.Node) []*ring.Node {
 	return slices.SortedFunc(slices.Values(replicas), func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
 }
 
-// count adjusts the number of unrepaired subranges of Parts[part] by the given amount. It calls Ended when that number reaches 0.
+// count adds the given amount to a part's number of unrepaired subranges. When that number reaches 0, it runs the callback Sweep.Ended.
 func (s *sweep) count(part, by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -296,8 +296,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	return nil
 }
 
-// holds reports whether the group's nodes are still the replicas of the range x. To save work, it assumes so if the placement has not
-// changed. If the parameter anew is true, it looks the replicas up in any case.
+// holds reports whether the group's nodes are still the replicas of the given range. To save work, it assumes so if the placement has not
+// changed. The boolean parameter forces it to look the replicas up anyway.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
 	r := repair{p: g.c.placed(part.Table), left: x.keys}
@@ -375,7 +375,7 @@ func (s *sweep) start(ctx context.Context, j job) {
 	})
 }
 
-// reconcile repairs the range of a job. If the parameter hasty is true, it gives up at the first timeout.
+// reconcile repairs the range of a job. If the parameter "hasty" is true, it gives up at the first timeout.
 func (s *sweep) reconcile(ctx context.Context, j job, hasty bool) error {
 	part, at := &s.Parts[j.part], j.keys.Start.Token
 	what := &Repair{

@@ -16,14 +16,14 @@ import (
 // truncations keeps a coordinator from bringing back rows that a TRUNCATE has removed. Replicas truncate one after the other. So a row
 // could be read from a replica that has not truncated yet, and be written to a replica that has.
 type truncations struct {
-	// flying counts the writes that are under way, in two slots. New writes count in flying[turn%2], so that Land can wait for the other
-	// slot to drain.
+	// flying holds two counters of running writes. New writes are added to flying[turn%2], so that the method Land can wait for the other
+	// counter to reach 0.
 	flying [2]atomic.Int64
 	turn   atomic.Uint32
-	// landing is held while Land waits for the running writes to end.
+	// landing is a mutex that is held while the method Land waits for the running writes to end.
 	landing sync.Mutex
 
-	// begun is set at the first truncation. Until then, writes need not take mu.
+	// begun becomes true at the first truncation. Until then, writes need not lock the mutex.
 	begun atomic.Bool
 
 	mu     sync.Mutex // guards tables
@@ -32,8 +32,8 @@ type truncations struct {
 
 // truncated holds the truncations of one table.
 type truncated struct {
-	// open holds the truncations that are under way. Each key identifies a truncation, by the time that its coordinator has assigned to
-	// it. The value is the time at which this node stops waiting for the end of that truncation.
+	// open holds the truncations that are under way. The key is the time that a truncation's coordinator has assigned to it, which
+	// identifies the truncation. The value is the deadline at which this node stops waiting for that truncation to end.
 	open map[int64]time.Time
 	// begun is when the latest truncation began.
 	begun time.Time
@@ -41,7 +41,8 @@ type truncated struct {
 	ended time.Time
 }
 
-// landedEvery is the interval at which Land checks whether the writes have ended, and Admit checks whether a truncation has ended.
+// landedEvery is the polling interval of two methods. Land polls until the running writes have ended, and Admit polls until a truncation
+// has ended.
 const landedEvery = time.Millisecond
 
 // Depart counts a write as under way, so that a TRUNCATE waits for it. The caller must subtract 1 from the returned counter when the write
@@ -74,8 +75,8 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 	}
 }
 
-// StopsWrites reports whether a truncation currently blocks the writes to a table. A caller that will write if the result is false must
-// call Depart first, so that a truncation which begins later waits for the write.
+// StopsWrites reports whether a truncation currently blocks the writes to a table. If the caller intends to write after a false result, it
+// must call Depart first. A truncation that begins later then waits for the write.
 func (c *Coordinator) StopsWrites(table schema.UUID) bool {
 	t := &c.truncations
 	if !t.begun.Load() {
@@ -87,8 +88,8 @@ func (c *Coordinator) StopsWrites(table schema.UUID) bool {
 	return x != nil && len(x.open) > 0 && c.clock.Now().Sub(x.begun) < maxWriteStop
 }
 
-// BeginTruncation stops writes, read repairs, repairs and replays of some tables until EndTruncation or the timeout of TRUNCATE. It
-// returns when all earlier writes of this node have ended.
+// BeginTruncation stops writes, read repairs, repairs and replays for the given tables. These operations stay stopped until EndTruncation
+// is called, or until the timeout of TRUNCATE has passed. The method returns when all earlier writes of this node have ended.
 func (c *Coordinator) BeginTruncation(ctx context.Context, tables []schema.UUID, at int64) error {
 	t := &c.truncations
 	now := c.clock.Now()
@@ -112,8 +113,8 @@ func (c *Coordinator) Land(ctx context.Context) error {
 	return nil
 }
 
-// EndTruncation lets the writes to some tables go on. Call it when no replica is going to truncate those tables any more, with the same
-// time that was passed to BeginTruncation.
+// EndTruncation lets the writes to the given tables go on. Call it when no replica is going to truncate those tables any more. Pass the
+// same time that was passed to BeginTruncation.
 func (c *Coordinator) EndTruncation(tables []schema.UUID, at int64) {
 	c.truncations.each(tables, func(x *truncated) {
 		x.ended = c.clock.Now()
@@ -138,15 +139,16 @@ func (t *truncations) each(tables []schema.UUID, edit func(*truncated)) {
 // Truncating reports whether a TRUNCATE of a table is under way.
 func (c *Coordinator) Truncating(table schema.UUID) bool { return c.truncating(table, c.clock.Now()) }
 
-// TruncationGuard is called before rows are read. It returns a function that later reports, for a table, whether those rows may be from
-// before a truncation.
+// TruncationGuard must be called before rows are read. It returns a function that the caller uses after the read. That function reports
+// whether the rows of a given table may predate a truncation.
 func (c *Coordinator) TruncationGuard() func(table schema.UUID) bool {
 	since := c.clock.Now()
 	return func(table schema.UUID) bool { return c.truncating(table, since) }
 }
 
-// truncating reports whether rows of a table that were read after the given time may predate a truncation. A caller that will write these
-// rows if the result is false must call Depart first, so that a truncation which begins later waits for the write.
+// truncating is called for rows of a table that were read after the given time. It reports whether those rows may predate a truncation. If
+// the caller intends to write the rows after a false result, it must call Depart first. A truncation that begins later then waits for the
+// write.
 func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 	t := &c.truncations
 	t.mu.Lock()

@@ -12,13 +12,14 @@ type turns struct {
 }
 
 type turn struct {
-	// taken has capacity 1, and is full while the key is locked.
+	// taken is a channel of capacity 1. It is full while the key is locked.
 	taken chan struct{}
 	// users counts the goroutines that hold the key or wait for it.
 	users int
 }
 
-// take locks key, waiting at most limit. If ok, the caller must call end to unlock it.
+// take locks a key, and waits for it no longer than the given limit. If it succeeds, the caller must call the returned function to unlock
+// the key.
 func (t *turns) take(key string, clock Clock, limit time.Duration) (end func(), ok bool) {
 	t.mu.Lock()
 	x := t.at[key]

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// verified is the row.Source for the rows that a search by filters or an index has found on the replicas. If the replicas did not all find
-// a row with the same cells, verified reads that row again, without filters and at the full consistency level. The other rows need no
-// second read, because no replica can have a newer tombstone for a cell that is live on every replica.
+// verified is the row.Source for the results of a search by filters or an index. If the replicas did not all find a row with the same
+// cells, that row is read again, without filters and at the full consistency level. The other rows need no second read. If a cell is live
+// on every replica, no replica can have a newer tombstone for it.
 type verified struct {
 	found *scan
 	rd    *request.Read
@@ -19,7 +19,8 @@ type verified struct {
 	ofRows bool
 	// resumed is the key of the partition inside which this page begins. It is nil once that partition has been read.
 	resumed []byte
-	// early holds the second reads that were sent ahead, before the reader reached their partitions.
+	// early is a map of re-reads of partitions on which the replicas disagreed. These reads were sent in advance, before the reader
+	// reached their partitions.
 	early map[*answer.Partition]*scan
 	part  row.Partition
 	rows  verifiedRows
@@ -61,8 +62,8 @@ func (v *verified) Next() *row.Partition {
 	return nil
 }
 
-// again reads a partition a second time, because the replicas did not all find it with the same cells. It also sends the second reads of
-// the following such partitions.
+// again reads a partition a second time, because the replicas did not all find it with the same cells. It also sends the second reads for
+// later partitions on which the replicas disagree.
 func (v *verified) again(p *answer.Partition) *row.Partition {
 	if len(v.early) == 0 && !v.found.narrow {
 		v.early = map[*answer.Partition]*scan{}
@@ -152,7 +153,7 @@ type verifiedRows struct {
 	v     *verified
 	key   []byte
 	found *scanRows // the candidates; nil for a resumed partition
-	// again is the latest second read of the partition. rows holds its rows that have not been returned yet.
+	// again is the most recent re-read of the partition. The field "rows" holds the rows of that read that have not been returned yet.
 	again *scan
 	rows  row.Unfiltereds
 	ended bool // no candidate is left
@@ -179,7 +180,7 @@ func (r *verifiedRows) more() *row.Partition {
 	return nil
 }
 
-// open makes the second read s the source of the next rows, and returns its partition. It returns nil if s has found no partition.
+// open makes the given re-read the source of the next rows. It returns the partition that this read has found, or nil if there is none.
 func (r *verifiedRows) open(s *scan) *row.Partition {
 	r.close()
 	r.again = s

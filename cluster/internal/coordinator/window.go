@@ -16,30 +16,32 @@ import (
 // than one extra round trip.
 type window struct {
 	threads int
-	// most is the largest value that the field size may reach, in bytes. If it is 0, the repair treats all nodes as if they had short
-	// round trips.
+	// most is the upper limit for the window's size, in bytes. If it is 0, the repair treats all nodes as if they had short round trips.
 	most int64
 	// own is a semaphore that limits how many requests for checksums the local replica works on at once.
 	own chan struct{}
 
 	mu      sync.Mutex    // guards the rest
 	changed chan struct{} // closed when there may be room
-	// size is how many bytes of data, roughly, the repair jobs that run at once may cover. used is how many bytes the running jobs cover.
+	// size is roughly how many bytes of data the running repair jobs may cover in total. The field "used" is how many bytes they cover
+	// now.
 	size, used int64
-	// jobs counts the running jobs, and groups counts the groups of replicas that are being surveyed.
+	// These two fields count the running repair jobs, and the replica groups whose checksums are being compared.
 	jobs, groups int
-	// surveyed counts, for each other node, the groups of replicas that include the node and are comparing their checksums now.
+	// surveyed has a counter for each other node. It counts the replica groups that include the node and whose checksums are being
+	// compared.
 	surveyed map[schema.UUID]int
 	trips    map[schema.UUID]time.Duration // the shortest round trip to each node
-	// longest is the largest value in trips.
+	// longest is the round trip to the most distant node, which is the largest value in the map "trips".
 	longest time.Duration
 	delays  int // counts the answers that have waited too long
-	// rested is the time at which the pauses that throttle the repair jobs will all be over.
+	// rested is the time at which all pending pauses will be over. The pauses throttle the repair jobs.
 	rested time.Time
 }
 
 const (
-	// farTrip is the round trip time from which a node counts as far. Waiting for such a node takes longer than the work on a segment.
+	// farTrip is a threshold for round trips. A node counts as far if its round trip is at least this long. Waiting for such a node takes
+	// longer than the work on a segment.
 	farTrip = 5 * time.Millisecond
 	// leastWindow is the smallest size of the window. It is the size of one answer, which any link must be able to carry within a timeout.
 	leastWindow = 1 << 20
@@ -55,7 +57,7 @@ func newWindow(threads int, most int64) *window {
 	}
 }
 
-// far reports whether the round trip to some node of the sweep has turned out to be at least farTrip.
+// far reports whether any node of the sweep has turned out to be distant, which means that its round trip is at least farTrip.
 func (w *window) far() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -83,8 +85,8 @@ func (w *window) nearest(nodes []*ring.Node) *ring.Node {
 	return slices.MinFunc(nodes, func(a, b *ring.Node) int { return int(w.trips[a.ID]/farTrip - w.trips[b.ID]/farTrip) })
 }
 
-// enterGroup waits until the checksums of one more group of replicas may be compared. The parameter lists the group's nodes without this
-// node. The caller must call the returned function when the group is done.
+// enterGroup waits until one more group of replicas may begin to compare its checksums. The caller passes the group's nodes, except this
+// node. It must call the returned function when the group is done.
 func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave func(), err error) {
 	count := func(by int) {
 		w.groups += by
@@ -142,7 +144,7 @@ func (w *window) rest(now time.Time, pause time.Duration) time.Duration {
 	return wait
 }
 
-// await returns once try, which runs under the lock, has returned true.
+// await waits until the callback returns true. It runs the callback under the lock, and repeats the call after each change of the window.
 func (w *window) await(ctx context.Context, try func() bool) error {
 	for ctx.Err() == nil {
 		w.mu.Lock()
@@ -159,7 +161,7 @@ func (w *window) await(ctx context.Context, try func() bool) error {
 	return ctx.Err()
 }
 
-// change runs f under the lock, and wakes those that wait.
+// change runs the callback under the lock, and wakes the waiting goroutines.
 func (w *window) change(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

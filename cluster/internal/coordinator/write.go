@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Write applies ms and returns when each partition has reached level cl. Mutations of partitions that only this node
-// holds are applied atomically. The caller may reuse ms afterwards.
+// Write applies mutations, and returns when each partition has met the given consistency level. If only this node holds the partitions,
+// their mutations are applied atomically. The caller may reuse the mutations afterwards.
 func (c *Coordinator) Write(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType) error {
 	local := c.onlyLocal(p, ms)
 	if local && cl == cql.One { // this node alone satisfies the level
@@ -43,7 +43,8 @@ func (c *Coordinator) StartWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	c.startWrites(p, ms, cl, t, c.made(), done)
 }
 
-// SufficientForAll returns an error if a mutation has too few live replicas for level cl. The mutations may belong to several keyspaces.
+// SufficientForAll returns an error if a mutation has too few live replicas for the given consistency level. The mutations may belong to
+// several keyspaces.
 func (c *Coordinator) SufficientForAll(ms []request.Mutation, cl cql.Consistency) error {
 	for i := range ms {
 		// If the keyspace was dropped, the write itself fails later.
@@ -115,7 +116,7 @@ type joined struct {
 	errs []error
 	left int
 	done func(error)
-	// partly converts the error of one operation when another may have been applied.
+	// partly is a function that converts the error of one operation. It is used when another of the operations may have been applied.
 	partly func(error) error
 }
 
@@ -141,9 +142,9 @@ func isUnapplied(err error) bool {
 	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
 }
 
-// PartlyApplied returns the client's error for a write of which one part has ended with err, while another part may have been applied.
-// Overloaded and Unavailable become a WriteFailure. They would say that nothing was applied, so the client would repeat the write, even a
-// counter increment.
+// PartlyApplied returns the client's error for a write that may have been applied in part, while another part has failed with the given
+// error. Overloaded and Unavailable are turned into a WriteFailure. These two errors would tell the client that nothing was applied. The
+// client would then repeat the write, even if it is a counter increment.
 func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
 	if !isUnapplied(err) {
 		return err
@@ -179,7 +180,7 @@ type writing struct {
 	c    *Coordinator
 	kind cql.WriteType
 	body []byte // the mutations as they are sent
-	// made is the time that hints of this write get (see Coordinator.made).
+	// made is the creation time that is stored with the hints for this write (see Coordinator.made).
 	made time.Time
 	// shared is set if the write also goes to other replicas, to their hints, or to a batch log. If the local replica then refuses the
 	// write, the client must not get the error Overloaded, because that error means that no node has the write.
@@ -190,7 +191,7 @@ type writing struct {
 
 	mu   sync.Mutex // guards the rest
 	acks *Acks
-	// left counts the replicas whose results are missing, plus one until all replicas were asked.
+	// left is the number of replicas whose results are missing. It is one higher until all replicas have been asked.
 	left int
 	// held is the postponed local write. It is nil if the local write was not postponed, or has ended.
 	held *heldWrite
@@ -199,9 +200,9 @@ type writing struct {
 	done   func(error) // nil once it was called
 }
 
-// startWrite sends one partition's mutations to all its replicas, and does not retain ms. If the parameter applied is true, the local
-// replica has the mutations already. Replicas that are down or do not answer get hints, and the parameter made is the time from which the
-// age of those hints counts.
+// startWrite sends one partition's mutations to all its replicas, and keeps no reference to the mutations. The boolean parameter is true
+// if the local replica has already applied them. Replicas that are down or do not answer get hints. The given time is stored as the
+// creation time of those hints.
 func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
@@ -251,7 +252,7 @@ func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error 
 	})
 }
 
-// send sends the write to one replica. It passes the result to done, or to w.end if done is nil.
+// send sends the write to one replica, and passes the result to the callback. If the callback is nil, the result goes to the method w.end.
 func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
 	c, begun := w.c, w.c.clock.Now()
 	flying.Add(1)
