@@ -31,8 +31,8 @@ import (
 // DefaultPort is where nodetool looks for a node.
 const DefaultPort = 7199
 
-// These constants limit the bytes of a request's header and body, the number of concurrent requests, the time that a request may take to
-// arrive, and the time that a connection may stay idle.
+// These constants limit the size of a request's header and body in bytes, and the number of concurrent requests. They also limit how long
+// a request may take to arrive, and how long a connection may stay idle.
 const (
 	maxHead     = 16 << 10
 	maxBody     = 1 << 20
@@ -41,8 +41,8 @@ const (
 	idleTime    = time.Minute
 )
 
-// verbTime is the longest time that an admin operation (a verb) may run. The limit does not apply to verbs that are declared as
-// long-running, with the trait lasting or detached.
+// verbTime is the longest time that an admin operation (a verb) may run. The limit does not apply to long-running verbs, which are
+// declared with the flag "lasting" or "detached".
 const verbTime = time.Minute
 
 // The kinds of errors.
@@ -59,7 +59,7 @@ const (
 	KindDenied = "denied"
 )
 
-// Error is what a verb answers when it does not succeed.
+// Error is the answer of an admin operation that has failed.
 type Error struct {
 	Kind    string `json:"kind"`
 	Message string `json:"error"`
@@ -116,16 +116,17 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
-	// desk is the Unix socket from which root and the node's user fetch a secret that replaces a login (see pass.go). The field is set
-	// before the first request. It is nil if the endpoint gives out no such secret.
+	// desk is the Unix socket that hands out a secret to root and to the user that runs the node. The secret replaces a login (see
+	// pass.go). The field is set before the first request. It is nil if the endpoint hands out no such secret.
 	desk *desk
-	// closing is cancelled when Close begins.
+	// closing is a context that is cancelled when Close begins.
 	closing   context.Context
 	consumers atomic.Int32
 }
 
-// New returns a server that is not serving yet. The argument node must be safe for concurrent use. It must either implement the interface
-// of each group of verbs, such as Repairer, or be a Parts whose elements implement those interfaces.
+// New returns a server for the given node. The server is not serving yet. The node must be safe for concurrent use, and must implement the
+// interface of each group of verbs, such as Repairer. Alternatively, the node may be a value of type Parts, whose elements implement those
+// interfaces.
 func New(node any, o Options) *Server {
 	s := &Server{node: node, opts: o, requests: make(chan struct{}, maxRequests), verbs: map[string]Handler{}}
 	for _, v := range Specs {
@@ -147,7 +148,7 @@ func New(node any, o Options) *Server {
 	return s
 }
 
-// Check returns an error if a is not a loopback address and there is no token.
+// Check returns an error if the given address is not a loopback address and no token is configured.
 func (o *Options) Check(a netip.Addr) error {
 	if !a.IsLoopback() && o.Token == "" {
 		return fmt.Errorf("%s is reachable from other machines: the admin endpoint listens there only with a token", a)
@@ -270,8 +271,8 @@ func (s *Server) Call(ctx context.Context, verb *Spec, arguments any) error {
 	return err
 }
 
-// inTime runs an admin operation (a verb) with the time limit verbTime. A verb that is declared as long-running, with the trait lasting or
-// detached, gets no limit.
+// inTime runs an admin operation (a verb) with the time limit verbTime. Long-running verbs, which are declared with the flag "lasting" or
+// "detached", get no limit.
 func (v Handler) inTime(ctx context.Context, body []byte) (any, error) {
 	if v.traits&(detached|lasting) != 0 {
 		return v.call(ctx, body)

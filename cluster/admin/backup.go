@@ -12,15 +12,15 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Archiver is what helenus backup and helenus restore need of a node.
+// Archiver is the interface through which the commands helenus backup and helenus restore use a node.
 type Archiver interface {
 	Layout() Layout
-	// SnapshotSSTables returns the SSTables that each table had when its snapshot with this tag was taken. It leaves out materialized
-	// views.
+	// SnapshotSSTables returns, for each table, the SSTables in the snapshot with the given tag. It leaves out materialized views.
 	SnapshotSSTables(tag string) (SSTables, error)
-	// HoldSnapshot protects the snapshots with a tag from being cleared for the duration d. A duration of 0 ends the protection.
+	// HoldSnapshot protects the snapshots with the given tag, so that they cannot be cleared. The protection lasts for the given duration.
+	// A duration of 0 ends the protection.
 	HoldSnapshot(tag string, d time.Duration)
-	// HoldTransactions pauses the writes to transactional tables in the whole cluster, for the time that h gives. It returns when no
+	// HoldTransactions pauses the writes to transactional tables in the whole cluster, for the given number of seconds. It returns when no
 	// transaction is running.
 	HoldTransactions(ctx context.Context, h Hold) error
 	// OpenSnapshotFile returns a file of a snapshot and its size.
@@ -54,7 +54,7 @@ type Layout struct {
 	Nodes  []LayoutNode `json:"nodes"`
 	// Schema holds the encoded changes that create the schema.
 	Schema [][]byte `json:"schema"`
-	// Spans are the ranges of which the node is a replica, by keyspace, in token order.
+	// Spans maps each keyspace to the token ranges that the node replicates, in token order.
 	Spans map[string][]Span `json:"spans"`
 	// LateExpiry says that the node can store expiry times after 2038.
 	LateExpiry bool `json:"late_expiry,omitempty"`
@@ -121,7 +121,7 @@ type TableContent struct {
 	SSTables []string    `json:"sstables,omitempty"`
 }
 
-// SnapshotHold is the arguments of holdsnapshot.
+// SnapshotHold holds the arguments of holdsnapshot.
 type SnapshotHold struct {
 	Tag     string `json:"tag"`
 	Seconds int    `json:"seconds,omitempty"`
@@ -141,8 +141,8 @@ type SchemaChange struct {
 	Change []byte `json:"change"`
 }
 
-// RestoreTarget identifies the restore of one backup into one table. Spans is the hash of the token ranges that the node holds, as far as
-// the caller knows.
+// RestoreTarget identifies the restore of one backup into one table. The field Spans is a hash of the token ranges that the caller expects
+// the node to hold.
 type RestoreTarget struct {
 	Backup  string      `json:"backup"`
 	TableID schema.UUID `json:"table_id"`
@@ -158,25 +158,25 @@ const (
 	RestoreTally  = "tally"
 )
 
-// RestoreStep is the arguments of restore.
+// RestoreStep holds the arguments of the operation "restore".
 type RestoreStep struct {
 	RestoreTarget
 	Step string `json:"step"`
-	// Now is the time by which the step RestoreTally decides which cells have expired, in Unix seconds.
+	// Now is the current time for the step RestoreTally, in Unix seconds. The step uses it to decide which cells have expired.
 	Now int64 `json:"now,omitempty"`
-	// Latest caps the expiry times that the step RestoreTally compares: all times from Latest on count as equal. 0 stands for the last
-	// expiry time in 2038.
+	// Latest is a cap on the expiry times that the step RestoreTally compares. All expiry times at or after the cap count as equal. 0
+	// stands for the last expiry time in 2038.
 	Latest int64 `json:"latest,omitempty"`
 }
 
-// RestoreState is the answer to restore.
+// RestoreState is the answer to the operation "restore".
 type RestoreState struct {
 	// Occupied says that the table already has data, and that no restore of this backup has begun.
 	Occupied bool     `json:"occupied,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
 	Imported bool     `json:"imported,omitempty"`
-	// Partitions, Rows and Sum answer the step RestoreTally. They are the numbers of live partitions and rows on the node, and a checksum
-	// of those data.
+	// Partitions, Rows and Sum are the results of the step RestoreTally. They give the numbers of live partitions and rows on the node,
+	// and a checksum of those data.
 	Partitions int64  `json:"partitions,omitempty"`
 	Rows       int64  `json:"rows,omitempty"`
 	Sum        uint64 `json:"sum,omitempty,string"`

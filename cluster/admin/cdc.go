@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/cdc"
 )
 
-// Capturer is what change data capture needs of a node.
+// Capturer is the interface through which change data capture uses a node.
 type Capturer interface {
 	// Changes returns the node's log of captured changes, or an error if the node has no such log.
 	Changes() (*cdc.Log, error)
@@ -24,7 +24,7 @@ var (
 	CDCReleaseVerb = query("cdcrelease", 0, cdcRelease)
 )
 
-// CDCStatus is the answer to cdcstatus. The node stores the changes at the positions after Released, up to and including Last.
+// CDCStatus is the answer to cdcstatus. The node stores the changes whose positions lie in the interval (Released, Last].
 type CDCStatus struct {
 	Released uint64 `json:"released"`
 	Last     uint64 `json:"last"`
@@ -32,7 +32,7 @@ type CDCStatus struct {
 	Space    int64  `json:"total_bytes"`
 }
 
-// Position is the arguments of cdcrelease.
+// Position holds the arguments of cdcrelease.
 type Position struct {
 	Position uint64 `json:"position"`
 }

@@ -17,7 +17,7 @@ const (
 	Unsafe  Verdict = "unsafe"
 )
 
-// Checkup is the answer to checkup. Its Verdict is the worst verdict among its checks.
+// Checkup is the answer to nodetool checkup. Its field Verdict holds the worst verdict among the checks.
 type Checkup struct {
 	Verdict Verdict `json:"verdict"`
 	Checks  []Check `json:"checks"`
@@ -26,7 +26,7 @@ type Checkup struct {
 // Check is one line of the checklist.
 type Check struct {
 	Name string `json:"name"`
-	// Goal describes what is true of the cluster if the check has no findings.
+	// Goal states the condition that the check tests. The condition holds if the check has no findings.
 	Goal     string    `json:"goal"`
 	Verdict  Verdict   `json:"verdict"`
 	Findings []Finding `json:"findings,omitempty"`
@@ -51,7 +51,7 @@ const (
 	NoAnswer       Silence = "no answer"
 )
 
-// ClusterVitals is the answer to vitals, ordered by address.
+// ClusterVitals is the answer to the operation "vitals". It lists the nodes in the order of their addresses.
 type ClusterVitals struct {
 	Nodes []NodeVitals `json:"nodes"`
 }

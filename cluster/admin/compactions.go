@@ -19,8 +19,8 @@ type Compactor interface {
 	CompactionThroughput() (float64, error)
 	SetCompactionThroughput(mib int) error
 	SetAutoCompaction(on bool, tables []*schema.Table) error
-	// StopCompactions stops the compaction with the given id, or all of a kind. Kinds are Cassandra's OperationType
-	// names.
+	// StopCompactions stops the compaction with the given id, or all compactions of the given kind. A kind is a name from Cassandra's
+	// OperationType.
 	StopCompactions(kind, id string) error
 	// ConcurrentCompactors returns the limit on parallel compactions.
 	ConcurrentCompactors() (int, error)
@@ -57,7 +57,7 @@ var (
 	RecompressSSTablesVerb      = command("recompress_sstables", detached|undrained, rewrite("recompress_sstables"))
 )
 
-// StopArguments are the arguments of stop.
+// StopArguments are the arguments of nodetool stop.
 type StopArguments struct {
 	Kind string `json:"compaction_type,omitempty"`
 	ID   string `json:"id,omitempty"`
@@ -158,7 +158,7 @@ func forceCompact(ctx context.Context, n Compactor, a ForceCompactArguments) err
 	return n.ForceCompact(ctx, t, a.Keys)
 }
 
-// Compact is a major or a user-defined compaction.
+// Compact describes a major compaction or a user-defined compaction.
 type Compact struct {
 	SplitOutput bool     `json:"split_output,omitempty"`
 	UserDefined bool     `json:"user_defined,omitempty"`
@@ -168,7 +168,7 @@ type Compact struct {
 	Partition   string   `json:"partition,omitempty"`
 }
 
-// CompactArguments are the arguments of compact.
+// CompactArguments are the arguments of nodetool compact.
 type CompactArguments struct {
 	Names
 	Compact
@@ -200,11 +200,11 @@ type Rewrite struct {
 	NoValidate    bool `json:"no_validate,omitempty"`
 	NoSnapshot    bool `json:"no_snapshot,omitempty"`
 	SkipCorrupted bool `json:"skip_corrupted,omitempty"`
-	// All makes upgradesstables rewrite SSTables of the current version too. A nonzero MaxTimestamp limits it to older
-	// SSTables.
+	// All makes upgradesstables also rewrite the SSTables that already have the current version. A nonzero MaxTimestamp limits the rewrite
+	// to SSTables that were created before that time.
 	All          bool  `json:"all,omitempty"`
 	MaxTimestamp int64 `json:"max_timestamp,omitempty"`
-	// Cells makes garbagecollect remove overwritten cells too.
+	// Cells, if true, makes garbagecollect remove overwritten cells too.
 	Cells bool `json:"cells,omitempty"`
 }
 
@@ -241,7 +241,8 @@ type CompactionStats struct {
 	RemainingSeconds int64              `json:"active_compaction_remaining_time"` // -1: not known
 }
 
-// ActiveCompaction is a running compaction; Completed and Total are in Unit.
+// ActiveCompaction describes a running compaction. The fields Completed and Total measure its progress, and the field Unit names their
+// unit.
 type ActiveCompaction struct {
 	ID        string `json:"id"`
 	Kind      string `json:"compaction_type"`

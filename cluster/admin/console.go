@@ -9,7 +9,7 @@ import (
 
 // Visitor describes the browser that has sent a request to the web console.
 type Visitor struct {
-	// From is the browser's address. To is the address on this machine that the browser has connected to.
+	// From is the browser's address. The field To holds the local address that the browser has connected to.
 	From, To  netip.AddrPort
 	Encrypted bool
 }

@@ -13,7 +13,7 @@ type HintKeeper interface {
 	SetHintWindow(ms int64) error
 	// ThrottleHints limits hint delivery to a node, in KiB per second. 0 means no limit.
 	ThrottleHints(kib int64) error
-	// TruncateHints drops the hints for one node, or for all if address is empty.
+	// TruncateHints drops the hints for the node with the given address. If the address is empty, it drops the hints for all nodes.
 	TruncateHints(address string) error
 	PendingHints() []PendingHints
 }

@@ -86,8 +86,8 @@ func rebuildIndex(ctx context.Context, n Maintainer, a IndexArguments) error {
 	return err
 }
 
-// checkTables only checks that the named tables exist. It stands in for the nodetool commands that Helenus accepts for compatibility but
-// does not need, because their goal is always met.
+// checkTables only checks that the named tables exist. It handles the nodetool commands that Helenus accepts only for compatibility. In
+// Helenus, those commands have nothing to do, because their goal is always met.
 func checkTables(_ context.Context, n Maintainer, a Names) (Nothing, error) {
 	_, err := a.find(n.Schema(), Refused)
 	return Nothing{}, err
@@ -144,13 +144,13 @@ type Verify struct {
 	Quick        bool `json:"quick,omitempty"`
 	CheckVersion bool `json:"check_version,omitempty"`
 	CheckTokens  bool `json:"check_tokens,omitempty"`
-	// MarkUnrepaired marks an SSTable that is found damaged as unrepaired. FailurePolicy applies the disk failure policy to such an
-	// SSTable.
+	// MarkUnrepaired and FailurePolicy say what happens to an SSTable that turns out to be damaged. The first marks the SSTable as
+	// unrepaired, and the second applies the disk failure policy.
 	MarkUnrepaired bool `json:"mark_unrepaired,omitempty"`
 	FailurePolicy  bool `json:"failure_policy,omitempty"`
 }
 
-// VerifyArguments are the arguments of verify.
+// VerifyArguments are the arguments of nodetool verify.
 type VerifyArguments struct {
 	Names
 	Verify
@@ -201,7 +201,7 @@ type ImportResult struct {
 	Warning string `json:"warning,omitempty"`
 }
 
-// ImportArguments are the arguments of import.
+// ImportArguments are the arguments of nodetool import.
 type ImportArguments struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`

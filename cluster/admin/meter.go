@@ -54,7 +54,7 @@ type Pool struct {
 	BlockedAllTime int64  `json:"all_time_blocked"`
 }
 
-// VerbWait reports how many messages of a verb were dropped, and their queueing time in microseconds.
+// VerbWait reports how many messages of one type were dropped, and how long messages of that type waited in the queue, in microseconds.
 type VerbWait struct {
 	Verb    string      `json:"verb"`
 	Dropped int64       `json:"dropped"`

@@ -11,10 +11,11 @@ var (
 
 // MigrationStep is a command of helenus migrate.
 type MigrationStep struct {
-	// Step is check, mirror, copy, verify, switch, back, finish or abort. The command helenus migrate send uses two more steps, which are
-	// named send and sent.
+	// Step is one of "check", "mirror", "copy", "verify", "switch", "back", "finish" and "abort". The command helenus migrate send uses
+	// two more steps, "send" and "sent".
 	Step string `json:"step"`
-	// Origin, Login, Keyspaces, Roles and SkipUnsupported apply to the steps check and mirror. An empty Keyspaces means all keyspaces.
+	// Origin, Login, Keyspaces, Roles and SkipUnsupported apply to the steps "check" and "mirror". If Keyspaces is empty, all keyspaces
+	// are migrated.
 	Origin          []string    `json:"origin,omitempty"`
 	Login           OriginLogin `json:"login,omitzero"`
 	Keyspaces       []string    `json:"keyspaces,omitempty"`
@@ -41,19 +42,20 @@ type MigrationStep struct {
 	// Sender is the host ID or the address of the Cassandra node that sends its SSTables. It may be empty if the Cassandra cluster has
 	// only one node.
 	Sender string `json:"sender,omitempty"`
-	// Sent is an argument of the step "sent". It is the Shipment that the step "send" has returned.
+	// Sent is used only in the step "sent". It holds the Shipment that the earlier step "send" has returned.
 	Sent *Shipment `json:"sent,omitempty"`
 }
 
 // Shipment describes the SSTables that one Cassandra node has to send to this cluster in a migration.
 type Shipment struct {
 	Host schema.UUID `json:"host_id"`
-	// Tag names the snapshot on the origin's node. Job names the restore that receives the snapshot's SSTables in this cluster.
+	// Tag is the name of the snapshot on the Cassandra node. Job is the name of the restore that receives the snapshot's SSTables in this
+	// cluster.
 	Tag    string        `json:"tag"`
 	Job    string        `json:"job"`
 	Tables []schema.UUID `json:"tables"`
-	// Spans lists, by keyspace, the token ranges of which the sender is a replica. Any rows that the sender has outside these ranges are
-	// leftovers, and may since have been deleted on their real replicas.
+	// Spans maps each keyspace to the token ranges that the sending node replicates. Any rows that the sender has outside these ranges are
+	// leftovers. Such rows may since have been deleted on their real replicas.
 	Spans map[string][]Span `json:"spans"`
 	// Ring is a hash of this cluster's ring, which must not change before the files are imported.
 	Ring uint64 `json:"ring,string"`
@@ -80,9 +82,9 @@ type MigrationResult struct {
 
 // MigrationProgress is the progress of one node in a migration. It contains no keys or values of rows.
 type MigrationProgress struct {
-	// Phase is "" if nothing is migrated.
+	// Phase is empty if no migration is in progress.
 	Phase string `json:"phase"`
-	// Done is the finished share of the node's copy or comparison, from 0 to 1.
+	// Done is the fraction of the copy or comparison that the node has finished, from 0 to 1.
 	Done float64 `json:"done"`
 	// SecondsLeft estimates the remaining time. It is 0 if there is no estimate.
 	SecondsLeft int64 `json:"seconds_left"`
@@ -97,9 +99,9 @@ type MigrationProgress struct {
 type MigrationNode struct {
 	Address string `json:"address"`
 	MigrationProgress
-	// Problem says what the node waits for.
+	// Problem describes what the node is waiting for.
 	Problem string `json:"problem,omitempty"`
-	// Stuck says that the Problem will not go away by waiting.
+	// Stuck is true if the node's problem will not go away by waiting.
 	Stuck bool `json:"stuck,omitempty"`
 }
 

@@ -4,19 +4,19 @@ import "context"
 
 // Mover has the methods behind the admin operations that change the ring.
 type Mover interface {
-	// Decommission takes this node out of the ring, and returns when other nodes have its data. force allows the ring to shrink below the
-	// replication factor.
+	// Decommission takes this node out of the ring, and returns when other nodes have its data. If the parameter "force" is true, the ring
+	// may shrink below the replication factor.
 	Decommission(ctx context.Context, force bool) error
-	// RemoveNode removes a dead node and returns when its data is re-replicated. Removal reports the progress.
-	// ForceRemoval finishes without waiting.
+	// RemoveNode removes a dead node, and returns when its data are re-replicated. The method Removal reports the progress of a removal.
+	// The method ForceRemoval finishes a removal without waiting for the data.
 	RemoveNode(ctx context.Context, id string) error
 	Removal() string
 	ForceRemoval(ctx context.Context) error
 	// Assassinate removes a dead node from the ring without re-replicating its data.
 	Assassinate(ctx context.Context, address string) error
-	// Join brings a node with join_ring: false into the ring.
+	// Join adds the node to the ring, if it was started with the setting join_ring: false.
 	Join(ctx context.Context) error
-	// ResumeBootstrap retries a failed bootstrap stream at once, and waits until the node has joined. resumed is false if the node is not
+	// ResumeBootstrap retries a failed bootstrap stream at once, and waits until the node has joined. It returns false if the node is not
 	// joining.
 	ResumeBootstrap(ctx context.Context) (resumed bool, err error)
 	// Move moves a node that has a single token to a new token.
@@ -24,8 +24,8 @@ type Mover interface {
 	// CancelMove cancels the move or the removal of the node with the given host ID. An empty id means this node.
 	CancelMove(ctx context.Context, id string) error
 	Rebuild(ctx context.Context, o RebuildOptions) error
-	// StreamThroughput returns the streaming limit that t selects, in bytes per second. If t.BytesPerSecond is not nil, it first sets the
-	// limit to that value.
+	// StreamThroughput returns the selected streaming limit in bytes per second. If the argument's field BytesPerSecond is not nil, the
+	// limit is first set to that value.
 	StreamThroughput(t StreamThroughput) int64
 }
 
@@ -52,7 +52,7 @@ func decommission(ctx context.Context, n Mover, a DecommissionArguments) error {
 	return n.Decommission(ctx, a.Force)
 }
 
-// RemoveArguments are the arguments of removenode: the id of a host, "status" or "force".
+// RemoveArguments are the arguments of removenode. They hold either a host id, or one of the words "status" and "force".
 type RemoveArguments struct {
 	Node string `json:"node"`
 }
@@ -97,7 +97,7 @@ func resumeBootstrap(ctx context.Context, n Mover, _ Nothing) (Resumed, error) {
 	return Resumed{resumed}, err
 }
 
-// MoveArguments are the arguments of move.
+// MoveArguments are the arguments of nodetool move.
 type MoveArguments struct {
 	Token string `json:"token"`
 }
@@ -145,7 +145,7 @@ func setStreamThroughput(_ context.Context, n Mover, a StreamThroughput) error {
 	return nil
 }
 
-// Stream is a running session in netstats.
+// Stream describes a running streaming session, as nodetool netstats shows it.
 type Stream struct {
 	ID             string `json:"id"`
 	Operation      string `json:"operation"`

@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Schemer gives access to the schema. Each interface whose verbs take table names embeds it.
+// Schemer gives access to the schema. It is embedded in each interface whose admin operations take table names.
 type Schemer interface {
 	// Schema returns the current schema.
 	Schema() *schema.Snapshot
@@ -21,8 +21,8 @@ type Names struct {
 // unknownTable is the format of the error message for a table that does not exist.
 const unknownTable = "Unknown keyspace/cf pair (%s.%s)"
 
-// find returns the tables that n selects, without virtual tables. They are sorted by keyspace and name, unless n lists them. missing
-// builds the error for a table that does not exist.
+// find returns the selected tables, without virtual tables. If the tables were listed by name, they keep that order. Otherwise they are
+// sorted by keyspace and name. The callback builds the error for a table that does not exist.
 func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any) error) ([]*schema.Table, error) {
 	if n.Keyspace == "" {
 		var out []*schema.Table
@@ -51,7 +51,7 @@ func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any
 	return out, nil
 }
 
-// stored returns the tables of a keyspace that have data, sorted by name.
+// stored returns a keyspace's tables, sorted by name. It leaves out virtual tables, which store no data.
 func stored(ks *schema.Keyspace) []*schema.Table {
 	var out []*schema.Table
 	for _, name := range slices.Sorted(ks.Tables.Keys()) {

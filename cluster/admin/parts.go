@@ -4,8 +4,8 @@ package admin
 // that implements the interface carries out the operations of that group.
 type Parts []any
 
-// partOf returns the element of a Parts that implements the interface N. If node is not a Parts, partOf checks whether node itself
-// implements N.
+// partOf returns the part of a node that implements the interface N. If the node has the type Parts, its elements are searched. Otherwise
+// the function checks whether the node itself implements N.
 func partOf[N any](node any) (part N, ok bool) {
 	parts, several := node.(Parts)
 	if !several {

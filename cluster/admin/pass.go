@@ -16,8 +16,8 @@ import (
 )
 
 // Root and the user that runs the node need no login. The owner of a TCP connection does not prove who is calling, because root may run a
-// port forwarder for other users. So these two users fetch a secret, the pass, from a Unix socket, on which the kernel identifies the
-// caller. They then send the pass with each HTTP request.
+// port forwarder for other users. On a Unix socket, the kernel identifies the caller. So these two users fetch a secret, called the pass,
+// from a Unix socket. They then send the pass with each HTTP request.
 const (
 	// DeskHeader is an HTTP header in each answer. It names the abstract Unix socket from which root and the node's user can fetch the
 	// secret that replaces a login.
@@ -53,7 +53,8 @@ func openDesk() (*desk, error) {
 	return d, nil
 }
 
-// serve sends the endpoint's address and the secret that replaces a login to each caller that is root or the node's user, until ctx ends.
+// serve answers callers on the Unix socket until ctx ends. If a caller is root or the user that runs the node, it gets the endpoint's
+// address and the secret that replaces a login.
 func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 	defer context.AfterFunc(ctx, func() { _ = d.Close() })()
 	for ctx.Err() == nil {
@@ -74,11 +75,11 @@ func (d *desk) isPass(given string) bool {
 	return d != nil && subtle.ConstantTimeCompare([]byte(given), []byte(d.pass)) == 1
 }
 
-// FetchPass fetches the secret that lets root and the node's user call an endpoint without a login. socket is the name that the endpoint
-// has sent in DeskHeader. The result is empty if the caller may not have the pass.
+// FetchPass fetches the pass, a secret that lets root and the node's user call an endpoint without a login. The first parameter is the
+// socket name that the endpoint has sent in DeskHeader. The result is empty if the caller may not have the pass.
 //
 // The result is also empty if the socket belongs to another endpoint. Otherwise a stranger's server could name a real node's socket, and
-// the client would send it that node's pass.
+// the client would send that node's pass to the stranger.
 func FetchPass(socket string, endpoint netip.AddrPort) string {
 	if !strings.HasPrefix(socket, deskPrefix) {
 		return ""

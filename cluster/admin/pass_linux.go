@@ -21,7 +21,7 @@ func isOwner(c net.Conn) (owner bool) {
 	if err != nil {
 		return false
 	}
-	// If the call fails, owner stays false.
+	// If the call fails, the result stays false.
 	_ = raw.Control(func(fd uintptr) {
 		if who, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
 			owner = who.Uid == 0 || int(who.Uid) == os.Geteuid() && (who.Uid != nobody || mapsAllUsers())

@@ -37,8 +37,8 @@ func sendProfile(_ *Server, w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// watchingLocks is held while the runtime records lock contention. Recording slows the node down, so it is only on during a request for
-// that profile.
+// watchingLocks is a mutex that is held while the runtime records lock contention. Recording slows the node down, so it is on only during
+// a request for that profile.
 var watchingLocks sync.Mutex
 
 // sendLockProfile records lock contention for the requested number of seconds, and sends the profile. The profile also includes the

@@ -15,12 +15,12 @@ var ProfileVerb = query("profile", lasting, profile)
 // maxProfile bounds how long a profile may take, in seconds.
 const maxProfile = 60
 
-// Profile is the arguments of profile.
+// Profile holds the arguments of the operation "profile".
 type Profile struct {
 	Seconds int `json:"seconds"`
 }
 
-// Profiled is the answer to profile: a CPU profile for go tool pprof.
+// Profiled is the answer to the operation "profile". It holds a CPU profile for go tool pprof.
 type Profiled struct {
 	CPU []byte `json:"cpu"`
 }

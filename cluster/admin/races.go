@@ -30,9 +30,9 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 	return whileAble(ctx, s.node, v.Name, v.traits, func(ctx context.Context) (any, error) { return v.inTime(ctx, body) })
 }
 
-// whileAble runs the callback, which carries out an admin operation (a verb), only if the node's state allows that. If the verb has the
-// trait undrained, the node must not be drained. If it has the trait reachable, the node's peers must also be able to see the node. In
-// both cases a drain that begins meanwhile cancels the callback. A verb with neither trait always runs.
+// whileAble carries out an admin operation (a verb) by running the callback, but only if the node's state allows that. A verb with the
+// flag "undrained" requires that the node is not drained. A verb with the flag "reachable" also requires that the node's peers can see the
+// node. In both cases, the callback is cancelled if a drain begins meanwhile. A verb with neither flag always runs.
 func whileAble[R any](ctx context.Context, node any, name string, needs traits, call func(context.Context) (R, error)) (none R, _ error) {
 	n, ok := partOf[Changer](node)
 	if !ok || needs&(undrained|reachable) == 0 {
@@ -54,15 +54,15 @@ func whileAble[R any](ctx context.Context, node any, name string, needs traits, 
 	return result, err
 }
 
-// naming is implemented by the arguments that name tables.
+// naming is an interface for the argument types that name tables.
 type naming interface{ names() Names }
 
 func (n Names) names() Names { return n }
 
 func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
 
-// pastDrops runs a callback that carries out a verb. If the callback fails, pastDrops checks whether a table named in the arguments, or
-// one of its indexes, was dropped or replaced meanwhile. If so, it runs the callback once more, so that the caller gets the answer that
+// pastDrops carries out an admin operation by running the callback. The callback may fail because a table in the arguments, or one of its
+// indexes, was dropped or replaced meanwhile. In that case pastDrops runs the callback once more, so that the caller gets the answer that
 // fits the new schema.
 func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	n, changes := partOf[Changer](node)

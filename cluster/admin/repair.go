@@ -11,8 +11,8 @@ type Repairer interface {
 	Schemer
 	// Repair starts a repair and returns its number. The repair continues even if nobody polls it.
 	Repair(o RepairOptions, tables []*schema.Table) (int, error)
-	// RepairProgress waits for output beyond the given number of lines. It returns that output and whether the repair
-	// has ended.
+	// RepairProgress waits until a repair has more lines of output than the given number. It returns the additional lines, and whether the
+	// repair has ended.
 	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
 	Repairs() []RepairSession
 	RepairSummary(tables []*schema.Table) ([]RepairSummary, error)
@@ -50,7 +50,7 @@ type ScheduledRepair struct {
 	End      string `json:"end_token"`
 	Every    int64  `json:"every_seconds"`  // the repair interval
 	Last     int64  `json:"last,omitempty"` // start of the last successful repair, in Unix milliseconds
-	// Due is the time by which the next repair must have succeeded.
+	// Due is the deadline for the next successful repair.
 	Due     int64 `json:"due"`
 	Running bool  `json:"running,omitempty"`
 	// Failure is the error of the last attempt, if that attempt failed.
@@ -166,12 +166,12 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 type RepairSummary struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// Oldest and Newest say when the table's ranges were last repaired, in Unix milliseconds. Oldest is for the range that has gone
-	// longest without a repair, and Newest is for the range that was repaired most recently. 0 means never.
+	// Oldest and Newest are repair times in Unix milliseconds, where 0 means never. Oldest belongs to the table's range that has gone
+	// longest without a repair. Newest belongs to the range that was repaired most recently.
 	Oldest int64 `json:"min_repaired"`
 	Newest int64 `json:"max_repaired"`
-	// Sessions counts the running incremental repairs. PendingSSTables and PendingBytes measure the SSTables that these repairs may mark
-	// as repaired.
+	// Sessions is the number of running incremental repairs. PendingSSTables and PendingBytes give the number and the size of the SSTables
+	// that these repairs may mark as repaired.
 	Sessions        int   `json:"pending_sessions"`
 	PendingSSTables int   `json:"pending_sstables"`
 	PendingBytes    int64 `json:"pending_bytes"`

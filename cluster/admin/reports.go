@@ -14,10 +14,10 @@ import (
 type Reporter interface {
 	Schemer
 	Info() (Info, error)
-	// TableStats also accepts the index tables that IndexTables returns.
+	// TableStats returns the statistics of a table. It also accepts the index tables that IndexTables returns.
 	TableStats(t *schema.Table) (TableStats, error)
-	// SnapshotSpace returns the value for TableStats.SpaceSnapshots of every table, by keyspace and table name. It reads all snapshots, so
-	// a report should call it only once.
+	// SnapshotSpace returns the space that each table's snapshots use, keyed by keyspace and table name. Callers copy the values into
+	// TableStats.SpaceSnapshots. The method reads all snapshots, so a report should call it only once.
 	SnapshotSpace() (map[[2]string]int64, error)
 	IndexTables(t *schema.Table) []*schema.Table
 	TableHistograms(t *schema.Table) (TableHistograms, error)
@@ -31,7 +31,7 @@ var (
 	TableHistogramsVerb = query("tablehistograms", harmless, tableHistograms)
 )
 
-// Version is the answer to version.
+// Version is the answer to nodetool version.
 type Version struct {
 	Release string `json:"release_version"`
 }
@@ -113,7 +113,7 @@ func (a *StatsArguments) named(s *schema.Snapshot) (map[*schema.Table]bool, erro
 	return out, nil
 }
 
-// HistogramsArguments are the arguments of tablehistograms: one table, or all when there is no name.
+// HistogramsArguments are the arguments of tablehistograms. They name one table. If they are empty, all tables are reported.
 type HistogramsArguments struct {
 	Keyspace string `json:"keyspace,omitempty"`
 	Table    string `json:"table,omitempty"`
@@ -152,7 +152,7 @@ func tableHistograms(_ context.Context, n Reporter, a HistogramsArguments) (AllH
 // ErrDropped is returned by Reporter.TableStats for a table that was dropped meanwhile.
 var ErrDropped = errors.New("the table was dropped")
 
-// Info is the answer to info.
+// Info is the answer to nodetool info.
 type Info struct {
 	ID               string   `json:"id"`
 	GossipActive     bool     `json:"gossip_active"`
@@ -226,8 +226,8 @@ type TableStats struct {
 	PartitionMax        int64   `json:"compacted_partition_maximum_bytes"`
 	PartitionMean       int64   `json:"compacted_partition_mean_bytes"`
 	DroppableTombstones float64 `json:"droppable_tombstone_ratio"`
-	// The next four fields are the mean and maximum numbers of live rows and of tombstones per read in the last minutes. A mean is -1 if
-	// there were no reads.
+	// The next four fields describe the reads of the last minutes. They give the mean and the maximum number of live rows per read, and
+	// the same two figures for tombstones. A mean is -1 if there were no reads.
 	LiveMean      float64 `json:"average_live_cells_per_slice_last_five_minutes"`
 	LiveMax       int64   `json:"maximum_live_cells_per_slice_last_five_minutes"`
 	TombstoneMean float64 `json:"average_tombstones_per_slice_last_five_minutes"`

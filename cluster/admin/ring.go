@@ -10,14 +10,14 @@ import (
 // Ringer has the methods behind the admin operations about the cluster.
 type Ringer interface {
 	Schemer
-	// Status describes the nodes. Ownership refers to the given keyspace, or to all if it is empty.
+	// Status describes the nodes. The ownership figures refer to the given keyspace, or to all keyspaces if the name is empty.
 	Status(keyspace string) (Status, error)
 	// Tokens returns all tokens with their owners, in ring order.
 	Tokens() []RingToken
 	// Ranges returns the ranges of a keyspace's ring with their replicas.
 	Ranges(keyspace string) ([]RingRange, error)
 	DescribeCluster() Cluster
-	// SchemaVersion returns the version of a schema that clients and other nodes see.
+	// SchemaVersion returns the version that clients and other nodes see for the given schema.
 	SchemaVersion(*schema.Snapshot) schema.UUID
 	// Gossip returns the gossip state of each node. Phi returns the failure detector's suspicion level for each node. Both results are
 	// ordered by address.
@@ -41,13 +41,13 @@ var (
 	GetSSTablesVerb     = query("getsstables", 0, getSSTables)
 )
 
-// Status is the answer to status.
+// Status is the answer to nodetool status.
 type Status struct {
 	Members []Member `json:"nodes"`
-	// Effective says that the ownership figures take replication into account. If they cannot, Note gives the reason.
+	// Effective is true if the ownership figures take replication into account. If it is false, the field Note gives the reason.
 	Effective bool   `json:"ownership_effective"`
 	Note      string `json:"note,omitempty"`
-	// Waits holds a message for each node that the cluster is waiting for, with the command that ends the wait.
+	// Waits holds a message for each node that the cluster is waiting for. Each message names the command that ends the wait.
 	Waits []string `json:"waits,omitempty"`
 	// Clocks holds warnings if this node's clock is wrong, or if a peer's clock is more than a second off.
 	Clocks []string `json:"clocks,omitempty"`
@@ -71,7 +71,7 @@ type Member struct {
 	Owns float64 `json:"owns"`
 }
 
-// KeyspaceArguments name a keyspace, or none.
+// KeyspaceArguments hold the name of a keyspace, which may be empty.
 type KeyspaceArguments struct {
 	Keyspace string `json:"keyspace,omitempty"`
 }
@@ -83,7 +83,7 @@ func status(_ context.Context, n Ringer, a KeyspaceArguments) (Status, error) {
 	return n.Status(a.Keyspace)
 }
 
-// Ring is the answer to ring.
+// Ring is the answer to nodetool ring.
 type Ring struct {
 	Status
 	Tokens []RingToken `json:"ring"`

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// Sampler is what profileload needs of a node.
+// Sampler is the interface through which nodetool profileload uses a node.
 type Sampler interface {
 	Schemer
 	Sample(ctx context.Context, s Sampling) (Samples, error)
 	// ScheduleSampling repeats the sampling at the interval s.Interval, and logs each result.
 	ScheduleSampling(s Sampling) error
-	// StopSampling stops the schedules for the tables of s.
+	// StopSampling stops the scheduled samplings of the tables that the argument selects.
 	StopSampling(s Sampling) error
 	ScheduledSamplings() []Sampling
 }
@@ -25,10 +25,10 @@ var (
 	ListSamplingVerb = query("listsampling", 0, listSampling)
 )
 
-// Samplers are the names of what can be sampled, in the order of sampler.Kind.
+// Samplers lists the names of the samplers, in the order of sampler.Kind.
 var Samplers = []string{"READS", "WRITES", "LOCAL_READ_TIME", "READ_ROW_COUNT", "READ_TOMBSTONE_COUNT", "READ_SSTABLE_COUNT", "WRITE_SIZE", "CAS_CONTENTIONS"}
 
-// Sampling is the arguments of profileload. An empty keyspace or table means all. Times are milliseconds.
+// Sampling holds the arguments of profileload. An empty name selects all keyspaces or all tables. Times are in milliseconds.
 type Sampling struct {
 	Keyspace string   `json:"keyspace,omitempty"`
 	Table    string   `json:"table,omitempty"`
@@ -47,7 +47,8 @@ func (s *Sampling) Covers(keyspace, table string) bool {
 // Samples holds the result of each sampler.
 type Samples map[string][]Sample
 
-// Sample is a partition or a query that a sampler has counted. Count is an estimate, which exceeds the true count by at most Error.
+// Sample is a partition or a query that a sampler has counted. The field Count is an estimate, and the field Error is the most by which it
+// may exceed the true count.
 type Sample struct {
 	Table string `json:"table"`
 	Value string `json:"value"`

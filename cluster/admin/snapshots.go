@@ -12,7 +12,7 @@ import (
 // Snapshotter has the methods behind the admin operations about snapshots.
 type Snapshotter interface {
 	Schemer
-	// Snapshot takes a snapshot of the tables under a tag. The snapshot expires after ttl, or never if ttl is 0.
+	// Snapshot takes a snapshot of the given tables, and names it with the tag. The snapshot expires after ttl, or never if ttl is 0.
 	Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error
 	// ListSnapshots lists all snapshots, including the snapshots of dropped tables.
 	ListSnapshots() ([]Snapshot, error)
@@ -32,9 +32,9 @@ type Snapshot struct {
 	Tag      string `json:"snapshot"`
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// True is the space that deleting the snapshot would free.
+	// True is the snapshot's true size, which is the space that deleting the snapshot would free.
 	True int64 `json:"true_size"`
-	// Tables is the part of True that SSTables use.
+	// Tables is the part of the snapshot's true size that is taken up by SSTables.
 	Tables  int64 `json:"true_tables_size"`
 	Size    int64 `json:"size_on_disk"`
 	Created int64 `json:"creation_time"`
@@ -43,8 +43,9 @@ type Snapshot struct {
 	Held bool `json:"held,omitempty"`
 }
 
-// SnapshotArguments are the arguments of snapshot. Keyspaces selects whole keyspaces, and Table narrows a single keyspace to one table.
-// Alternatively, List names tables as keyspace.table. If none of them is set, the snapshot covers all keyspaces.
+// SnapshotArguments are the arguments of nodetool snapshot. The field Keyspaces selects whole keyspaces, and the field Table narrows a
+// single keyspace to one table. Alternatively, the field List names tables as keyspace.table. If none of these fields is set, the snapshot
+// covers all keyspaces.
 type SnapshotArguments struct {
 	Tag       string   `json:"tag"`
 	Keyspaces []string `json:"keyspaces,omitempty"`
@@ -75,10 +76,10 @@ func snapshot(ctx context.Context, n Snapshotter, a SnapshotArguments) error {
 // maxTag bounds the name of a snapshot, in bytes.
 const maxTag = 200
 
-// unfit reports whether a character may not be in the name of a folder.
+// unfit reports whether a character is forbidden in the name of a folder.
 func unfit(r rune) bool { return r < ' ' || r == '\\' || r == 0x7f }
 
-// tables returns the tables to make a snapshot of.
+// tables returns the tables that the snapshot must include.
 func (a *SnapshotArguments) tables(s *schema.Snapshot) ([]*schema.Table, error) {
 	switch {
 	case len(a.List) > 0 && len(a.Keyspaces) > 0:
@@ -136,7 +137,7 @@ func listSnapshots(_ context.Context, n Snapshotter, _ Nothing) (Snapshots, erro
 
 // ClearArguments are the arguments of clearsnapshot.
 type ClearArguments struct {
-	// Tag must be empty if All is set.
+	// Tag must be empty if the field All is true.
 	Tag       string   `json:"tag,omitempty"`
 	All       bool     `json:"all,omitempty"`
 	Keyspaces []string `json:"keyspaces,omitempty"` // empty: all

@@ -8,8 +8,8 @@ import (
 
 // Switches has the methods that change settings at run time.
 type Switches interface {
-	// Setting returns the value of a setting of package tuning by its name. SetSetting changes the value until the node restarts. A
-	// boolean setting has the value 1 for true.
+	// Setting returns the value of the named setting, which must belong to package tuning. SetSetting changes the value until the node
+	// restarts. A boolean setting has the value 1 for true.
 	Setting(name string) (int, error)
 	SetSetting(name string, value int) error
 	GossipRunning() bool
@@ -18,12 +18,12 @@ type Switches interface {
 	// SwitchNative starts or stops serving CQL clients. When stopping, it returns once the requests in flight are answered, or when ctx
 	// ends.
 	SwitchNative(ctx context.Context, on bool) error
-	// Timeout returns a timeout in milliseconds. kind is one of TimeoutKinds.
+	// Timeout returns the timeout of the given kind in milliseconds. TimeoutKinds lists the kinds.
 	Timeout(kind string) (ms int64, err error)
 	SetTimeout(kind string, ms int64) error
 	// LogLevels returns the level of each logger by its name, including the logger ROOT.
 	LogLevels() map[string]string
-	// SetLogLevel sets a logger's level. Two empty strings reset all levels.
+	// SetLogLevel sets a logger's level. If both arguments are empty, it resets the levels of all loggers.
 	SetLogLevel(logger, level string) error
 }
 
@@ -124,7 +124,7 @@ func disableNative(ctx context.Context, n Switches, a DisableArguments) error {
 	return err
 }
 
-// Setting is the arguments and the answer of getsetting and setsetting.
+// Setting serves as both the arguments and the answer of getsetting and setsetting.
 type Setting struct {
 	Name  string `json:"name" param:"name"`
 	Value int    `json:"value" param:"value"`

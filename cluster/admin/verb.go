@@ -14,29 +14,29 @@ import (
 type traits uint8
 
 const (
-	// harmless marks a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires logins, only
-	// harmless verbs can be called without a login.
+	// harmless is the flag for a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires
+	// logins, only such verbs can be called without a login.
 	harmless traits = 1 << iota
-	// logged marks a verb whose calls are logged, because they change something.
+	// logged is the flag for a verb whose calls are logged, because they change something.
 	logged
-	// detached marks a verb that keeps running after its caller has disconnected.
+	// detached is the flag for a verb that keeps running after its caller has disconnected.
 	detached
-	// lasting marks a verb that may run for as long as its caller waits. A verb that is neither lasting nor detached is cancelled after
-	// verbTime.
+	// lasting is the flag for a verb that may run for as long as its caller waits. A verb that has neither this flag nor the flag
+	// "detached" is cancelled after verbTime.
 	lasting
-	// undrained marks a verb that runs only on a node that is not drained. The verb is cancelled when a drain begins.
+	// undrained is the flag for a verb that runs only on a node that is not drained. The verb is cancelled when a drain begins.
 	undrained
-	// reachable marks a verb that runs only while other nodes can see this node. Such a verb is refused while gossip is off, and is also
-	// treated as if it had the trait undrained.
+	// reachable is the flag for a verb that runs only while other nodes can see this node. Such a verb is refused while gossip is off.
+	// This flag implies the flag "undrained".
 	reachable
 )
 
-// Spec is the part of a Verb that does not depend on its types.
+// Spec is the part of a Verb that does not depend on the Verb's type parameters.
 type Spec struct {
 	Name string
-	// Summary is the verb's line in the help of nodetool. If it is set, nodetool offers the verb as a command. nodetool then derives the
-	// command's parameters and flags from the type in Arguments. It looks for an embedded Names, and for the struct tags param, flag and
-	// help.
+	// Summary is the verb's line in the help of nodetool. If it is set, nodetool offers the verb as a command. The command's parameters
+	// and flags are derived from the struct type in the field Arguments. For that, nodetool looks for an embedded Names, and for the
+	// struct tags "param", "flag" and "help".
 	Summary   string
 	Arguments reflect.Type
 	traits    traits
@@ -50,7 +50,7 @@ func (s *Spec) Harmless() bool { return s.traits&harmless != 0 }
 // Verb is an admin operation that takes arguments of type A and answers with an R.
 type Verb[A, R any] struct{ *Spec }
 
-// Nothing is the arguments or the answer of a verb that has none.
+// Nothing is the type for a verb that takes no arguments, or returns no answer.
 type Nothing struct{}
 
 // Specs lists all verbs.
@@ -62,7 +62,8 @@ func declare[A, R any](name string, t traits) Verb[A, R] {
 	return Verb[A, R]{s}
 }
 
-// query declares an admin operation (a verb) that the node carries out. f receives the part of the node that implements the interface N.
+// query declares an admin operation (a verb) that the node carries out. The callback receives the part of the node that implements the
+// interface N.
 func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R, error)) Verb[A, R] {
 	v := declare[A, R](name, t)
 	v.onNode = func(node any) Handler {
@@ -81,12 +82,12 @@ func command[N, A any](name string, t traits, f func(context.Context, N, A) erro
 	return query(name, t|logged, func(ctx context.Context, n N, a A) (Nothing, error) { return Nothing{}, f(ctx, n, a) })
 }
 
-// reading adapts a getter, which has no parameters and returns no error, to the signature that the function query expects.
+// reading wraps a getter so that it can be passed to the function "query". The getter has no parameters and returns no error.
 func reading[N, R any](f func(N) R) func(context.Context, N, Nothing) (R, error) {
 	return func(_ context.Context, n N, _ Nothing) (R, error) { return f(n), nil }
 }
 
-// offered makes the verb a command of nodetool, with summary as its help text.
+// offered makes the verb a command of nodetool, with the given help text.
 func (v Verb[A, R]) offered(summary string) Verb[A, R] {
 	v.Summary = summary
 	return v

@@ -32,9 +32,9 @@ type Cluster struct {
 // Node is a member of the cluster.
 type Node struct {
 	Address, HostID string
-	// ClockAhead is a lower bound for how far this member's clock is ahead of the clock of the node that runs the checkup.
+	// ClockAhead is a lower bound for how far this member's clock is ahead. The reference is the clock of the node that runs the checkup.
 	ClockAhead time.Duration
-	// Facts is nil if the node has not answered. Silence then gives the reason.
+	// Facts is nil if the node has not answered. The field Silence then gives the reason.
 	Facts   *Facts
 	Silence admin.Silence
 }
@@ -64,9 +64,9 @@ type Facts struct {
 	Largest      string `json:"largest"`
 	LargestBytes int64  `json:"largest_bytes"`
 
-	// MemoryLacking is the size, in bytes, of the SSTable metadata that do not fit into memory: Bloom filters, index summaries and chunk
-	// offsets. It covers the metadata that recent reads did not find in memory, or that exceed the memory budget for SSTables. MemoryRaise
-	// is the number of bytes by which memory_limit must grow to hold these metadata. Both are 0 on a node with enough memory.
+	// MemoryLacking is the size in bytes of the SSTable metadata that do not fit into memory. These metadata are Bloom filters, index
+	// summaries and chunk offsets. They are counted if recent reads did not find them in memory, or if they exceed the memory budget for
+	// SSTables. MemoryRaise is how many bytes must be added to memory_limit to hold them. Both fields are 0 on a node with enough memory.
 	MemoryLacking int64 `json:"memory_lacking,omitempty"`
 	MemoryRaise   int64 `json:"memory_raise,omitempty"`
 
@@ -85,7 +85,8 @@ type Disk struct {
 	Total int64  `json:"total"`
 }
 
-// checks lists all checks. A check with ofNodes set needs the Facts of every node, so it is incomplete if a node has not answered.
+// checks lists all checks. If the field ofNodes is true, the check needs the Facts of every node. Such a check is incomplete if a node has
+// not answered.
 var checks = []struct {
 	name, goal string
 	ofNodes    bool
@@ -154,8 +155,8 @@ func (c *Cluster) answered() []Node {
 	return lists.Filter(c.Nodes, func(n Node) bool { return n.Facts != nil })
 }
 
-// onNodes returns a single finding that covers all nodes for which isUnsafe is true, or nil if there are no such nodes. problem is a
-// format with one %s for the addresses of the nodes.
+// onNodes returns a single finding that covers all nodes for which the predicate is true, or nil if there are no such nodes. The text of
+// the problem is a format string, with one %s for the addresses of the nodes.
 func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, fix, command string) []admin.Finding {
 	nodes := lists.Filter(c.answered(), func(n Node) bool { return isUnsafe(n.Facts) })
 	if len(nodes) == 0 {
@@ -168,7 +169,7 @@ func addresses(nodes []Node) []string {
 	return lists.Map(nodes, func(n Node) string { return n.Address })
 }
 
-// inWords joins names in the form "a, b and c", and shortens a list of more than maxNames. names must not be empty.
+// inWords joins names in the form "a, b and c". A list with more than maxNames entries is shortened. The list must not be empty.
 func inWords(names []string) string {
 	if len(names) > maxNames {
 		names = append(slices.Clone(names[:maxNames-1]), fmt.Sprint(len(names)-maxNames+1, " more"))

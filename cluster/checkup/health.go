@@ -13,7 +13,8 @@ import (
 const (
 	// clockTolerance is the largest acceptable offset between two clocks. It equals the tolerance in cluster/internal/clock.
 	clockTolerance = time.Second
-	// A disk is reported as nearly full if its free space is below both 1/lowShare of its size and lowBytes.
+	// A disk is reported as nearly full if two conditions hold. Its free space is less than its size divided by lowShare, and is also less
+	// than lowBytes.
 	lowShare = 10
 	lowBytes = 50 << 30
 )

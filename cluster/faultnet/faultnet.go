@@ -16,14 +16,15 @@ import (
 // Network carries the connections between one node and all others. Its methods may be called from any goroutine.
 type Network struct {
 	mu sync.Mutex // guards the rest
-	// in blocks readers and writers while traffic is stopped. It is a closed channel while traffic may pass, and Pull replaces it with an
-	// open one.
+	// in is a channel on which readers and writers wait while traffic is stopped. The channel is closed while traffic may pass. The method
+	// Pull stops traffic by replacing it with an open channel.
 	in chan struct{}
-	// cut says that Cut has ended all traffic permanently.
+	// cut is true once the method Cut has ended all traffic permanently.
 	cut bool
 	// conns holds the open connections.
 	conns map[*conn]struct{}
-	// slow is the delay of incoming data. turned is closed and replaced whenever slow changes, which ends the delays in progress.
+	// slow is the delay of incoming data. Whenever the delay changes, the channel "turned" is closed and replaced, which ends the delays
+	// in progress.
 	slow   time.Duration
 	turned chan struct{}
 }
@@ -112,7 +113,7 @@ func (c *Network) Dial(ctx context.Context, network, address string) (net.Conn, 
 // Listener wraps l, so that the faults of this Network apply to the connections that l accepts.
 func (c *Network) Listener(l net.Listener) net.Listener { return &listener{l, c} }
 
-// wait blocks while traffic is stopped. It returns false if end is closed first, or if the Network was cut.
+// wait blocks while traffic is stopped. It returns false if the given channel is closed first, or if the Network was cut.
 func (c *Network) wait(end <-chan struct{}) bool {
 	c.mu.Lock()
 	in := c.in
@@ -127,7 +128,8 @@ func (c *Network) wait(end <-chan struct{}) bool {
 	return !c.cut
 }
 
-// delay waits for the delay that Slow has set, or until that delay is changed. It returns false if end is closed first.
+// delay waits for the time that the method Slow has set, or until Slow is called again. It returns false if the given channel is closed
+// first.
 func (c *Network) delay(end <-chan struct{}) bool {
 	c.mu.Lock()
 	d, turned := c.slow, c.turned

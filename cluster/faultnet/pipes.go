@@ -20,7 +20,7 @@ func NewPipes(addr netip.AddrPort) *Pipes {
 	return &Pipes{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
-// Connect opens a connection to the listener. If the parameter from is a valid address, the server sees it as the client's address.
+// Connect opens a connection to the listener. If the parameter "from" is a valid address, the server sees it as the client's address.
 func (l *Pipes) Connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
 	near, far := net.Pipe()
 	if from.IsValid() {

@@ -27,7 +27,7 @@ import (
 
 // Options say how a data directory of Cassandra is imported.
 type Options struct {
-	// Skip leaves out unsupported objects. Without it, one such object stops the import before it starts.
+	// Skip leaves out unsupported objects. If it is false, a single unsupported object keeps the import from starting.
 	Skip bool
 	// IgnoreLog ignores a commit log that still holds writes.
 	IgnoreLog bool
@@ -49,10 +49,11 @@ type Data struct {
 	Views []string
 	// Functions are the statements that create the user functions and aggregates. The caller must run them too.
 	Functions []schema.FunctionStatement
-	// Left describes the unsupported objects and files, one in each entry. Notes explains why other SSTables are left out although they
-	// are supported.
+	// Left has one entry for each object or file that is left out because it is unsupported. Notes explains why some other SSTables are
+	// left out although they are supported.
 	Left, Notes []string
-	// tables and views list all tables and views of the Cassandra schema, supported or not, by keyspace and name.
+	// The maps "tables" and "views" hold all tables and views of the Cassandra schema, whether supported or not. The key is the keyspace
+	// and the name.
 	tables map[[2]string]schema.UUID
 	views  map[[2]string]bool
 	// Replication holds the replication options of each keyspace, system_auth among them.
@@ -74,8 +75,8 @@ func (f *Data) HasRoles() bool {
 	return slices.ContainsFunc(f.Tables, func(x folder.Listed) bool { return x.Keyspace == AuthKeyspace })
 }
 
-// Elsewhere returns the imported keyspaces that have no replica in the data center dc according to the schema s. A single node in that
-// data center cannot serve them.
+// Elsewhere returns the imported keyspaces that have no replica in the given data center, according to the given schema. A single node in
+// that data center cannot serve them.
 func (f *Data) Elsewhere(s *schema.Snapshot, dc string) (keyspaces []string) {
 	for _, c := range f.Changes {
 		put, ok := c.(*schema.PutKeyspace)
@@ -158,8 +159,8 @@ func noSchema(fsys vfs.FS, dirs []string) error {
 	return fmt.Errorf("%s: there is no system_schema: it is not a data directory of Cassandra 3.0 or later", strings.Join(dirs, ", "))
 }
 
-// readSchema reads the schema by merging the system_schema tables in f.Tables. dirs are the data directories that hold those tables, and
-// are used only for an error message.
+// readSchema reads the schema by merging the system_schema tables in f.Tables. The given data directories hold those tables, and are
+// needed only for an error message.
 func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error {
 	records := schema.Records{}
 	keys := schema.RecordKeys()
@@ -184,7 +185,7 @@ func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error
 	return f.takeSchema(records)
 }
 
-// DataOf returns a Data with the schema that the rows of a Cassandra cluster's system_schema describe.
+// DataOf builds a Data from the rows of a Cassandra cluster's system_schema tables. The result holds only the schema.
 func DataOf(records schema.Records) (*Data, error) {
 	f := new(Data)
 	return f, f.takeSchema(records)
@@ -212,8 +213,8 @@ func (f *Data) takeSchema(records schema.Records) error {
 	return err
 }
 
-// readRecords returns the rows of a system table that are live at the time now, in Unix seconds. The parameter keys names the table's
-// partition key columns, followed by its clustering columns.
+// readRecords returns the rows of a system table that are live at the given time, which is in Unix seconds. The parameter "keys" lists the
+// table's partition key columns, followed by its clustering columns.
 func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now int64) (records []schema.Record, err error) {
 	err = offline.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {
 		r := schema.Record{}

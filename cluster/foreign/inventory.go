@@ -25,9 +25,10 @@ type inventory struct {
 	fs vfs.FS
 	// tag is the name of the snapshot that is imported, or "" if the live files are imported.
 	tag string
-	// left counts the files that are left out, by their reason.
+	// left maps each reason for leaving out a file to the number of such files.
 	left map[string]int
-	// void caches the SSTables in the folder voidIn that Cassandra's transaction logs mark as unfinished or replaced.
+	// void is a cache for one folder, whose path is in the field voidIn. It holds the SSTables that Cassandra's transaction logs mark as
+	// unfinished or replaced.
 	void   map[sstable.Descriptor]bool
 	voidIn string
 }
@@ -82,7 +83,8 @@ func isDataFile(name string) bool {
 	return strings.HasSuffix(name, "-"+sstable.CompData) && !vfs.IsClutter(name)
 }
 
-// walk classifies the SSTables in a folder and in its subfolders. within is the folder's path below the data directory.
+// walk classifies the SSTables in a folder and in its subfolders. The second parameter is the folder's path relative to the data
+// directory.
 func (c *inventory) walk(dir string, within []string, folders []folder.Listed) error {
 	names, err := c.fs.List(dir)
 	if err != nil {
@@ -147,8 +149,7 @@ func (c *inventory) judgeInTable(file string, f folder.Listed) {
 	}
 }
 
-// folderName returns the name of a table's folder. If f is a snapshot, it returns the name of the table's folder that contains the
-// snapshot.
+// folderName returns the name of a table's folder. For a snapshot folder, it returns the name of the enclosing table folder.
 func (c *inventory) folderName(f folder.Listed) string {
 	return path.Base(strings.TrimSuffix(f.Dir, path.Join("/snapshots", c.tag)))
 }

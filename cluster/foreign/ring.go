@@ -23,11 +23,11 @@ type Node struct {
 	// Dir is the node's first data directory.
 	Dir     string
 	Folders []folder.Listed
-	// Self describes the node itself. It is nil if the folders do not say which tokens the node has. Peers are the other nodes that it
-	// knew.
+	// Self describes the node itself. It is nil if the folders do not say which tokens the node has. Peers lists the other nodes that this
+	// node knew.
 	Self  *ring.Node
 	Peers []*ring.Node
-	// Cluster is the name of the node's cluster. Partitioner is nil if Self is nil.
+	// Cluster is the name of the node's cluster. The field Partitioner is nil if the field Self is nil.
 	Cluster     string
 	Partitioner token.Partitioner
 }
@@ -93,7 +93,7 @@ func shareToken(a, b *ring.Node) bool {
 	return slices.ContainsFunc(a.Tokens, func(t token.Token) bool { return slices.Contains(b.Tokens, t) })
 }
 
-// Missing returns the nodes that appear in the peers tables of c.Nodes, but whose own folders were not given.
+// Missing returns the nodes whose folders were not given, although the given nodes list them as peers.
 func (c *Cluster) Missing() (missing []*ring.Node) {
 	var seen []*ring.Node
 	for _, n := range c.Nodes {
@@ -111,8 +111,8 @@ func (c *Cluster) Missing() (missing []*ring.Node) {
 	return missing
 }
 
-// ReadSnapshot finds the folders of the snapshot tag in the data directories of one Cassandra node, and reads that node's identity, tokens
-// and peers.
+// ReadSnapshot searches the data directories of one Cassandra node for the snapshot with the given tag. It returns the snapshot's folders,
+// together with the node's identity, tokens and peers.
 func ReadSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (*Node, error) {
 	folders, err := tableFolders(fsys, dirs)
 	if err == nil {
@@ -124,8 +124,8 @@ func ReadSnapshot(ctx context.Context, fsys vfs.FS, dirs []string, tag string) (
 	return readNode(ctx, fsys, dirs[0], folders)
 }
 
-// snapshotFolders returns the folders of the snapshot tag. If the snapshot lacks one of the node's own system tables, the table's live
-// folder is used instead.
+// snapshotFolders returns the folders of the snapshot with the given tag. If the snapshot lacks one of the node's own system tables, the
+// table's live folder is used instead.
 func snapshotFolders(fsys vfs.FS, dir string, live []folder.Listed, tag string) (out []folder.Listed, err error) {
 	found := false
 	for _, f := range live {

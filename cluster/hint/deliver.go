@@ -97,7 +97,7 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	}
 }
 
-// end finishes a delivery of hints to a node. The parameter all is true if the node has received every hint.
+// end finishes a delivery of hints to a node. The boolean parameter is true if the node has received every hint.
 func (k *Keeper) end(id schema.UUID, all bool) {
 	delete(k.sending, id)
 	if !all {
@@ -111,7 +111,7 @@ func (k *Keeper) end(id schema.UUID, all bool) {
 	k.opts.Log.Info("All hints were taken", slog.String("by", id.String()))
 }
 
-// remove deletes a hint file, and subtracts its size from its node's total.
+// remove deletes a hint file, and subtracts the file's size from the total for its target node.
 func (k *Keeper) remove(f *file) {
 	k.files = slices.DeleteFunc(k.files, func(x *file) bool { return x == f })
 	k.mu.Lock()
@@ -124,7 +124,7 @@ func (k *Keeper) remove(f *file) {
 	}
 }
 
-// Truncate drops the hints for a node, or for all nodes if id is zero: nodetool truncatehints.
+// Truncate drops the hints for the node with the given id, or for all nodes if the id is zero. It implements nodetool truncatehints.
 func (k *Keeper) Truncate(id schema.UUID) {
 	for _, f := range slices.Clone(k.files) {
 		if f.host == id || id == (schema.UUID{}) {
@@ -148,7 +148,8 @@ func (k *Keeper) Pause(on bool) { k.paused.Store(on) }
 // Paused reports whether sending is paused.
 func (k *Keeper) Paused() bool { return k.paused.Load() }
 
-// Enable turns the storing of hints on or off: nodetool enablehandoff, disablehandoff and statushandoff.
+// Enable turns the storing of hints on or off. It implements nodetool enablehandoff and disablehandoff, and nodetool statushandoff shows
+// the result.
 func (k *Keeper) Enable(on bool) { k.enabled.Store(on) }
 
 // Enabled reports whether new hints are stored.

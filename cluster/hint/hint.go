@@ -9,8 +9,8 @@
 //	record  uint32 length | uint32 crc32c of the body | body
 //	body    creation time, in milliseconds since 1970 (8 bytes) | mutations
 //
-// In a file of a later format than format.V1, the first record is not a hint: its body has 4 bytes, which give the format version.
-// Integers are little-endian. Mutations are encoded by request.EncodeMutations.
+// If a file's format is later than format.V1, its first record is not a hint. The body of that record has 4 bytes, which give the format
+// version. Integers are little-endian. Mutations are encoded by request.EncodeMutations.
 //
 // Within this module, the package may import only cluster/messaging, cql/schema, storage/format, storage/vfs, and small utilities such as
 // cql/lists. Source: org.apache.cassandra.hints.
@@ -45,8 +45,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Body is one hint as it is sent to its node: the time at which the hint was made, followed by the mutations.
 type Body []byte
 
-// Created returns when the hint was made, in milliseconds since 1970, and the mutations; ok is false for a malformed
-// body.
+// Created decodes a hint. It returns the hint's creation time in milliseconds since 1970, and its mutations. The last result is false if
+// the body is malformed.
 func (b Body) Created() (ms int64, mutations []byte, ok bool) {
 	if len(b) < 8 {
 		return 0, nil, false
@@ -105,9 +105,9 @@ type file struct {
 	size int64
 	// version is the format version of its records.
 	version format.Version
-	// found is set if the file existed when the node started. Its end may be torn, so nothing is appended to it.
+	// found is true if the file already existed when the node started. The end of such a file may be torn, so nothing is appended to it.
 	found bool
-	// read is the offset up to which the file's hints have been delivered.
+	// read is an offset in the file. All hints before this offset have been delivered.
 	read int64
 	// failedReads counts the consecutive deliveries that could not read the file.
 	failedReads int
@@ -155,8 +155,8 @@ func list(fsys vfs.FS, dir string) ([]file, error) {
 	return out, err
 }
 
-// page reads about the given number of bytes of a file's undelivered hints. next is the offset after those hints. A damaged record is
-// treated as the end of the file, because the following record cannot be located.
+// page reads the next undelivered hints of a file, up to about the given number of bytes. It also returns the offset after those hints. A
+// damaged record is treated as the end of the file, because the following record cannot be located.
 func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64, err error) {
 	h, err := fsys.Open(path.Join(dir, f.name()))
 	if err != nil {

@@ -33,7 +33,7 @@ type Options struct {
 	Folder *format.Folder
 	// Find returns a node's address, whether it is up, and whether it is still in the cluster.
 	Find func(id schema.UUID) (addr netip.AddrPort, up, known bool)
-	// Window is max_hint_window. No more hints are stored for a node once its oldest hint has this age.
+	// Window is the setting max_hint_window. No more hints are stored for a node once its oldest hint has this age.
 	Window time.Duration
 	// MaxBytes is max_hints_size_per_host. 0 means no limit.
 	MaxBytes int64
@@ -62,27 +62,26 @@ func (o Options) withDefaults() Options {
 const (
 	// pageBytes is how many bytes of hints are sent to a node before the Keeper waits for their acknowledgements.
 	pageBytes = 512 << 10
-	// deliverEvery is the interval between checks for nodes that have returned, and the longest wait after a failed
-	// read or write.
+	// deliverEvery is how often the Keeper checks whether nodes have come back. It is also the longest wait after a failed read or write.
 	deliverEvery = 5 * time.Second
 	hintTimeout  = 10 * time.Second
 	// maxFailedReads is how many deliveries in a row may fail to read a file before its hints are given up.
 	maxFailedReads = 60
 )
 
-// Keeper stores and delivers hints. Keep and the methods that read counters are safe on any goroutine. The other methods must run on the
-// Env's goroutine, unless their comments say otherwise.
+// Keeper stores and delivers hints. The method Keep and the methods that return counters are safe on any goroutine. The other methods must
+// run on the Env's goroutine, unless their comments say otherwise.
 type Keeper struct {
 	env  Env
 	opts Options
 
-	// mu guards the fields from buffers to bytes.
+	// mu guards the fields below, down to and including the map named "bytes".
 	mu      sync.Mutex
 	buffers map[schema.UUID][]byte
-	// buffered counts the bytes in buffers, plus the bytes that a running flush is writing.
+	// buffered is the total size in bytes of the hints that are waiting in memory, including the hints that a flush is writing.
 	buffered int64
 	hurried  bool // an early flush is due, or the last flush has failed
-	// dropped counts the hints that were dropped since the last periodic flush because the buffers were full.
+	// dropped is the number of hints that were dropped because the buffers were full. It is reset at each periodic flush.
 	dropped int
 	oldest  map[schema.UUID]time.Time // the time of each node's oldest hint
 	bytes   map[schema.UUID]int64     // the size of each node's hints, flushed or not
@@ -94,7 +93,7 @@ type Keeper struct {
 	files   []*file
 	nextSeq uint64
 	sending map[schema.UUID]bool
-	// sent counts the hints that were delivered, and kept counts the hints that were stored.
+	// The counter "sent" is the number of hints that were delivered. The counter "kept" is the number of hints that were stored.
 	sent, kept atomic.Int64
 }
 
@@ -155,8 +154,8 @@ func (k *Keeper) Keep(id schema.UUID, mutations []byte) bool {
 	return k.KeepSince(id, mutations, k.env.Now())
 }
 
-// KeepSince stores a hint for a write that was made at an earlier time, and reports whether it did. That time, and not the time of this
-// call, later decides whether the hint is too old to be applied.
+// KeepSince stores a hint for a write that was made at the given earlier time, and reports whether the hint was stored. The hint's age is
+// counted from that earlier time, and not from this call. The age later decides whether the hint is too old to be applied.
 func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) bool {
 	now := k.env.Now()
 	k.mu.Lock()
@@ -204,7 +203,7 @@ func (k *Keeper) flushLater() {
 	k.env.AfterFunc(wait, k.flushLater)
 }
 
-// Save schedules a flush and reports its result to done. It is safe on any goroutine.
+// Save schedules a flush, and passes the result to the callback. It is safe on any goroutine.
 func (k *Keeper) Save(done func(ok bool)) { k.env.AfterFunc(0, func() { done(k.Flush()) }) }
 
 // Flush writes the buffered hints and reports success. After a failure they stay buffered.
