@@ -17,8 +17,8 @@ const (
 	// this node.
 	minRetry = 500 * time.Millisecond
 	maxRetry = 5 * time.Second
-	// If a periodic check of the peers is late by more than the constant stall, this node's own process was paused. That time does not
-	// count as silence of the peers.
+	// stall is the longest delay of a periodic check that counts as normal. A longer delay means that this node's own process was paused,
+	// so that time does not count as silence of the peers.
 	stall = time.Second
 	// maxEchoes bounds concurrent echoes, so that they do not swamp a node in a large cluster.
 	maxEchoes = 32
@@ -32,11 +32,12 @@ type circuit struct {
 	heard time.Time
 	asked bool // an echo is under way
 	again bool // another echo is due after this one
-	// since is when the first echo request was sent after the peer was last heard, or zero if none was sent.
+	// The field since holds the time of the first echo request that was sent after the peer was last heard. It is zero if no such request
+	// was sent.
 	since time.Time
 	// doubt is set if a connection to the peer has ended, or other nodes report the peer as down. One failed echo then marks it as down.
 	doubt bool
-	// after is the time of the next echo while the peer is down.
+	// The field after holds the time at which a peer that is down gets its next echo request.
 	after time.Time
 	wait  time.Duration // the current backoff
 	// mean is a moving average of the seconds between two signs of life from the peer.
@@ -59,8 +60,8 @@ type circuits struct {
 	all []*circuit
 	// last is the time of the last tick or echo result.
 	last time.Time
-	// The fields echo and changed hold the pending actions, in order. The owner collects them after each call.
-	// echo lists the peers to which an echo request must be sent.
+	// The fields echo and changed hold the pending actions, in order: the peers that must be sent an echo request, and the events to
+	// report. The Detector collects both lists after each method call.
 	echo    []netip.AddrPort
 	changed []Event
 }
@@ -155,8 +156,8 @@ func (s *circuits) forgive(now time.Time) {
 	s.last = now
 }
 
-// tick sends echo requests to the peers that are due for one, starting with the peers for which requests are waiting. The callback returns
-// the time at which anything last came from a peer, and whether requests to the peer are waiting for answers.
+// tick sends an echo request to each peer that is due for one. Peers that have unanswered requests come first. The callback returns when a
+// peer was last heard, and whether it has unanswered requests.
 func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.Time, waiting bool)) {
 	s.forgive(now)
 	var first, then []*circuit
@@ -180,7 +181,7 @@ func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.
 	}
 }
 
-// suspect probes a peer at once. doubt says that other nodes report it as down.
+// suspect probes a peer at once. The parameter doubt is true if other nodes report the peer as down.
 func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	if c := s.find(addr); c != nil {
 		c.doubt = c.doubt || doubt && c.up

@@ -21,9 +21,9 @@ type DetectorOptions struct {
 	// PhiConvictThreshold is phi_convict_threshold, and scales how long a peer may be silent. The default of 8 allows two to three
 	// seconds.
 	PhiConvictThreshold float64
-	// Hidden makes this node appear down until Return.
+	// Hidden makes this node appear down until Detector.Return is called.
 	Hidden bool
-	// Traffic, if set, returns the time at which anything last came from a peer, and whether requests to the peer are waiting for answers.
+	// Traffic, if set, returns when a peer was last heard, and whether it has unanswered requests.
 	Traffic func(peer netip.AddrPort) (heard time.Time, waiting bool)
 	// Changed, if set, receives each change once, in order, and never concurrently.
 	Changed func(Event)
@@ -158,8 +158,8 @@ func outcomeOf(reply []byte, err error) outcome {
 // it does while it starts or stops. Older versions send echoes without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo request. If the sender is marked as down, answer also probes the sender, which may be back. It skips that
-// probe if both nodes have asked to be treated as down, because they would otherwise probe each other forever.
+// answer replies to an echo request. If the sender is marked as down, it may be back, so this node also probes it. That probe is skipped
+// if both nodes have asked to be treated as down, because they would otherwise probe each other forever.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -172,8 +172,8 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// Suspect probes a peer at once, after an event on its connections. doubt says that other nodes report it as down. One
-// failed probe then marks it down, unless phi_convict_threshold is raised.
+// Suspect probes a peer at once, after an event on its connections. The parameter doubt is true if other nodes report the peer as down.
+// One failed probe then marks the peer as down, unless phi_convict_threshold is above its default.
 func (d *Detector) Suspect(peer netip.AddrPort, doubt bool) {
 	doubt = doubt && d.circuits.silence <= silence
 	// Get the list of peers again, because this peer may be new.
@@ -191,8 +191,8 @@ func (d *Detector) Leave(done func()) { d.announce(true, messaging.Shutdown, don
 // Return undoes Leave.
 func (d *Detector) Return() { d.announce(false, messaging.Echo, func() {}) }
 
-// announce sets whether other nodes should treat this node as down, and prompts its peers to probe it. A node that asks to be treated as
-// up again also prompts the peers that appear to be down, because they may be starting too.
+// announce sets whether other nodes should treat this node as down, and prompts the live peers to probe this node. When this node
+// announces that it is up again, it also prompts the peers that appear to be down, because they may be starting too.
 func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	d.mu.Lock()
 	d.leaving = leaving

@@ -22,7 +22,8 @@ type members struct {
 	join chan netip.AddrPort
 	done chan struct{}
 	over chan struct{} // closed when run has ended
-	// leaving ensures that the shutdown is announced only once. left is closed when the announcement has been sent or has timed out.
+	// The field leaving ensures that the shutdown is announced only once. The channel named left is closed when the announcement has been
+	// sent or has timed out.
 	leaving sync.Once
 	left    chan struct{}
 }

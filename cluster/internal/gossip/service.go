@@ -22,7 +22,7 @@ type Options struct {
 	Peers func() []netip.AddrPort
 	// Distant, if set, reports whether the cluster has several data centers. It is called each time gossip starts.
 	Distant func() bool
-	// Hidden makes this node appear down until Return, so that it gets no data requests.
+	// Hidden makes this node appear down until Service.Return is called, so that the node gets no data requests.
 	Hidden bool
 	// PhiConvictThreshold is phi_convict_threshold. The default of 8 allows three seconds of silence; higher values
 	// allow more.
@@ -180,7 +180,7 @@ func (s *Service) Phi() map[netip.AddrPort]float64 { return s.detector.Phi() }
 // Set publishes a value of this node.
 func (s *Service) Set(state State, text string) { s.states.Set(state, text) }
 
-// Ask fetches a peer's current values and reports to done whether it answered.
+// Ask fetches a peer's current values. It then calls the callback, with true if the peer has answered.
 func (s *Service) Ask(peer netip.AddrPort, done func(ok bool)) { s.states.Ask(peer, done) }
 
 // Value returns a node's value, or "" if it is unknown.

@@ -112,11 +112,11 @@ type digest struct {
 const (
 	// maxValue is the largest size of a value's text, in bytes.
 	maxValue = 4 << 10
-	// maxDigests is the most peers whose digests are sent in one exchange. They are chosen at random each time.
+	// maxDigests limits the number of peers whose digests are sent in one exchange. The peers are chosen at random each time.
 	maxDigests  = 256
 	maxExchange = 256 << 10
-	// A gossip generation that is taken from the clock is at most lastStart. The higher generations up to lastGeneration are reserved, so
-	// that a node can always choose a higher generation than its peers remember for it.
+	// lastStart is the highest gossip generation that may be taken from the clock. The generations above it, up to lastGeneration, are
+	// reserved. So a node can always exceed the generation that its peers remember.
 	lastStart, lastGeneration = math.MaxInt32 - 1<<24, math.MaxInt32 - 1
 )
 
@@ -127,7 +127,7 @@ type endpoints struct {
 	all  map[netip.AddrPort]*Endpoint
 	// changed collects the values whose text has changed. The owner empties it after each call.
 	changed []Change
-	// outlived says that this node has raised its generation and must announce it. The owner resets it.
+	// The flag outlived is set when this node has raised its generation and must announce the new one. States clears the flag.
 	outlived bool
 }
 
@@ -191,7 +191,7 @@ func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) 
 	return wanted, news
 }
 
-// since returns a copy of the endpoint with only the values newer than version.
+// since returns a copy of the endpoint that has only the values above the given version.
 func (e *Endpoint) since(version int32) Endpoint {
 	n := *e
 	n.Values = nil
@@ -242,7 +242,8 @@ func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 	}
 }
 
-// take stores newer values in e, oldest first, so that listeners see them in the order in which they were set.
+// take stores the given values in the endpoint, unless it already has newer ones. The oldest value is stored first, so that listeners see
+// the values in the order in which they were set.
 func (s *endpoints) take(e *Endpoint, values []Value) {
 	values = slices.Clone(values)
 	slices.SortFunc(values, func(a, b Value) int { return int(a.Version) - int(b.Version) })
@@ -267,8 +268,8 @@ func (s *endpoints) outlive(n *Endpoint) {
 	}
 }
 
-// reborn drops the stored values of a peer that has asked this node for the peer's own gossip state. A peer does that when it has
-// restarted with a generation that is too old, and it will raise its generation next.
+// reborn drops the stored values of a peer that has restarted with a gossip generation that is too old. Such a peer gives itself away by
+// asking this node for the peer's own state, and it will raise its generation next.
 func (s *endpoints) reborn(node netip.AddrPort) {
 	if e := s.all[node]; e != nil && e != s.self {
 		s.all[node] = &Endpoint{Addr: node, Generation: e.Generation + 1}

@@ -153,7 +153,7 @@ func (s *States) exchange(with int) {
 	}
 }
 
-// Ask fetches a peer's current values and reports to done whether it answered.
+// Ask fetches a peer's current values. It then calls the callback, with true if the peer has answered.
 func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.mu.Lock()
 	digests := s.known.digests([]netip.AddrPort{s.o.Self, peer})
@@ -161,7 +161,7 @@ func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.ask(peer, appendExchange(nil, digests, nil), done)
 }
 
-// ask starts an exchange by sending the encoded digests to a peer. done may be nil.
+// ask starts an exchange by sending the encoded digests to a peer. The callback may be nil.
 func (s *States) ask(peer netip.AddrPort, digests []byte, done func(ok bool)) {
 	s.host.Call(peer, messaging.Message{Verb: messaging.StateSyn, Body: digests, Timeout: round}, func(reply []byte, err error) {
 		if err == nil {
@@ -173,7 +173,8 @@ func (s *States) ask(peer netip.AddrPort, digests []byte, done func(ok bool)) {
 	})
 }
 
-// syn answers a peer's digests with requests for newer data and with the data that the peer lacks.
+// syn handles the first message of an exchange, which holds a peer's digests. The reply carries the data that the peer lacks, and asks for
+// the data that this node lacks.
 func (s *States) syn(r *messaging.Request, reply func([]byte, error)) {
 	digests, _, err := parseExchange(r.Body)
 	if reply == nil || err != nil {

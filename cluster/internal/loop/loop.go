@@ -40,7 +40,8 @@ type Loop struct {
 	ended  chan struct{}
 }
 
-// New returns a loop that does not run yet. It takes ownership of random. net and random may be nil if unused.
+// New returns a loop that does not run yet. The loop takes ownership of the random source. Either argument may be nil if the state machine
+// does not use it.
 func New(net Network, random *rand.Rand) *Loop {
 	return &Loop{net: net, random: random, timers: map[*time.Timer]struct{}{}, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
@@ -92,7 +93,7 @@ func (l *Loop) Close() {
 // Now returns the time.
 func (l *Loop) Now() time.Time { return time.Now() }
 
-// AfterFunc posts f to the loop after the duration d, unless stop is called first.
+// AfterFunc posts f to the loop after the duration d. Calling the returned function before then cancels the timer.
 func (l *Loop) AfterFunc(d time.Duration, f func()) (stop func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -29,8 +29,8 @@ type Acceptor interface {
 	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
 
-// Learner copies the history of tables from a source node: when tables were truncated and dropped, and when some ranges of a keyspace were
-// repaired. Learn may be called for several sources at once.
+// Learner copies the history of tables from a source node. That history says when tables were truncated or dropped, and when the given
+// ranges of a keyspace were repaired. Learn may be called for several sources at once.
 type Learner interface {
 	Learn(ctx context.Context, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
@@ -76,12 +76,12 @@ func Admit(s *metadata.State, p stream.Plan) error {
 	return nil
 }
 
-// sources returns the old replicas of a range from which this node must copy to get every acknowledged write, the best first. Usually that
-// is only the node that hands the range over to this one. If there is no such node, or if the parameter majority is true, the sources are
-// all old replicas that are up, and they must be a majority.
+// sources returns the nodes from which this node must copy a range to get every acknowledged write. They are old replicas of the range,
+// and the best source comes first. Usually the only source is the node that hands the range over. If there is no such node, or if the
+// parameter majority is true, the sources are all old replicas that are up, and they must be a majority.
 //
-// A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The result partial
-// is then true. For a system keyspace, such a node may even go on with no source at all.
+// A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The second result is
+// then true. For a system keyspace, such a node may even go on with no source at all.
 func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
@@ -155,8 +155,8 @@ func (d *Data) Copy(ctx context.Context, s *metadata.State, m *metadata.Move) er
 	return nil
 }
 
-// noteGaps records the ranges that were copied while a needed replica was down. This node does not answer for them until that replica is
-// back or removed.
+// noteGaps records the ranges that were copied while a needed replica was down. This node does not serve those ranges until that replica
+// is back or has been removed.
 func (d *Data) noteGaps(pieces []*piece) error {
 	ranges, paxos := map[schema.UUID][]token.Range{}, schema.TableID("system", "paxos")
 	for _, p := range pieces {
@@ -217,8 +217,8 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 	return pieces, d.inherit(ctx, legacies)
 }
 
-// legacy names the state, apart from rows, that this node must copy from one source for some ranges of a keyspace. That state is the
-// history of the tables and the Paxos state.
+// legacy names one source node and some ranges of a keyspace. Besides the rows, this node must copy two things from that source: the
+// history of the tables, and the Paxos state.
 type legacy struct {
 	from     *ring.Node
 	keyspace string
@@ -261,8 +261,8 @@ func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })
 }
 
-// forEach calls f for each element, with up to atOnce calls in parallel. After a failure, it handles the failed and the remaining elements
-// one at a time, and returns the first error that occurs then.
+// forEach calls f for each element, with up to atOnce calls in parallel. If a call fails, forEach switches to one call at a time, for the
+// failed elements and the remaining ones. It returns the first error of those sequential calls.
 func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) error {
 	done := make([]bool, len(all))
 	if atOnce > 1 {
@@ -319,8 +319,8 @@ func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pi
 	return nil
 }
 
-// Clean removes the partitions for which this node is neither a replica nor a pending replica. jobs is the number of concurrent
-// compactions, or 0 for as many as are allowed.
+// Clean removes the partitions for which this node is neither a replica nor a pending replica. The last parameter is the number of
+// concurrent compactions, or 0 for as many as are allowed.
 func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) error {
 	if !d.Engine.HasFiles() {
 		// An engine in memory has no compaction, which a cleanup needs.

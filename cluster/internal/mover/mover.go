@@ -27,20 +27,20 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Env is the clock and the network of a Mover. It calls back one function at a time.
+// Env is the clock and the network of a Mover. It runs only one callback at a time.
 type Env interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 }
 
-// Options connect a Mover to its node. All but JoinerPatience must be set. The callbacks must run on the goroutine on which the Env calls
-// back.
+// Options connect a Mover to its node. All fields except JoinerPatience must be set. Callbacks into the Mover must run on the same
+// goroutine as the callbacks of the Env.
 type Options struct {
 	Data *Data
-	// Propose puts a step into the metadata log, and calls done when it is applied or has timed out.
+	// Propose puts a step into the metadata log. It calls the callback when the step has been applied or the proposal has timed out.
 	Propose func(step *metadata.MoveStep, done func())
-	// Work runs a job in the background. It calls done when the job has returned, also after cancel.
+	// Work runs a job in the background. It calls the callback when the job has returned, even if the job was cancelled.
 	Work func(job func(context.Context) error, done func(error)) (cancel func())
 	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute. The limit is needed because
 	// writes depend on the joining node while the join lasts.
@@ -57,8 +57,8 @@ const (
 	refusedRetry = 5 * time.Minute
 )
 
-// Mover is the state machine that carries out this node's part in moves. All its methods except Fence must be called on the goroutine on
-// which the Env calls back.
+// Mover is the state machine that carries out this node's part in moves. All its methods except Fence must be called on the goroutine that
+// runs the callbacks of its Env.
 type Mover struct {
 	env  Env
 	opts Options
@@ -67,9 +67,9 @@ type Mover struct {
 
 	// entry is set while the node wants to join.
 	entry *entry
-	// shifts and awaited are caches, keyed by the id of a move. For each move in the phase Finishing, shifts has the ranges whose replicas
-	// change. For each move in the phase Moving, awaited has the nodes that still have to copy data. state is the metadata from which both
-	// were computed.
+	// The maps shifts and awaited are caches, keyed by the id of a move. The first map holds the ranges whose replicas change, for each
+	// move in the phase Finishing. The second holds the nodes that still have to copy data, for each move in the phase Moving. Both were
+	// computed from the metadata in the field state.
 	state   *metadata.State
 	shifts  map[uint64]metadata.Shifts
 	awaited map[uint64][]*ring.Node
@@ -78,7 +78,7 @@ type Mover struct {
 	proposed map[metadata.MoveStep]bool
 	polls    map[question]*poll
 	job      job
-	// absent holds, for each joining node that is down, the time since which it has been down.
+	// absent records when each joining node that is now down was first seen to be down.
 	absent map[schema.UUID]time.Time
 	// fence is the epoch of this node's latest cleanup. Requests with older epochs are refused.
 	fence atomic.Uint64
@@ -88,19 +88,19 @@ type Mover struct {
 type entry struct {
 	register *metadata.Register
 	done     func(error)
-	// tried is the last metadata state in which the join had to wait, and waitsFor is the reason that was logged for it.
+	// The field tried holds the latest metadata that forced the join to wait. waitsFor is the reason that was logged for the wait.
 	tried    *metadata.State
 	waitsFor string
 }
 
-// job is the slow work that runs in the background: copying data, or a cleanup. When the job has succeeded, step is proposed to the
+// job is the slow work that runs in the background: copying data, or a cleanup. When the job has succeeded, its step is proposed to the
 // metadata log.
 type job struct {
 	step     metadata.MoveStep
 	cancel   func() // nil unless it runs
 	finished bool
 	pause    backoff.Pause
-	// again is the earliest time for the next attempt after a failure.
+	// The field again holds the earliest time for the next attempt after a failure.
 	again time.Time
 }
 
@@ -119,8 +119,8 @@ func (m *Mover) Fence(s *metadata.State) uint64 {
 	return max(s.Fence, m.fence.Load())
 }
 
-// Join brings the node into the ring. It calls done when the node has joined and has its data, or with an error when the join has failed
-// for good.
+// Join brings the node into the ring. It calls the callback once the node has joined and has its data. If the join fails for good, the
+// callback gets the error.
 func (m *Mover) Join(r *metadata.Register, done func(error)) {
 	m.entry = &entry{register: r, done: done}
 	m.Look()
@@ -341,16 +341,16 @@ type question struct {
 // poll collects the answers to a question.
 type poll struct {
 	yes, asked map[schema.UUID]bool
-	// completed is when all nodes that were up had said yes.
+	// The field completed holds the time at which the last live node said yes.
 	completed time.Time
-	// used is set if the current Look has needed this poll. Look drops the unused polls.
+	// The flag used is set if the current call of Look has needed this poll. Look drops the polls that it did not need.
 	used bool
 }
 
 func (p *poll) complete() bool { return !p.completed.IsZero() }
 
-// poll sends a question to each live node that has not answered yes yet, and returns the answers so far. The answers are forgotten as soon
-// as one call of Look does not ask the question.
+// poll sends a question to each live node that has not answered yes yet, and returns the answers so far. The answers are kept only as long
+// as every call of Look repeats the question.
 func (m *Mover) poll(s *metadata.State, q question) *poll {
 	p := m.polls[q]
 	if p == nil {

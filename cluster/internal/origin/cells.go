@@ -60,12 +60,12 @@ func (c *Cluster) UnstampedColumns(ctx context.Context, t *schema.Table) (map[sc
 	return s.unstamped, nil
 }
 
-// FirstPlace is the time in the timeuuid that identifies the first element of a copied list. It lies in 2010. So the copied elements sort
-// after every element that a client prepends, and before every element that a client appends.
+// FirstPlace is the time that goes into the id, a timeuuid, of a copied list's first element. That time lies in 2010. So the copied
+// elements sort after every element that a client prepends, and before every element that a client appends.
 const FirstPlace = 1262304000 * 10_000_000
 
-// ListID returns a timeuuid to use as the id of a list element. place is its time, in the unit of types.TimeuuidTicks. salt distinguishes
-// the id from the id of an earlier element with the same time.
+// ListID returns a timeuuid to use as the id of a list element. The first parameter is the timeuuid's time, in the unit of
+// types.TimeuuidTicks. The salt distinguishes the id from earlier ids with the same time.
 func ListID(place int64, salt uint64) []byte {
 	id := types.TimeuuidAt(place, salt>>2|1<<63)
 	return id[:]

@@ -71,9 +71,10 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 	return out, nil
 }
 
-// addTruncations decodes a value of system.local.truncated_at, and raises each table's entry in times to the truncation time found there.
-// Each blob in the value holds a commit log position (12 bytes) and a time. Source:
-// org.apache.cassandra.db.SystemKeyspace.truncationAsMapEntry.
+// addTruncations decodes a value of system.local.truncated_at. It stores each table's truncation time in the given map, unless the map
+// already has a later time. Each blob in the value holds a commit log position (12 bytes) and a time.
+//
+// Source: org.apache.cassandra.db.SystemKeyspace.truncationAsMapEntry.
 func addTruncations(times map[schema.UUID]int64, value []byte) error {
 	// These are the sizes in bytes of the map's count and of one map entry.
 	const count, entry = 4, 4 + 16 + 4 + 20
@@ -146,9 +147,10 @@ func (t *tally) end(tables []*schema.Table, counted bool) {
 	}
 }
 
-// isCounted reports whether the origin has certainly counted a write that ended with err. If that is not certain, it returns false. A
-// wrong false only causes another comparison of the clusters, while a wrong true would hide a write of another client. Source:
-// org.apache.cassandra.service.StorageProxy.mutate, which counts a write whatever its outcome is.
+// isCounted reports whether the origin has certainly counted a write that ended with err. In doubt it returns false. A false negative only
+// causes another comparison of the clusters, while a false positive would hide a write of another client.
+//
+// Source: org.apache.cassandra.service.StorageProxy.mutate, which counts a write whatever its outcome is.
 func isCounted(list []exec.Statement, err error) bool {
 	answer, ok := errors.AsType[gocql.RequestError](err)
 	if !ok {

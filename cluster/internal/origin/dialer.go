@@ -60,11 +60,11 @@ type conn struct {
 	closed atomic.Bool
 }
 
-// checks is how many times a connection is checked for new bytes within longestSilence. Silence is measured by counting these checks, and
-// not by the clock. So if this process is paused, the pause counts as one check, however long it lasts.
+// checks is a count. It says how often a connection is checked for new bytes within longestSilence. Silence is measured by counting these
+// checks, and not by the clock. So if this process is paused, the pause counts as one check, however long it lasts.
 const checks = 10
 
-// closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. quiet is the number of
+// closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. The parameter counts the
 // consecutive checks so far that found no new bytes.
 func (c *conn) closeWhenSilent(quiet int) {
 	time.AfterFunc(cmp.Or(c.d.silence, longestSilence)/checks, func() {

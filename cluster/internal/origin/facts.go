@@ -130,7 +130,8 @@ func (c *Cluster) Truncations(ctx context.Context) (map[schema.UUID]int64, error
 	return sums, err
 }
 
-// Clocks returns the times that the origin's slowest and fastest clocks showed at some moment during the call.
+// Clocks reads the clock of every node of the origin, and returns the earliest and the latest time. Each clock is read at some moment
+// during the call.
 func (c *Cluster) Clocks(ctx context.Context) (earliest, latest time.Time, err error) {
 	rows, err := c.recordsOfAll(ctx, "SELECT now() AS at FROM system.local WHERE key = 'local'")
 	if err != nil || len(rows) == 0 || !lists.All(rows, func(r schema.Record) bool { return len(r["at"]) == 16 }) {

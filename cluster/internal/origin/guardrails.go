@@ -30,8 +30,8 @@ func violates(err error, name string) bool {
 	return ok && strings.Contains(e.Message(), "Guardrail "+name)
 }
 
-// learn checks whether a guardrail has refused a SELECT for its ALLOW FILTERING or its page size. If so, it records that and returns true,
-// and the caller should retry with a new statement.
+// learn checks whether a guardrail has refused a SELECT because of ALLOW FILTERING or the page size. If so, the refusal is recorded and
+// the result is true. The caller should then retry with a new statement.
 func (g *guardrails) learn(err error, x *text, rows int) bool {
 	switch {
 	case violates(err, "allow_filtering") && bytes.HasSuffix(x.b, []byte(allowFiltering)):
@@ -52,8 +52,8 @@ func (g *guardrails) pageRows(wanted int) int {
 	return wanted
 }
 
-// CheckReadable returns an error if a guardrail or a missing permission at the origin forbids the reads that a comparison of the table
-// needs. It reads no rows, and it does not fail because a node is down.
+// CheckReadable returns an error if the origin forbids the reads that are needed to compare a table. The cause may be a guardrail or a
+// missing permission. The check reads no rows, and a node that is down does not make it fail.
 func (c *Cluster) CheckReadable(ctx context.Context, t *schema.Table) error {
 	ctx, cancel := context.WithTimeout(ctx, c.o.Timeouts().Range+slack)
 	defer cancel()

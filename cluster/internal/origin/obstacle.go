@@ -21,8 +21,8 @@ const (
 	// splitParts is the number of parts into which a range is split. It is large because each failure costs the origin a long read, while
 	// an empty part costs almost nothing.
 	splitParts = 16
-	// maxSplits limits how often a range is split. It is more than the longest hash token, of 128 bits, can need. Without a limit, a range
-	// of an ordered partitioner could be split forever.
+	// maxSplits limits how often a range is split. Without a limit, a range of an ordered partitioner could be split forever. Hash tokens
+	// never need this many splits, because they have at most 128 bits.
 	maxSplits = 40
 )
 
@@ -38,8 +38,8 @@ func overwhelms(err error) bool {
 	return failed || slow
 }
 
-// narrow replaces the unread rest of the current statement, which reads a token range, with statements that read smaller parts. done is
-// false if the range cannot be split any further.
+// narrow splits the token range that the current statement has yet to read, and queues statements for the smaller parts. It returns false
+// if the range cannot be split any further.
 func (r *reader) narrow() (done bool, err error) {
 	by, whole, later := r.c.o.Partitioner, r.current, r.queue
 	r.queue = nil
@@ -114,9 +114,9 @@ func (r *reader) failure(err error) error {
 func (r *reader) place() string {
 	t, key := r.rd.Table, r.current.key
 	if key == nil {
-		// The origin fails reads of this partition because it has too many tombstones. To find the key anyway, this read sets its current
-		// time more than gc_grace_seconds into the future, so that the origin counts no tombstones. It uses the level ONE, so that it
-		// causes no read repair.
+		// The origin fails reads of this partition because the partition has too many tombstones. To find the key anyway, this read
+		// pretends that more than gc_grace_seconds have passed, so that the origin counts no tombstones. The read uses the level ONE, so
+		// that it causes no read repair.
 		ctx, cancel := context.WithTimeout(r.ctx, r.c.o.Timeouts().Range+slack)
 		defer cancel()
 		then := min(r.rd.Now+int64(t.Options.GCGraceSeconds)+3600, math.MaxInt32-1)

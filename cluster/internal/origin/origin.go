@@ -39,7 +39,7 @@ type Options struct {
 type Cluster struct {
 	o       Options
 	current atomic.Pointer[gocql.Session]
-	// stop ends the goroutine of the method keep, which then closes the session.
+	// stop ends the goroutine that runs Cluster.keep. That goroutine closes the session before it ends.
 	stop context.CancelFunc
 	// Release is the oldest version among the origin's nodes, and Major is its major version number.
 	Release string
@@ -57,8 +57,8 @@ const slack = time.Second
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
-	// Timeout only has to be long enough not to end a request before the request's own deadline. gocql applies Timeout to its heartbeats
-	// too, so it would take minutes to give up on a silent node. The Dialer detects silent nodes instead.
+	// Timeout is set so high that each request reaches its own deadline first. gocql applies Timeout to its heartbeats too, so gocql would
+	// take minutes to give up on a silent node. The Dialer detects silent nodes instead.
 	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
 	// gocql needs the replication of keyspaces to route requests. It need not cache the metadata of tables, because this package never
 	// asks it about a table.
@@ -94,7 +94,7 @@ func Connect(o Options) (*Cluster, error) {
 		case err == nil:
 			go s.Close()
 			s = newer
-		// gocql keeps only the text of the error with which the protocol version was refused.
+		// When the origin refuses the protocol version, gocql keeps only the text of the error, so the text has to be searched.
 		case strings.Contains(strings.ToLower(err.Error()), "protocol"):
 			config.ProtoVersion = 4
 		default:

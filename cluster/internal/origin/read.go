@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The page size adapts so that a page takes about pageBytes of memory, and less than slowPage to read.
+// The page size adapts, so that a page needs about pageBytes of memory and is read in less time than slowPage.
 const (
 	firstPageRows = 16
 	maxPageRows   = 5000
@@ -31,9 +31,9 @@ func (c *Cluster) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 	return c.Scan(ctx, rd, cl, nil)
 }
 
-// Scan returns the same rows as Read, but is meant for large amounts of data. After each page it calls pace with the page's size, and with
-// a time to rest if the origin was slow. Where the origin fails, Scan asks for less data at a time. If that does not help, the iterator
-// ends with an *Obstacle.
+// Scan returns the same rows as Read, but is meant for large amounts of data. After each page it calls the callback with the page's size
+// and, if the origin was slow, the length of a pause to take. When the origin fails a read, Scan asks for less data at a time. If that
+// does not help, the iterator ends with an *Obstacle.
 func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error) {
 	s, err := c.shapeOf(ctx, rd.Table)
 	if err != nil {
@@ -76,8 +76,8 @@ type reader struct {
 	columns []*schema.Column
 	paid    ram.Tab
 
-	// These fields track the statements of the read. queue holds the statements that run first. After them, one statement runs for each
-	// partition in keys. current is the running statement, and rest holds the unread rows of its latest page.
+	// These fields track the statements of the read. The statements in the queue run first. After them, one statement runs for each of the
+	// partition keys. The last two fields hold the running statement and the unread rows of its latest page.
 	queue   []selection
 	keys    [][]byte
 	current selection
@@ -139,7 +139,7 @@ func (r *reader) nextPage() error {
 		fits, rest = fits/2, took
 	case len(p.rows) > 0 && (r.rd.Columns == nil || len(r.columns) == len(r.rd.Table.Static)+len(r.rd.Table.Regular) || memory > pageBytes):
 		fits = min(4*fits, pageBytes*int64(len(p.rows))/int64(memory))
-	// This read selects only some columns, which say little about the size of whole rows, so the page grows only up to 256 rows.
+	// This read selects only some columns, so it says little about the size of whole rows. The page therefore grows to at most 256 rows.
 	case len(p.rows) == rows:
 		fits = max(fits, min(4*fits, 256))
 	}

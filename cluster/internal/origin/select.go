@@ -16,11 +16,11 @@ import (
 
 // selection describes one of the SELECT statements that together answer a read.
 type selection struct {
-	// key is the partition to read. If it is nil, the statement reads the token range in the field tokens instead.
+	// key is the partition to read. If the key is nil, the statement reads the token range in the next field instead.
 	key    []byte
 	tokens request.KeyRange
 	rows   []request.Filter
-	// after, if it is set, is a clustering key. That row and all rows before it in the order of the read are skipped.
+	// The field after may hold a clustering key. The reader then skips that row and all rows that come before it in the read's order.
 	after [][]byte
 	// sifted is set if the statement returns more rows than the read's slices select, so the reader must filter them.
 	sifted bool
@@ -104,8 +104,8 @@ func (r *reader) plan() error {
 	return nil
 }
 
-// planTwins queues statements for the partitions that have the same token as key and sort after it. They need statements of their own,
-// because a token range cannot begin between two partitions with the same token.
+// planTwins queues statements for the partitions that share the given key's token and sort after that key. These partitions need
+// statements of their own, because a token range cannot begin between two partitions with the same token.
 func (r *reader) planTwins(key []byte, at token.Token) error {
 	t := r.rd.Table
 	x := new(text).add("SELECT DISTINCT ", keyNames(t), " FROM ", tableName(t), " WHERE token(", keyNames(t), ") = ").value(nil, r.c.o.Partitioner.Append(nil, at))
@@ -172,8 +172,8 @@ func (r *reader) textOf(s *selection) *text {
 	return x
 }
 
-// takes reports whether a filter can be added to the SELECT of this selection, so that every Cassandra version accepts the statement. This
-// node also applies all filters itself, so leaving one out of the statement only costs time.
+// takes reports whether every Cassandra version would accept this selection's SELECT with the given filter added. This node also applies
+// all filters itself, so leaving one out of the statement only costs time.
 func (s *selection) takes(f request.Filter) bool {
 	switch {
 	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:

@@ -12,7 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// lostAfter is the number of consecutive checks, one per second, that must find a lost node before the session is replaced.
+// lostAfter is the number of consecutive failed checks after which the gocql session is replaced. A check runs once per second, and fails
+// if the session has lost a node (see hasLostNode).
 const lostAfter = 3
 
 // longestRequest returns how long gocql waits for an answer.
@@ -53,8 +54,9 @@ func (c *Cluster) keep(ctx context.Context, config gocql.ClusterConfig) {
 	c.session().Close()
 }
 
-// hasLostNode reports whether no node is up, or a node counts as up but has no connections. gocql 2.1 leaves a node in that state forever
-// if it learns that the node is down while it is connecting to it. The test uses requests with a canceled context, which are never sent.
+// hasLostNode reports whether the session has lost a node: either no node is up, or a node counts as up but has no connections. The second
+// case is a permanent state in gocql 2.1. It arises when gocql learns that a node is down while it is connecting to that node. The check
+// uses requests with a canceled context, so nothing is sent.
 func hasLostNode(ctx context.Context, s *gocql.Session) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	cancel()

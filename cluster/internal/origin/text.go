@@ -26,7 +26,7 @@ func (x *text) add(words ...string) *text {
 	return x
 }
 
-// term adds the pending separator and then the words. next becomes the separator before the following term.
+// term adds the pending separator, followed by the given words. The first parameter becomes the separator for the next term.
 func (x *text) term(next string, words ...string) *text {
 	x.add(x.joint).joint = next
 	return x.add(words...)
@@ -57,7 +57,7 @@ func (x *text) value(t *types.Type, v []byte) *text {
 	return x.add(")")
 }
 
-// bound adds a bind marker and its value, like the method value, but also accepts a value that the client has left unset.
+// bound adds a bind marker and its value. Unlike text.value, it also accepts a value that the client has left unset.
 func (x *text) bound(t *types.Type, v planner.Value) *text {
 	if v.Unset && !isTuple(t) {
 		x.values = append(x.values, gocql.UnsetValue)

@@ -73,7 +73,7 @@ func (c *Cluster) Decide(ctx context.Context, w *exec.Mirrored) (columns []strin
 // send sends the statements to the origin as one request. gocql does not retry the request, because it is not marked as idempotent.
 func (c *Cluster) send(ctx context.Context, w *exec.Mirrored, list []exec.Statement, conditional bool) (*page, error) {
 	var texts []*text
-	// tables lists each table that the texts write to, without duplicates.
+	// This list holds each table that the statements write to, without duplicates.
 	var tables []*schema.Table
 	for _, s := range list {
 		before := len(texts)
@@ -129,7 +129,7 @@ func (c *Cluster) query(x *text, cl cql.Consistency, now int64) *gocql.Query {
 	return q
 }
 
-// appendStatement appends the CQL of a statement to dst. If stamped is set, the CQL has a USING TIMESTAMP clause.
+// appendStatement appends the CQL of a statement to dst. If the last parameter is true, the CQL gets a USING TIMESTAMP clause.
 func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	t := s.Table
 	if slices.ContainsFunc(s.Assignments, unsetTuple) {

@@ -52,8 +52,8 @@ type State struct {
 	Update    []byte
 }
 
-// newer reports whether an acceptor that has promised one ballot may still accept the ballot b. b must be the promised ballot itself, or
-// have a later time.
+// newer reports whether an acceptor may still accept the ballot b, given the ballot that it has promised. That is so if b is the promised
+// ballot itself, or has a later time.
 func newer(b, promised Ballot) bool { return b == promised || b.Time > promised.Time }
 
 // Prepare is the acceptor's side of step 1: it promises to accept no ballot older than b. It returns false, and promises nothing, if
@@ -122,8 +122,8 @@ type Request struct {
 	Read func() ([]byte, error)
 }
 
-// ElectorateOf returns the value of Request.Electorate for a table, given the ID of its voters. The value differs for a transactional
-// table. So an acceptor that knows that the table is transactional refuses a proposer that does not know it yet.
+// ElectorateOf returns the value of Request.Electorate for a table, given the ID of its voters. Making the table transactional changes the
+// value. So an acceptor that has learned of that change refuses a proposer that has not.
 func ElectorateOf(t *schema.Table, voters uint64) uint64 {
 	if t.Transactional() {
 		return ^voters
@@ -151,9 +151,9 @@ type Seen struct {
 	Answer []byte
 }
 
-// NoOpenRound reports whether the replies of a majority to a PaxosRead prove that no round is in progress. A change is proposed only after
-// a majority has promised its ballot, so at least one of these acceptors knows of every such ballot. If the result is true, they have all
-// committed the last change, and no older proposal can succeed any more.
+// NoOpenRound reports whether no Paxos round is in progress. It judges by the replies that a majority has sent to a PaxosRead. A change is
+// proposed only after a majority has promised its ballot, so at least one of these acceptors knows of every such ballot. If the result is
+// true, all these acceptors have committed the last change, and no older proposal can succeed any more.
 func NoOpenRound(replies []*Reply) bool {
 	first := replies[0]
 	decided := max(first.Committed.Time, first.Accepted.Time)
@@ -180,13 +180,13 @@ func appendBallot(dst []byte, b Ballot) []byte {
 	return append(binary.BigEndian.AppendUint64(dst, uint64(b.Time)), b.Node[:]...)
 }
 
-// Append appends r as DecodeRequest reads it.
+// Append appends the encoded request to dst. DecodeRequest decodes it.
 func (r *Request) Append(dst []byte) []byte {
 	dst = appendBallot(appendBytes(append(dst, r.Table[:]...), r.Key), r.Ballot)
 	return appendBytes(binary.BigEndian.AppendUint64(dst, r.Electorate), r.Change)
 }
 
-// Append appends r as DecodeReply reads it.
+// Append appends the encoded reply to dst. DecodeReply decodes it.
 func (r *Reply) Append(dst []byte) []byte {
 	done := byte(0)
 	if r.Done {

@@ -19,7 +19,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Others gets from other nodes what a Filler needs besides rows: their Paxos state, and how far they have purged tombstones.
+// Others fetches from other nodes the two things that a Filler needs besides rows: their Paxos state, and how far they have purged
+// tombstones.
 type Others interface {
 	// Inherit copies the Paxos state that another node has for a range of a keyspace.
 	Inherit(ctx context.Context, from *ring.Node, keyspace string, r token.Range) error
@@ -27,9 +28,9 @@ type Others interface {
 	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
 }
 
-// Purged is a function that returns a time, in Unix seconds, for each token. It describes one replica. That replica has received all rows
-// from before the time, and may have purged the tombstones from before it. A nil function means that no such time is known for the
-// replica.
+// Purged describes how far one replica may have purged tombstones. For each token it returns a time in Unix seconds. The replica has
+// received all rows that are older than that time, and may have purged the tombstones that are older. A nil function means that no such
+// time is known for the replica.
 type Purged func(token.Token) int64
 
 // Options connect a Filler to its node. All must be set.
@@ -47,7 +48,8 @@ type Options struct {
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
-	// Pruning is called before the Filler removes rows of a table whose tombstones the other replicas have already purged.
+	// Pruning is called before the Filler removes deleted rows from a table. These are rows whose tombstones this node has lost and the
+	// other replicas have already purged.
 	Pruning func(ctx context.Context, t *schema.Table) error
 	Log     *slog.Logger
 }
@@ -169,8 +171,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	return waits
 }
 
-// spell replaces the record that all tables may have lost rows with a separate Gap for each table. If the node was started from an older
-// copy of its folder, spell first brings the node's schema and truncations up to date.
+// spell turns a loss that affects all tables into a separate Gap for each table. If the node was started from an older copy of its folder,
+// the node's schema and truncations are brought up to date first.
 func (f *Filler) spell(ctx context.Context) error {
 	g := f.opts.Gaps
 	before := g.load()
@@ -204,7 +206,7 @@ type filling struct {
 	gap    Gap
 	table  *schema.Table // nil if it was dropped
 	waits  []string
-	// lacking lists the source replicas that have lost rows themselves.
+	// The field lacking lists the source replicas that have lost rows themselves.
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
 	// removals counts the batches of rows that were removed because the other replicas have purged their tombstones.
@@ -253,8 +255,8 @@ func (w *filling) run(ctx context.Context) error {
 	return errors.Join(err, w.save())
 }
 
-// doubtful is a range with rows that only this node has, and whose timestamps do not show whether they are old or new. finish is the
-// function that Coordinator.Prune returned to complete the removal of such rows.
+// doubtful is a range with rows that only this node has, and whose timestamps do not show whether they are old or new. Calling the field
+// finish completes the removal of such rows. That function comes from Coordinator.Prune.
 type doubtful struct {
 	token.Range
 	sources []*ring.Node
@@ -308,8 +310,8 @@ func (w *filling) own(p *ring.Placement) token.Ranges {
 	return p.Ranges(w.Gaps.by, func(replicas []*ring.Node) bool { return ring.Has(replicas, w.Self) })
 }
 
-// each calls f for each range with lost rows for which this node is a replica and all other replicas are up. For the ranges that must
-// wait, it adds a message to w.waits.
+// each is a method that calls f for the ranges with lost rows that can be fetched now: this node is a replica, and all other replicas are
+// up. If a range must wait, a message is added to w.waits instead.
 func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.Node) error) error {
 	mine := w.gap.Ranges.Within(w.own(p))
 	for _, span := range p.Spans() {

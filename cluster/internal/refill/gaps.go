@@ -23,8 +23,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file in the node's folder that lists the gaps. markName is an empty file next to it, whose presence reveals when the list
-// itself has been lost. Both files exist only while there are gaps.
+// Name is the file in the node's folder that lists the ranges with lost rows. markName is an empty file next to it. If only the empty file
+// exists, the list itself has been lost. Both files are removed once no rows are missing.
 const (
 	Name     = "lost-rows.json"
 	markName = "lost-rows.mark"
@@ -52,7 +52,7 @@ type Gap struct {
 	Ranges token.Ranges `json:"ranges"`
 	// Since is the time of the oldest deletion that may be missing, in Unix seconds.
 	Since int64 `json:"since"`
-	// Held keeps the rows marked as lost even in ranges that have no other replica, until GiveUp is called.
+	// Held is a flag. If it is set, the rows stay marked as lost until GiveUp is called, even in ranges that have no other replica.
 	Held bool `json:"held,omitempty"`
 
 	id int

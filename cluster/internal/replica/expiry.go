@@ -23,32 +23,32 @@ const (
 	orphanKept = 10 * 24 * time.Hour
 )
 
-// limits say how old the Paxos state of a partition may be. The state holds copies of writes, which would bring rows back after a
-// truncation, or after the purge of their tombstone. Each field is the latest ballot time, in microseconds, that counts as too old.
+// limits is a struct with the cutoff times for the Paxos state of a partition. That state holds copies of writes, and an old copy could
+// bring a row back after a truncation or after the purge of its tombstone. Each field is a ballot time in microseconds. A ballot at or
+// before that time counts as too old.
 type limits struct {
-	// truncated is the time of the table's last truncation. It is set only while a peer runs an older version, whose Paxos rounds can
-	// outlast a TRUNCATE, and is 0 otherwise. A late step of such a round can be recognized only by comparing its ballot time with this
-	// time.
+	// The field truncated holds the time of the table's last truncation. It is 0 unless a peer runs an older version, whose Paxos rounds
+	// can outlast a TRUNCATE. A late step of such a round can be recognized only by its ballot, which is older than the truncation.
 	truncated int64
-	// repeat is the age limit for committing a change a second time. A change whose ballot time is not above it is not applied again,
-	// because all replicas already have such old changes.
+	// The field repeat is the cutoff for committing a change a second time. A change whose ballot is at or before the cutoff is not
+	// applied again, because all replicas already have such old changes.
 	repeat int64
-	// open is the age limit for a change that was accepted but not committed. Such a change is discarded if its ballot time is not above
-	// the limit. That is safe, because nobody has read the change.
+	// The field open is the cutoff for changes that were accepted but not committed. Such a change is discarded if its ballot is at or
+	// before the cutoff. That is safe, because nobody has read the change.
 	open int64
-	// floor is the limit for new ballots. A prepare or propose whose ballot is not above it is refused.
+	// The field floor is the cutoff for new ballots. A prepare or a propose is refused if its ballot is at or before the cutoff.
 	floor int64
 }
 
-// limitsOf returns the age limits for the Paxos state of a partition. If t is nil, all limits are 0.
+// limitsOf returns the cutoff times for the Paxos state of a partition. If t is nil, all of them are 0.
 func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	if t == nil {
 		return l
 	}
 	o := &a.r.opts
 	if at := o.TruncatedAt(t.ID); at > 0 && o.PeerRoundsOutlastTruncate() {
-		// The truncation time is a value of the node's counter, which may run ahead of the real time. It is converted to the time that the
-		// node trusts, because ballots must exceed it and would otherwise be pushed into the future.
+		// The truncation time is a value of the node's counter, which may run ahead of the real time. Ballots must exceed the truncation
+		// time, so such a value would push them into the future. The value is therefore converted to the time that the node trusts.
 		l.truncated = a.timeOf(at*1000 + 999)
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
@@ -62,9 +62,9 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 // below leastCount. This release writes values of the node's counter, which are all above it.
 const leastCount = 1e13
 
-// dropTruncated removes the committed and the accepted change from a Paxos state that was stored before the table's last truncation.
-// version is the timestamp of the state's row. truncatedAt is in milliseconds, by the counter of the node that stored the state. Every
-// replica truncates, so each replica judges its own state.
+// dropTruncated removes the committed and the accepted change from a Paxos state that was stored before the table's last truncation. The
+// parameter version is the timestamp of the state's row. truncatedAt is in milliseconds, and comes from the counter of the node that
+// stored the state. Every replica truncates, so each replica judges its own state.
 func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	committed, accepted := version, version
 	if version < leastCount {
@@ -78,9 +78,9 @@ func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	}
 }
 
-// dropPurged removes the committed change from a Paxos state if tombstones that hide the change may have been purged. limits.expire
-// normally does that, but it judges by the ballot's time, and so would keep a change whose ballot came from a clock that was ahead.
-// dropPurged judges by storedAt instead, which is when the change was stored, in microseconds of the trusted time.
+// dropPurged removes the committed change from a Paxos state if tombstones that hide the change may have been purged. Normally
+// limits.expire removes such a change. But that method looks at the ballot's time, which is too late if the proposer's clock was ahead. So
+// dropPurged looks at storedAt: the trusted time, in microseconds, at which the change was stored.
 func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, storedAt int64) {
 	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
 		return
@@ -90,7 +90,7 @@ func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, sto
 	}
 }
 
-// timeOf returns the trusted time, in microseconds, at which this node's counter had a value.
+// timeOf converts an earlier value of this node's counter to the trusted time, in microseconds.
 func (a *acceptor) timeOf(count int64) int64 {
 	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
 }
@@ -123,8 +123,8 @@ func (l limits) reply(done bool, s *paxos.State) *paxos.Reply {
 	return r
 }
 
-// admit reports whether the change in a commit request is young enough to be applied. Each replica has to check that itself, because the
-// acceptor from which the proposer learned the change may have had other age limits. Source: PaxosState.commitDirect.
+// admit reports whether the change in a commit request is young enough to be applied. Each replica has to check that itself. The proposer
+// may have learned the change from an acceptor with other cutoff times. Source: PaxosState.commitDirect.
 func (l limits) admit(q *paxos.Request, ms []request.Mutation) bool {
 	if q.Electorate == paxos.Repeated && q.Ballot.Time <= l.repeat {
 		return false

@@ -134,7 +134,7 @@ func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
 	return nil, r.applyHint(r.sift(ms, made, age), age)
 }
 
-// applyHint writes the mutations of a hint, which belong to one partition. age is the hint's age in milliseconds.
+// applyHint writes the mutations of a hint, which belong to one partition. The hint's age is given in milliseconds.
 func (r *Replica) applyHint(ms []request.Mutation, age int64) error {
 	if len(ms) == 0 {
 		return nil

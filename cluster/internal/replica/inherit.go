@@ -79,9 +79,9 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 // paxosOf passes a node's Paxos state of each partition in some ranges to a callback.
 func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, ranges token.Ranges, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
-	// truncatedAt returns the truncation times of node n. It is fetched when it is first needed.
+	// This function returns the truncation times of node n. The times are fetched from that node when they are first needed.
 	var truncatedAt func(schema.UUID) int64
-	// These two variables are the value of node n's counter, and this node's trusted time at the same moment.
+	// These two variables are read at the same moment. The first is the counter of node n, and the second is this node's trusted time.
 	var counter, now int64
 	keys := lists.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
@@ -105,8 +105,9 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				if version >= leastCount {
 					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
 				}
-				// The ballot of the committed change came from a clock that was ahead, so the change would look younger on this node than
-				// it is. It is left out of the copied Paxos state. Nothing is lost, because the change also arrives with the table's data.
+				// The ballot of the committed change came from a clock that was ahead, so this node would take the change for younger than
+				// it is. The change is therefore left out of the copied Paxos state. Nothing is lost, because the change also arrives with
+				// the table's data.
 				if s.Committed.Time > storedAt+clockSlack.Microseconds() {
 					s.Update = nil
 				}

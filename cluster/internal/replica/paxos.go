@@ -26,11 +26,11 @@ type acceptor struct {
 	r       *Replica
 	table   *schema.Table // system.paxos
 	started int64         // the trusted time of the node's start
-	// asked is set once other nodes may have run Paxos rounds on this replica. Until then, this node decides its conditional writes alone
-	// (see Agree), and stores no Paxos state.
+	// The flag asked is set once other nodes may have run Paxos rounds on this replica. Until then, this node decides its conditional
+	// writes by itself (see Agree), and stores no Paxos state.
 	asked atomic.Bool
-	// alone is the time of the last decision that Agree made without storing Paxos state, or else the time of the node's start. The
-	// acceptor refuses all ballots up to this time.
+	// The field alone holds the time of the last decision that Agree made without storing Paxos state. Before any such decision, it holds
+	// the time of the node's start. The acceptor refuses all ballots up to this time.
 	alone    atomic.Int64
 	unsynced unsynced
 	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
@@ -39,7 +39,7 @@ type acceptor struct {
 // lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
 const lastBallot = 1e17
 
-// jumped is the limit by which a timestamp may be ahead of the trusted time. A larger lead means that the wall clock has jumped.
+// jumped is a duration that says how far a timestamp may be ahead of the trusted time. A larger lead means that the wall clock has jumped.
 const jumped = time.Second
 
 func newAcceptor(r *Replica, table *schema.Table) *acceptor {
@@ -67,8 +67,8 @@ func (a *acceptor) isEmpty() bool {
 	return !it.NextPartition() && it.Err() == nil
 }
 
-// Paxos runs a messaging.PaxosPrepare, PaxosRead, PaxosPropose or PaxosCommit step. The new state is as durable as
-// commitlog_sync requires before it returns.
+// Paxos runs a messaging.PaxosPrepare, PaxosRead, PaxosPropose or PaxosCommit step. When the method returns, the new state is as durable
+// as commitlog_sync requires.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
 	if q.Ballot.Time > lastBallot {
@@ -212,8 +212,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	return r.Apply(ms)
 }
 
-// agree decides a conditional write in one step and stores its Paxos state, so that the rounds of other nodes are ordered with it. The
-// ballot that it chooses is above floor.
+// agree decides a conditional write in one step. It stores the Paxos state, so that the rounds of other nodes are ordered with this write.
+// The time of the chosen ballot is greater than the parameter floor.
 func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	s, version, err := a.load(t.ID, key)
 	if err != nil {
@@ -311,14 +311,14 @@ func (a *acceptor) stateOf(x *row.Row) (s *paxos.State, version int64) {
 	return s, version
 }
 
-// commitMark returns a value that identifies the last commit in s. The value is stored in a cell of system.paxos that is written only by a
-// commit. So the timestamp of that cell shows when the commit was stored, even after later rounds have rewritten the other cells.
+// commitMark returns a value that identifies the last commit in s. The value goes into a cell of system.paxos that only commits write. So
+// the timestamp of that cell shows when the commit was stored, even after later rounds have rewritten the other cells.
 func commitMark(s *paxos.State) []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(s.Committed.Time))
 }
 
-// committedAt returns the value of the node's counter when the last commit in a row of system.paxos was stored. Older versions do not
-// record that (see commitMark), and the result is then the row's timestamp.
+// committedAt returns when the last commit was stored in a row of system.paxos, as a value of the node's counter. Older versions do not
+// record that time (see commitMark). For a row that they wrote, the result is the row's timestamp.
 func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 {
 	if c := x.Cell(a.columns.commitMark); c != nil && bytes.Equal(c.Value, commitMark(s)) {
 		return c.Timestamp
@@ -326,8 +326,8 @@ func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 
 	return version
 }
 
-// save returns the mutation that stores s. Its timestamp is the node's own counter, and at least version. committed says that
-// s has a new commit.
+// save returns the mutation that stores the Paxos state s. The mutation's timestamp is the node's own counter or the given version,
+// whichever is greater. The last parameter is true if s has a new commit.
 func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64, committed bool) request.Mutation {
 	version = max(version, a.r.opts.Count())
 	var b request.Builder

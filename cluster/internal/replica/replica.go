@@ -38,13 +38,13 @@ type Options struct {
 	Micros, Count func() int64
 	Now           func() time.Time
 	Token         func(key []byte) token.Token
-	// Table returns the table with an id, or nil. The tables of the keyspace system always exist.
+	// Table looks a table up by its id, and returns nil if there is no such table. The tables of the system keyspace always exist.
 	Table func(id schema.UUID) *schema.Table
 	// Placement returns a table's replicas, or nil if its keyspace was dropped. DC is this node's data center.
 	Placement func(t *schema.Table) *ring.Placement
 	DC        string
-	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never. TruncatedOn
-	// asks another node for its own TruncatedAt. Both may be nil.
+	// TruncatedAt returns when this node last truncated a table, or 0 for never. The time comes from Count, and is converted to
+	// milliseconds. TruncatedOn fetches another node's truncation times. Both functions may be nil.
 	TruncatedAt func(table schema.UUID) int64
 	TruncatedOn func(context.Context, *ring.Node) (func(table schema.UUID) int64, error)
 	// CountOn asks another node for the value of its counter. It returns 0 if that node runs an older version. CountOn may be nil.
@@ -83,8 +83,8 @@ type Replica struct {
 	acceptor *acceptor
 	voter    *transaction.Voter
 	batches  *schema.Table // system.batches
-	// replaying lets AwaitReplays wait for replayed writes. A hint or a Paxos step holds it for reading, from its check of TruncatedAt
-	// until it has written.
+	// The lock replaying lets AwaitReplays wait for replayed writes. A hint or a Paxos step takes the read lock before it checks
+	// TruncatedAt, and holds the lock until it has written.
 	replaying sync.RWMutex
 }
 

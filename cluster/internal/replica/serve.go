@@ -36,7 +36,7 @@ type Peers struct {
 }
 
 // current returns an error if a request's epoch is outdated. Handlers call it both before and after their work. During the work, a stream
-// to a new replica may have taken its copy of the data, or a cleanup may have removed rows.
+// may have copied the data to a new replica, or a cleanup may have removed rows.
 func (p *Peers) current(q *messaging.Request) error {
 	if q.Epoch < p.Fence() {
 		return coordinator.ErrOutdated
@@ -132,8 +132,8 @@ func (r *Replica) Serve(p Peers) {
 }
 
 // serveWrite returns the handler for the writes of other nodes. A write that will not block is applied directly on the network goroutine,
-// so that several replies can be sent together. kind is empty for new writes. Otherwise the writes are applied with ApplyDecided, under
-// that kind.
+// so that several replies can be sent together. An empty stuck.Kind means that the writes are new. With any other kind, they are applied
+// with ApplyDecided.
 func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 	return func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil {
@@ -183,9 +183,9 @@ func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 	return reasoned(r.noting(q).Apply(ms))
 }
 
-// kindOf returns the kind under which a peer's write is applied, and is reported if it gets stuck. That is normally ofVerb, the kind that
-// the request's verb implies. A view update gets its own kind, so that it is never refused like a new write: the peer has already written
-// the base row.
+// kindOf returns the stuck.Kind of a peer's write, which decides how the write is applied and how a failure is reported. The result is
+// normally ofVerb, the kind that the request's verb implies. A view update gets its own kind, because the peer has already written the
+// base row. So the update is never refused like a new write.
 func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	if len(ms) > 0 && ms[0].Table.View != nil {
 		return stuck.ViewUpdate
@@ -193,7 +193,7 @@ func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	return ofVerb
 }
 
-// noting returns the replica for a request, wrapped to emit events if the request is traced.
+// noting returns the replica that serves a request. If the request is traced, the replica is wrapped so that it emits trace events.
 func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
 	if q.Note == nil {
 		return r

@@ -114,8 +114,8 @@ func removesRow(m request.Mutation) (removes bool) {
 	return removes
 }
 
-// near returns the replicas of a token among which base replicas and view replicas are paired. With NetworkTopologyStrategy these are the
-// replicas in this data center, and otherwise all replicas.
+// near returns the replicas of a token that take part in the pairing of base replicas with view replicas. With NetworkTopologyStrategy,
+// these are the replicas in this data center. With other strategies, all replicas take part.
 func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
 	return lists.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 }

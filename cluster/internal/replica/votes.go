@@ -46,7 +46,7 @@ func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, 
 	if err := r.voter.Meet(ctx, c, from); err != nil {
 		return err
 	}
-	// truncatedAt returns the truncation times of the other node. It is fetched when it is first needed.
+	// This function returns the other node's truncation times. The times are fetched from that node when they are first needed.
 	var truncatedAt func(schema.UUID) int64
 	err := c.ScanNode(ctx, from, r.acceptor.table, lists.Map(ranges, request.Between), kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {

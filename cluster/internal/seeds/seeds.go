@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// resolveTime bounds a look-up of the seeds, so that a dead name server does not hold up a start.
+	// resolveTime is the timeout for a look-up of the seeds, so that a dead name server does not delay the node's start.
 	resolveTime = time.Second
-	// listenTime is how long a new node waits before it creates a cluster, in case the members of an existing cluster contact it. Members
-	// try a missing member up to ten times a second. But they resolve the names of their seeds only once a second, so the node waits for
-	// listenTimeByName instead if a seed is given by name.
+	// listenTime is how long a new node waits before it creates a cluster, in case the members of an existing cluster contact it. Those
+	// members try to reach a missing member up to ten times a second, but they resolve the names of their seeds only once a second. So if
+	// a seed is given by name, the wait is listenTimeByName instead.
 	listenTime, listenTimeByName = 500 * time.Millisecond, 1500 * time.Millisecond
 	// mostMissing and usualLookups limit the name look-ups in one call of Refresh. Refresh first picks at most mostMissing names whose
 	// nodes cannot be reached. It then adds other names until it has usualLookups names in all, but always adds at least one.
@@ -39,7 +39,7 @@ func (s Seed) isName() bool {
 	return err != nil
 }
 
-// Parse reads host or host:port. The parameter port is the default.
+// Parse parses a seed of the form host or host:port. If the text names no port, the given port is used.
 func Parse(s string, port int) (Seed, error) {
 	host, text, err := net.SplitHostPort(s)
 	if err != nil {
@@ -66,7 +66,8 @@ type List struct {
 
 	mu    sync.Mutex // guards the rest, and is held during look-ups
 	seeds []Seed
-	// found holds the result of the last look-up of each seed, in the order of seeds. An entry is nil before its first look-up.
+	// The field found holds the latest look-up result for each seed, at the seed's index. An entry is nil until that seed has been looked
+	// up.
 	found [][]netip.AddrPort
 	// nextMissing and nextPresent are round-robin counters, by which Refresh gives each name its turn.
 	nextMissing, nextPresent int
@@ -135,7 +136,8 @@ func (l *List) Refresh(ctx context.Context, reachable func(netip.AddrPort) bool)
 	return l.resolveLocked(ctx, slices.Concat(chosen, missing, present))
 }
 
-// takeTurns returns up to count of the candidates, beginning at the round-robin counter next, and advances that counter.
+// takeTurns picks candidates in round-robin order, at most the given number of them. The last parameter is the round-robin counter, which
+// the call advances.
 func takeTurns(candidates []int, count int, next *int) (chosen []int) {
 	for range min(count, len(candidates)) {
 		*next = (*next + 1) % len(candidates)

@@ -25,14 +25,14 @@ type Host struct {
 	epoch       func() uint64
 	handlers    map[messaging.Verb]messaging.Handler
 	asked       []*call // requests received in this life
-	// sent counts the requests and replies that the host has sent, whether they arrived or not.
+	// The field sent counts the requests and replies that the host has sent, whether they arrived or not.
 	sent int
 }
 
 // call is a request that was sent to a host.
 type call struct {
 	from *Host
-	// life identifies the run of the sending host, from a start to a crash, in which the request was sent.
+	// life identifies the run of the sending host in which the request was sent. A run lasts from a start to a crash.
 	life  int
 	end   func(reply []byte, err error)
 	ended bool
@@ -69,7 +69,7 @@ func (h *Host) Now() time.Time { return h.world.now.Add(h.skew) }
 // Skew sets the host's clock ahead of the true time, or behind it.
 func (h *Host) Skew(d time.Duration) { h.skew = d }
 
-// AfterFunc calls f after the duration d, unless stop is called or the host crashes first.
+// AfterFunc calls f after the duration d. The returned function cancels the call, and so does a crash of the host.
 func (h *Host) AfterFunc(d time.Duration, f func()) (stop func()) {
 	e := &event{at: h.world.now.Add(max(d, 0)), host: h, life: h.life, run: f}
 	h.world.push(e)
@@ -124,8 +124,8 @@ func (h *Host) Handle(v messaging.Verb, f messaging.Handler) { h.handlers[v] = f
 // Epoch sets the source of the metadata epoch that the host's messages carry.
 func (h *Host) Epoch(f func() uint64) { h.epoch = f }
 
-// Call sends a request as messaging.Messenger does. It calls done exactly once, unless this host crashes first. If done is nil, no answer
-// is requested.
+// Call sends a request as messaging.Messenger does. It calls the callback exactly once, unless this host crashes first. If the callback is
+// nil, no answer is requested.
 func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error)) {
 	w, peer := h.world, h.world.byAddr[to]
 	c := &call{from: h, life: h.life, end: func([]byte, error) {}}

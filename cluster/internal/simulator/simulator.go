@@ -89,7 +89,7 @@ func (w *World) mark(line string) {
 	_, _ = w.trace.Write([]byte(line))
 }
 
-// After calls f after d of true time. Tests use it to schedule load and faults.
+// After calls f when the duration d has passed on the simulation's true clock. Tests use it to schedule load and faults.
 func (w *World) After(d time.Duration, f func()) {
 	w.push(&event{at: w.now.Add(max(d, 0)), run: f})
 }
@@ -122,7 +122,8 @@ func (w *World) Run(d time.Duration) {
 	w.now = end
 }
 
-// RunUntil runs events until done returns true, but for no more than limit of simulated time. It reports whether done has returned true.
+// RunUntil runs events until the callback returns true, or until the given amount of simulated time has passed. It reports whether the
+// callback has returned true.
 func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 	end := w.now.Add(limit)
 	for !done() {

@@ -49,8 +49,8 @@ const (
 	// MaxWrites is the maximum length of a List. A full disk can block any number of writes, and a few of them are enough to show the
 	// cause.
 	MaxWrites = 32
-	// kept is how long a write stays in the list after its last failure. Every component that holds such a write retries it within that
-	// time, so a write that is still stuck stays listed.
+	// kept is a duration that says how long a write stays in the list after its last failure. Every component that holds such a write
+	// retries it within that time, so a write that is still stuck stays listed.
 	kept = time.Minute
 	// maxKeyText bounds Write.Key, in bytes.
 	maxKeyText = 128
@@ -65,8 +65,8 @@ type List struct {
 
 	mu      sync.Mutex // guards the rest
 	entries []entry    // the oldest first
-	// logged counts the log lines that were written since the time in the field window. It never exceeds MaxWrites, so that failures
-	// cannot flood the log.
+	// The field logged counts the log lines of the current period, which began at the time in List.window. The count never exceeds
+	// MaxWrites, so that failures cannot flood the log.
 	logged int
 	window time.Time
 }
@@ -75,7 +75,7 @@ type entry struct {
 	Write
 	table schema.UUID
 	key   string
-	// failed is the time of the last failed attempt.
+	// The field failed holds the time of the last failed attempt.
 	failed time.Time
 }
 

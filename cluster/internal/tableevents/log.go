@@ -33,19 +33,20 @@ type Log struct {
 	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged by their age alone.
 	ByTime bool
 
-	// started is the time of this run's start, as the method Mark gave it. It is later than every hint or batch that earlier runs have
-	// stored, and earlier than every hint or batch that this run stores.
+	// The field started holds the value of Mark at the start of this run. Hints and batches from earlier runs have earlier times. Hints
+	// and batches from this run have later times.
 	started int64
 
-	// mu is held while the fields known and repairs are changed and the change is written to system.local, so that both happen in the same
-	// order.
+	// mu is held while a change is made in memory (Log.known or Log.repairs) and written to system.local. So the changes reach both places
+	// in the same order.
 	mu sync.Mutex
-	// known holds all records except the repairs.
+	// The field known holds all records except the repairs.
 	known atomic.Pointer[Records]
-	// repairs records when each range was repaired. Unlike the repair scheduler's ledger, its entries do not expire, and it includes the
-	// repairs of the nodes from which this node has taken over data.
+	// The field repairs holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its
+	// entries do not expire, and it includes repairs that were recorded by nodes whose data this node has taken over.
 	repairs autorepair.Ledger
-	// elsewhere maps a table's id to the time.Time of the newest repair that other nodes have reported for the table.
+	// The map elsewhere holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is
+	// the repair's time.Time.
 	elsewhere sync.Map
 }
 
@@ -114,8 +115,8 @@ func (g *Log) Mark() int64 {
 	return millis
 }
 
-// NoteFirstStart records the epochs of the metadata and of the schema at this node's first start in a cluster. The node cannot have missed
-// a truncation or a drop from before that time. Later calls do nothing.
+// NoteFirstStart records the metadata epoch and the schema epoch when this node first starts in a cluster. The node cannot have missed a
+// truncation or a drop from before that time. Later calls do nothing.
 func (g *Log) NoteFirstStart(generation, epoch, schemaEpoch uint64) error {
 	if g.Records().Millis(TruncationBegun, schema.UUID{}) != 0 {
 		return nil
@@ -209,7 +210,8 @@ func (g *Log) Truncations(s *schema.Snapshot) map[schema.UUID][]byte {
 	return all
 }
 
-// Recall adds a repair to the records in memory only. It is for a repair that is stored outside this log, where older versions stored it.
+// Recall adds a repair to the records in memory, without writing it to system.local. It is meant for repairs that older versions have
+// already stored in another place.
 func (g *Log) Recall(table schema.UUID, r autorepair.Repaired) { g.repairs.Record(table, r) }
 
 // EmptiedAt returns the time of a table's last truncation or drop, in the unit of Mark. It returns 0 if there was none.
@@ -235,10 +237,11 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 	return g.store(repaired, table, b)
 }
 
-// repairedBefore returns the time, in Unix seconds, before which a token's tombstones may have been purged. The parameter repaired is when
-// the token was last repaired. Every write from before the result has reached all replicas, or is no longer expected to reach them.
+// repairedBefore returns a cutoff time in Unix seconds, given the time of a token's last repair. The token's tombstones may have been
+// purged if they are older than the cutoff. Every write from before the cutoff has reached all replicas, or is no longer expected to reach
+// them.
 //
-// If the table's tombstones are purged by age alone, the parameter least is used in place of a shorter gc_grace_seconds.
+// If the table's tombstones are purged by age alone, the last parameter is a lower bound on the value that is used for gc_grace_seconds.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {
@@ -248,7 +251,7 @@ func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Dur
 }
 
 // Purged returns a time in Unix seconds. A write from before that time must not be applied again, because a tombstone that hides the write
-// may have been purged. shared is true if the token has more than one replica.
+// may have been purged. The last parameter is true if the token has more than one replica.
 func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
 	now, grace := g.Clock.Trusted(), time.Duration(t.Options.GCGraceSeconds)*time.Second
 	before := g.repairedBefore(t, g.repairs.At(t.ID, at), replica.PaxosKept)
@@ -258,8 +261,8 @@ func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
 	return min(before, now.Add(-grace).Unix())
 }
 
-// PurgedAnywhere returns the time, in Unix seconds, before which tombstones may have been purged anywhere in a table. Unlike Purged, it
-// works on a node that is not a replica, which knows only the newest repair of the table as a whole.
+// PurgedAnywhere returns a cutoff time in Unix seconds. Older tombstones may have been purged somewhere in the table. Unlike Purged, the
+// method also works on a node that is not a replica. Such a node knows only the newest repair of the table as a whole.
 func (g *Log) PurgedAnywhere(t *schema.Table) int64 {
 	_, newest := g.repairs.Times(t.ID, token.Union(g.Partitioner, token.Range{}))
 	if at, ok := g.elsewhere.Load(t.ID); ok && at.(time.Time).After(newest) {

@@ -29,8 +29,8 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 	})
 }
 
-// Learn copies the truncations and drops from another node's records that this node has no record of, because they happened before it
-// joined. The copies are dated no later than this node's first start, whatever the other node's clock said.
+// Learn copies truncations and drops from another node's records. It takes the events that this node does not know, because they happened
+// before it joined. The copies are dated no later than this node's first start, whatever the other node's clock said.
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	for _, kind := range []Kind{Truncated, Dropped} {
@@ -96,7 +96,8 @@ func (g *Log) NoteCaughtUp(tables []schema.UUID, truncated *Moment, dropped *Dro
 	return err
 }
 
-// Inherit copies another node's records of repairs for the ranges whose data this node takes over from that node.
+// Inherit copies another node's repair records for the given ranges. It is called when this node takes over the data of those ranges from
+// that node.
 func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) error {
 	list := theirs.repairs(table)
 	for i := range list {
@@ -111,11 +112,11 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 // inFlight is how long a write may be on one replica and not yet on the others.
 const inFlight = 2 * time.Second
 
-// PurgedOn returns a function that gives, for a token, the time before which another node may have purged a table's tombstones. It uses
-// that node's records, and implements refill.Others.Purged.
+// PurgedOn tells from another node's records how far that node may have purged a table's tombstones. The returned function gives the
+// cutoff time for each token. PurgedOn implements refill.Others.Purged.
 //
-// It ignores the repairs from before the last import on this node. Imported rows may have old timestamps although no other replica has
-// ever had them, so they must not pass for deleted rows.
+// Repairs from before the last import on this node are ignored. Imported rows may have old timestamps although no other replica has ever
+// had them, so they must not be mistaken for deleted rows.
 func (g *Log) PurgedOn(theirs Records, t *schema.Table) func(token.Token) int64 {
 	var repairs autorepair.Ledger
 	brought := time.UnixMilli(g.Records().Millis(Imported, t.ID))

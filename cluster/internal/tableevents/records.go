@@ -29,19 +29,21 @@ const (
 	Dropped Kind = "dropped"
 	// Imported is the time at which an operator last imported SSTables into the table.
 	Imported Kind = "imported"
-	// ImportSorted is the time of the last import after which this node has removed the rows that belong to other nodes.
+	// ImportSorted is the time of the latest import that has been cleaned up. The cleanup removes the imported rows that belong to other
+	// nodes.
 	ImportSorted Kind = "import sorted"
-	// ImportRepaired is the time of the last import after which this node has repaired a table that has views.
+	// ImportRepaired is the time of the latest import that this node has followed up with a repair. Only tables with views get that
+	// repair.
 	ImportRepaired Kind = "import repaired"
 	// firstSchema holds, under the zero id, the schema's epoch at this node's first start. The epoch takes the place of the time.
 	firstSchema Kind = "first schema"
 	// ForeignTaken is the time at which helenus import took some SSTables. Its id is a hash of the SSTables and their table.
 	ForeignTaken Kind = "foreign taken"
-	// JoinedBare holds, under the zero id, the time at which this node joined without data. BallotsFetched holds the time at which the
-	// node had afterwards fetched the Paxos ballots of all other nodes.
+	// JoinedBare is the time at which this node joined without data. BallotsFetched is the later time at which it had fetched the Paxos
+	// ballots of all other nodes. Both are stored under the zero id.
 	JoinedBare     Kind = "joined bare"
 	BallotsFetched Kind = "ballots fetched"
-	// repaired holds a table's repairs, as the JSON of a []autorepair.Repaired.
+	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
 	repaired Kind = "repaired"
 )
 
@@ -74,7 +76,7 @@ func (m Moment) compareEpochs(other Moment) int {
 	return cmp.Or(cmp.Compare(m.Generation, other.Generation), cmp.Compare(m.Epoch, other.Epoch))
 }
 
-// after reports whether the TRUNCATE at m came after the TRUNCATE at the other Moment. Moments with equal Millis count as the same
+// after is a method that reports whether the TRUNCATE at m is later than the other TRUNCATE. Moments with equal Millis count as the same
 // TRUNCATE, because older versions may record different epochs for its steps.
 func (m Moment) after(other Moment) bool {
 	return m.Millis != other.Millis && cmp.Or(m.compareEpochs(other), cmp.Compare(m.Millis, other.Millis)) > 0
@@ -103,7 +105,7 @@ func (f Records) Millis(kind Kind, table schema.UUID) int64 {
 	return 0
 }
 
-// Moment returns the Moment that is recorded for a table, or the zero value if there is none. kind must be TruncationBegun or
+// Moment returns the Moment that is recorded for a table, or the zero value if there is none. The kind must be TruncationBegun or
 // TruncationCompleted.
 func (f Records) Moment(kind Kind, table schema.UUID) Moment {
 	b := []byte(f[kind].At(table))

@@ -144,8 +144,8 @@ func (t *remoteTrace) note(thread, activity string) {
 	}
 }
 
-// Serve starts to trace a request from a peer. It wraps reply in a function that first sends the recorded events to the peer, and then
-// sends the answer.
+// Serve starts to trace a request from a peer. It returns a wrapper of the given reply function. The wrapper first sends the recorded
+// events to the peer, and then sends the answer.
 func (tr *Tracer) Serve(v messaging.Verb, q *messaging.Request, reply func([]byte, error)) func([]byte, error) {
 	t := &remoteTrace{tracer: tr, started: time.Now(), thread: "MutationStage"}
 	if v == messaging.Read || v == messaging.ReadRange {

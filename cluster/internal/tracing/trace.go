@@ -25,7 +25,7 @@ const (
 	// maxTraceEvents limits the number of events in one trace, and maxTraceText limits the bytes of each text in it.
 	maxTraceEvents = 1000
 	maxTraceText   = 16 << 10
-	// traceWait is how long a request waits for the events of other nodes. Later events are still accepted for
+	// traceWait is how long a request waits for the events of other nodes. After that wait, events are still accepted for the duration
 	// lateTrace.
 	traceWait = 100 * time.Millisecond
 	lateTrace = 10 * time.Second
@@ -79,7 +79,7 @@ const (
 	networkThread = "Messaging-EventLoop"
 )
 
-// Start starts a trace. client is the client's address; parameters appear in system_traces.sessions.
+// Start starts a trace. The first argument is the client's address. The request's parameters appear in system_traces.sessions.
 func (tr *Tracer) Start(client, request string, parameters map[string]string) *Trace {
 	t := &Trace{
 		tracer: tr, id: tr.NewID(), started: time.Now(), client: client, request: request, parameters: parameters, heard: make(chan struct{}, 1),

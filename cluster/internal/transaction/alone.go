@@ -56,8 +56,8 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	return true, v.decideAndApply(ctx, c, t, partitions, entries, cl)
 }
 
-// decideAndApply lets the transaction compute its writes, and applies them. The caller has locked the partitions. entries holds the Paxos
-// state of those partitions, or is nil if the node has never stored such state.
+// decideAndApply lets the transaction compute its writes, and applies them. The caller has locked the partitions. The given entries hold
+// the Paxos state of those partitions. They are nil if the node has never stored such state.
 func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, entries []entry, cl cql.Consistency) error {
 	timestamp, err := v.timestampFor(t)
 	if err != nil {
@@ -124,8 +124,8 @@ func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	return timestamp, nil
 }
 
-// decideHere reads the node's own rows as of t.Now, and lets the transaction compute its writes from them. It also returns the latest time
-// up to t.Now at which any of those data expired, or 0 if none did.
+// decideHere reads the node's own rows as of t.Now, and lets the transaction compute its writes from them. The second result is the latest
+// expiry time among the data that have expired as of t.Now. It is 0 if no data have expired.
 func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) (
 	ms []request.Mutation, expired int64, err error,
 ) {

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// begin starts an attempt of the request. It finds the replicas of each of the request's partitions, and passes them to the callback. If
-// the tables do not take the transaction now, or too few replicas are up, begin pauses or ends the request instead.
+// begin starts an attempt of the request. It finds the replicas for the request's partitions, and passes them to the callback. If the
+// tables do not take the transaction now, or too few replicas are up, the request is paused or ended instead.
 func (x *run) begin(then func([]replicaSet)) {
 	// On a single node, a request gets here only after it had to wait. It should still run without Paxos ballots if it can.
 	if x.request != nil {
@@ -74,9 +74,9 @@ func (x *run) admit(replicaSets []replicaSet) error {
 	return nil
 }
 
-// finishConditionals handles the tables whose transactional_mode is being turned on, in which earlier conditional writes may still be
-// undecided. It finishes those writes with a read at SERIAL in each such partition of replicaSets[from:]. After that read, a majority
-// refuses new conditional writes in the partition.
+// finishConditionals finishes conditional writes that may still be undecided in tables whose transactional_mode is being turned on. It
+// goes through replicaSets[from:], and runs a SERIAL read in each partition of such a table. After that read, a majority refuses new
+// conditional writes in the partition.
 func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([]replicaSet)) {
 	for i := from; i < len(replicaSets); i++ {
 		if s := &replicaSets[i]; opening(s.of) {
@@ -130,9 +130,9 @@ func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		// An unchanged ballot is not enough, so the expiry of the rows is checked too. Another read may meanwhile have advanced the time
-		// by which the partition judges TTLs, without any accepted ballot. That read may have seen data as expired that these rows still
-		// contain.
+		// An unchanged ballot is not enough, so the expiry of the rows is checked too. Another read may have advanced the partition's
+		// clock for TTLs meanwhile, and that needs no accepted ballot. These rows may then contain data that the other read has already
+		// seen as expired.
 		if x.hear(second); same && r.holdsAt(x.now) {
 			x.answer(r)
 			return
@@ -166,7 +166,7 @@ func (x *run) attempt() {
 			r := x.rowsOf(p)
 			certain := r.complete() && p.quiet() && p.simultaneous()
 			x.fetch(p, r, func() {
-				// The voters have judged TTLs by different times, and some data expire between those times. Take a new ballot, which
+				// The voters have checked TTLs against different times, and some data expire between those times. Take a new ballot, which
 				// stores the latest time on a majority.
 				if !r.holdsAt(x.now) {
 					r.release()
@@ -179,8 +179,8 @@ func (x *run) attempt() {
 	})
 }
 
-// conclude lets the request compute its writes from the rows that were read, and proposes those writes. The parameter certain is true if
-// all rows are known to have been current at the same moment. A request without writes can then be answered at once.
+// conclude lets the request compute its writes from the rows that were read, and proposes those writes. The last parameter is true if all
+// rows are known to have been current at the same moment. A request without writes can then be answered at once.
 func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, certain bool) {
 	ms, err := x.decide(r, timestamp)
 	if err == nil && len(ms) > 0 {
@@ -210,7 +210,7 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 func (x *run) validate(replicaSets []replicaSet, result error) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
 		// This run has no client: its job was to recover an unfinished transaction that this node had stored. The node may no longer be a
-		// voter, and would then get no step that removes its stored proposal. So it sends that step to itself.
+		// voter, and nobody would then send it the finish step that removes the stored proposal. So the node sends that step to itself.
 		if x.request == nil {
 			x.send(&ring.Node{ID: x.voter.Self}, messaging.TransactionFinish, &step{ballot: x.ballot, parts: []part{{partition: x.partitions[0]}}}, nil)
 		}

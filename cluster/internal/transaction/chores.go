@@ -14,7 +14,8 @@ import (
 const (
 	// TickEvery is how often Tick should be called.
 	TickEvery = 500 * time.Millisecond
-	// abandoned is the age at which a voter recovers an unfinished transaction by itself, because no client's request has come across it.
+	// abandoned is the age at which an unfinished transaction counts as abandoned. No client's request has come across the transaction by
+	// then, so the voter recovers it by itself.
 	abandoned = 2 * time.Second
 	// maxRecovering is how many unfinished transactions a voter recovers at the same time.
 	maxRecovering = 32
@@ -23,23 +24,23 @@ const (
 	recoveryTimeouts = 5
 )
 
-// chores is the state of the work that a Runner does without a client. That work is to recover abandoned transactions, and to advance the
-// time up to which voters may forget Paxos state (the horizon).
+// chores is the state of the work that a Runner does without a client. The Runner recovers abandoned transactions, and it advances the
+// horizon. Voters may forget Paxos state that is older than the horizon.
 type chores struct {
 	mu sync.Mutex // guards recovering
-	// recovering has the partitions whose unfinished transactions are being recovered. A second recovery in one of them would only compete
-	// with the first.
+	// The set recovering holds the partitions whose unfinished transactions are being recovered. A second recovery in one of these
+	// partitions would only compete with the first.
 	recovering map[partition]bool
 
-	// tries is a round-robin position in the list of abandoned transactions. The method claim continues there, so that each transaction
-	// gets a chance to be recovered, even if others wait for a node that is down.
+	// The field tries is a round-robin position in the list of abandoned transactions. chores.claim continues from that position. So each
+	// transaction gets a chance to be recovered, even if others wait for a node that is down.
 	tries    int
 	sweeping atomic.Bool
 	swept    time.Time
 }
 
-// claim chooses which of the given old unfinished transactions to recover now, and returns their partitions. The caller must call release
-// for each of those partitions.
+// claim chooses which of the given abandoned transactions to recover now, and returns their partitions. The caller must call
+// chores.release for each of those partitions.
 func (c *chores) claim(old []withIntent) (claimed []partition) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,8 +62,8 @@ func (c *chores) release(p partition) {
 	delete(c.recovering, p)
 }
 
-// Tick recovers the transactions that their coordinators have abandoned, and advances the time up to which voters may forget Paxos state.
-// It may block, and must not be called while another call runs.
+// Tick recovers the transactions that their coordinators have abandoned. It also advances the horizon, so that voters may forget older
+// Paxos state. Tick may block, and must not be called while another call runs.
 func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	v := r.voter
 	if !v.used.Load() {
@@ -127,8 +128,8 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
-			// The time that is announced must not be ahead of the slowest clock. A partition whose Paxos state was dropped uses that time
-			// to decide which TTLs have expired.
+			// The announced time must not be ahead of the slowest clock. Once a partition's Paxos state is dropped, the partition's TTLs
+			// are checked against that time.
 			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
 				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
 			}

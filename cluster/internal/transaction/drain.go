@@ -58,13 +58,13 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 const (
 	// unblockTime is how long Hold waits for a stuck transaction to go on. Once the cause has gone, that takes a few ticks.
 	unblockTime = 3 * TickEvery
-	// drainTimeouts is how many request timeouts Voter.Hold waits for the running transactions to end. Hold also waits for the time after
-	// which voters begin to recover the transactions of a dead coordinator (the constant abandoned).
+	// drainTimeouts limits how long Voter.Hold waits for the running transactions to end, as a number of request timeouts. The constant
+	// abandoned is added to that wait, because voters need that long before they recover the transactions of a dead coordinator.
 	drainTimeouts = 2
 )
 
-// Hold pauses the writes to all transactional tables for the duration d, and returns when no write is running. id identifies this pause;
-// it must be new and not 0. If some transaction does not end, Hold lets the writes go on and fails within seconds.
+// Hold pauses the writes to all transactional tables for the duration d, and returns when no write is running. The id identifies this
+// pause, and must be new and not 0. If some transaction does not end, Hold resumes the writes and fails within seconds.
 func (v *Voter) Hold(ctx context.Context, c *coordinator.Coordinator, id uint64, d time.Duration) error {
 	if err := v.awaitUnblocked(ctx, c); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (v *Voter) awaitUnblocked(ctx context.Context, c *coordinator.Coordinator) 
 	}
 }
 
-// ErrLapsed is returned by Release if the pause of writes that Voter.Hold began has ended too early on some node.
+// ErrLapsed is the error that Release returns if some node has resumed its writes too early after Voter.Hold.
 var ErrLapsed = errors.New("transactions went on too early, because the time was over or a node has restarted")
 
 // Release resumes the writes that Hold has paused under the given id.

@@ -61,7 +61,7 @@ func notApplied(cl cql.Consistency) error {
 	}
 }
 
-// of returns the counter that counts requests with this result.
+// of is a method that returns the counter for requests that end with the given result.
 func (c *Counts) of(err error) *atomic.Int64 {
 	e, ok := errors.AsType[*cql.Error](err)
 	if !ok && err == nil {

@@ -11,22 +11,22 @@ import (
 )
 
 // Data that one transaction has found expired must not be alive for a later one, whatever the clocks of their coordinators say. So each
-// voter keeps an expiry time for each partition, which never goes back. When a voter promises a ballot, it raises that time to the
-// coordinator's time, and reads as of it.
+// voter keeps an expiry time for each partition. TTLs are checked against that time, and it never goes back. When a voter promises a
+// ballot, it advances the expiry time to the coordinator's time, and reads as of the result.
 //
-// A transaction judges TTLs by the latest time among its votes. But only the earliest time among them is certain to be stored on a
-// majority. So if any data that it has read expire between those two times, the transaction takes a new ballot, which stores the latest
-// time on a majority.
+// A transaction checks TTLs against the latest expiry time among its votes. But only the earliest of those times is certain to be stored
+// on a majority. So if any data that the transaction has read expire between the earliest and the latest time, it takes a new ballot. That
+// ballot stores the latest time on a majority.
 
-// readAt returns a copy of a read that judges expiry by another time.
+// readAt returns a copy of a read that checks TTLs against the given time.
 func readAt(rd *request.Read, now int64) *request.Read {
 	at := *rd
 	at.Now = now
 	return &at
 }
 
-// advanceTime raises the time by which this request judges TTLs to the node's trusted time, and builds the request's reads for that time.
-// If the client has named a time, the request uses exactly that time.
+// advanceTime updates x.now, the time against which the request checks TTLs, and builds the request's reads for that time. Normally x.now
+// moves forward to the node's trusted time. If the client has named a time, the request uses exactly that time.
 func (x *run) advanceTime() {
 	if x.now = max(x.now, x.voter.Now().Unix()); x.request.FixedNow {
 		x.now = x.request.Now
@@ -34,8 +34,8 @@ func (x *run) advanceTime() {
 	x.reads = lists.Map(x.wanted, func(rd *request.Read) *request.Read { return readAt(unfiltered(rd), x.now) })
 }
 
-// timeToAsk returns the time by which the voters are asked to judge TTLs in a read or a prepare. It is 0 if the voters are to keep their
-// own times. That is so if the request only recovers another transaction, or if its client has named the time.
+// timeToAsk returns the current time that the voters should use for TTLs in a read or a prepare. The result 0 tells the voters to keep
+// their own times. It is returned if the request only recovers another transaction, or if its client has named the time.
 func (x *run) timeToAsk() int64 {
 	if x.request == nil || x.request.FixedNow {
 		return 0
@@ -43,8 +43,8 @@ func (x *run) timeToAsk() int64 {
 	return x.now
 }
 
-// timesOf returns the earliest and the latest of the times by which the voters of one partition have judged TTLs. A voter that runs an
-// earlier version reports no time, and has used the time that the coordinator asked for.
+// timesOf returns the earliest and the latest time that the voters of one partition have used to check TTLs. A voter that runs an earlier
+// version reports no time. It has used the time that the coordinator asked for.
 func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	earliest, latest = math.MaxInt64, math.MinInt64
 	for _, c := range p.calls {
@@ -59,7 +59,7 @@ func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	return earliest, latest
 }
 
-// hear raises the time by which this request judges TTLs to the latest time that the voters have reported.
+// hear advances x.now to the latest time that the voters have reported. The request checks TTLs against x.now.
 func (x *run) hear(p *poll) {
 	for i := range p.replicaSets {
 		_, latest := p.timesOf(i, x.now)
@@ -78,7 +78,7 @@ func (r *rowsRead) holdsAt(now int64) bool {
 	return true
 }
 
-// lastExpiryIn returns the latest time, up to now, at which any data in an answer expire. It returns 0 if none have expired.
+// lastExpiryIn returns when data in an answer last expired, as of the given time. It returns 0 if no data have expired.
 func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
@@ -90,8 +90,8 @@ func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	return last
 }
 
-// lastExpiry returns the latest time, up to now, at which the row marker or a cell of a row expires. It returns 0 if none has expired, or
-// if r is nil.
+// lastExpiry returns when the marker or a cell of a row last expired, as of the given time. It returns 0 if nothing has expired, or if r
+// is nil.
 func lastExpiry(r *row.Row, now int64) (last int64) {
 	if r == nil {
 		return 0
@@ -107,8 +107,8 @@ func lastExpiry(r *row.Row, now int64) (last int64) {
 	return last
 }
 
-// expiryWatch is an iterator that passes rows on unchanged. It records the latest time at which any of their data expired, ignoring expiry
-// times after the field now. A single node uses it in place of lastExpiryIn.
+// expiryWatch is an iterator that passes rows on unchanged, and records when data in those rows last expired. Expiry times after
+// expiryWatch.now are ignored. A single node uses this iterator in place of lastExpiryIn.
 type expiryWatch struct {
 	row.Iterator
 	now, last int64

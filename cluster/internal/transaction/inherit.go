@@ -9,11 +9,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Meet prepares this node for copying data from the node n, and completes that copy. It must be called before the copy and again after it.
+// Meet must be called twice when this node copies data from the node n: once before the copy and once after it.
 //
 // The first call waits for the transactions that n runs as a single node, so that the copy cannot contain half of a transaction. The
-// second call adopts the time up to which n may have dropped its Paxos state (its horizon). The copy lacks the dropped state, so this node
-// must refuse the ballots up to that time instead.
+// second call adopts the horizon of n. That node may have dropped Paxos state that is older than its horizon. The copy lacks the dropped
+// state, so this node must refuse ballots of that age instead.
 func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) error {
 	all, err := v.ask(ctx, c, []*ring.Node{n}, order{})
 	if err != nil {
@@ -22,7 +22,8 @@ func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.No
 	return v.raise(all[0].Horizon)
 }
 
-// TableOf returns the table to which the state in a row of system.paxos belongs. It returns nil if the row holds no state.
+// TableOf takes a row of system.paxos, and returns the table whose transaction state the row holds. It returns nil if the row holds no
+// such state.
 func (v *Voter) TableOf(x *row.Row) *schema.Table {
 	if v.cellOf(x) == nil {
 		return nil

@@ -19,7 +19,7 @@ type intents struct {
 	in map[partition]withIntent
 
 	finding sync.Mutex // guards found, and is held during the search
-	// found is set once the unfinished transactions from before the node's last start have been added to the list.
+	// The flag found is set once the list includes the unfinished transactions from before the node's last start.
 	found bool
 }
 
@@ -29,7 +29,8 @@ type withIntent struct {
 	partition
 	// ballot is the time of the ballot under which the voter has accepted the transaction.
 	ballot int64
-	// partitions lists all partitions of the transaction. The field since is when this voter first listed the transaction as unfinished.
+	// The field partitions lists all partitions of the transaction. The next field holds the time at which this voter first listed the
+	// transaction as unfinished.
 	partitions []partition
 	since      time.Time
 }

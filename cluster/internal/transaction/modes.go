@@ -37,7 +37,8 @@ type modeJob struct {
 	cancel   func()
 }
 
-// Follow starts and stops the work for a new schema. old is nil at the node's start.
+// Follow starts and stops the jobs for changes of transactional_mode when the schema changes. At the node's start, the previous schema is
+// nil.
 func (m *Modes) Follow(old, next *schema.Snapshot) {
 	if old == nil {
 		old = &schema.Snapshot{}
@@ -109,8 +110,8 @@ func (m *Modes) try(ctx context.Context, table schema.UUID, j *modeJob) (err err
 	})
 }
 
-// open prepares a table whose mode is being turned on. It brings all plain writes from before the change to all replicas. Otherwise such a
-// write could appear between two transactions.
+// open prepares a table whose transactional_mode is being turned on. It makes sure that every replica has all earlier plain writes.
+// Otherwise such a write could appear between two transactions.
 func (m *Modes) open(ctx context.Context, table schema.UUID) error {
 	// Two rounds are needed, because a write that ends on one node may leave a logged batch on a node that has answered already.
 	for range 2 {
@@ -124,9 +125,10 @@ func (m *Modes) open(ctx context.Context, table schema.UUID) error {
 	return nil
 }
 
-// ToClose returns the tables whose transactional_mode must be turned off before a schema change can drop them. These are all transactional
-// tables that the change drops, if another transactional table remains. A transaction that spans a dropped and a remaining table could not
-// be recovered, because the votes of the dropped table would be gone.
+// ToClose returns the tables whose transactional_mode must be turned off before a schema change can drop them. If some transactional table
+// survives the change, the result is all transactional tables that the change drops. Otherwise the result is empty. The reason is that a
+// transaction may span a dropped table and a surviving one. It could not be recovered, because the votes of the dropped table would be
+// gone.
 func (m *Modes) ToClose(s *schema.Snapshot, events []schema.Event) (tables []*schema.Table) {
 	dropped := func(t *schema.Table) bool {
 		return slices.ContainsFunc(events, func(e schema.Event) bool {

@@ -18,14 +18,14 @@ import (
 // order is a request to a voter that does not belong to any one transaction. Before a voter answers an order, it finishes the Paxos steps
 // that it is working on, and syncs them to disk. An empty order only asks for the voter's status.
 type order struct {
-	// Raise holds new values for the voter's horizon. The horizon is a pair of times: up to the first the voter refuses ballots, and up to
-	// the second it may forget Paxos state.
+	// Raise holds new values for the voter's horizon, which is a pair of times. The voter refuses ballots up to the first time. It may
+	// forget Paxos state up to the second time.
 	Raise horizon
 	// Land, unless nil, names a table whose transactional_mode is being turned on. The voter then answers successfully only if its node
 	// has no plain write to that table in flight, in a hint or in its batch log (see Options.Land).
 	Land *schema.UUID
-	// Hold, unless 0, identifies a pause of all transactional writes (see Voter.Hold). The voter accepts no new transactions for the
-	// duration in the field For. If For is 0, the pause ends.
+	// Hold, unless 0, identifies a pause of all transactional writes (see Voter.Hold). The field For is the length of the pause, during
+	// which the voter accepts no new transactions. A length of 0 ends the pause.
 	Hold uint64
 	For  time.Duration
 }
@@ -42,7 +42,7 @@ type status struct {
 	// Rescues changes whenever the voter accepts a recovered transaction in such a table, or restarts (see Voter.closedRescues).
 	Closed  int
 	Rescues uint64
-	// Held says that the pause of writes with the id order.Hold was still in force when the voter got the request.
+	// Held is true if the pause of writes that order.Hold identifies was still in force when the voter got the request.
 	Held bool
 	// Now is the voter's trusted time in microseconds. Blocked describes an unfinished transaction that the voter has failed to recover.
 	// Earlier versions send neither field.
@@ -50,16 +50,16 @@ type status struct {
 	Blocked string
 }
 
-// holds records the pauses of transactional writes that Voter.Hold has begun. For the id of each pause, it has the time until which the
-// voter accepts no new transactions.
+// holds is a type that records the pauses of transactional writes that Voter.Hold has begun. It maps the id of each pause to the time at
+// which the pause ends. Until then, the voter accepts no new transactions.
 type holds struct {
-	// some is false if no pause of writes is recorded. It lets the voter check that without the lock.
+	// This flag is false if no pause of writes is recorded. The voter can read the flag without the lock.
 	some  atomic.Bool
 	mu    sync.Mutex // guards until
 	until map[uint64]time.Time
 }
 
-// set makes the pause of writes with the given id last until a time, and reports whether that pause was still in force.
+// set stores the end time for the pause of writes with the given id. It reports whether that pause was still in force.
 func (h *holds) set(id uint64, now, until time.Time) (held bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -121,7 +121,7 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 	return json.Marshal(s)
 }
 
-// command sends an order to some nodes, and calls done when all have answered or failed.
+// command sends an order to some nodes, and calls the callback when all of them have answered or failed.
 func (v *Voter) command(c *coordinator.Coordinator, nodes []*ring.Node, o order, done func([]status, error)) {
 	body, err := json.Marshal(o)
 	if err != nil || len(nodes) == 0 {

@@ -22,8 +22,8 @@ type replicaSet struct {
 	// readers are the replicas that have the rows, and voters are all nodes that are asked to vote. The two are equal except while data
 	// move, when the future replicas vote too.
 	readers, voters []*ring.Node
-	// quotas are the majorities that a Paxos step needs. The last one is a majority of the replicas that serve reads. While data move, a
-	// majority of the move's other replicas comes before it.
+	// quotas are the majorities that a Paxos step needs. The last entry is a majority of the replicas that serve reads. While data move,
+	// the list begins with a majority of the move's other replicas.
 	quotas []ring.Quota
 }
 
@@ -49,11 +49,11 @@ func (v *Voter) locate(partitions []partition) []replicaSet {
 type poll struct {
 	replicaSets []replicaSet
 	calls       []*call
-	// awaits, unless nil, is asked when the poll has its majorities. If it returns true, the poll waits for further replies.
+	// The callback awaits is optional, and runs once the poll has its majorities. If it returns true, the poll waits for further replies.
 	awaits func(*poll) bool
 	// hasty ends the poll at the first refusal, because the remaining voters might never answer.
 	hasty bool
-	// then is the callback that runs once, when the result of the poll is known. The field is nil afterwards.
+	// This callback runs once, when the result of the poll is known. The field is nil afterwards.
 	then func(*poll)
 }
 
@@ -128,7 +128,7 @@ func (p *poll) failure() error {
 	return nil
 }
 
-// judge ends the poll, and calls p.then, if it has its majorities or can no longer get them.
+// judge ends the poll if the poll has its majorities or can no longer get them. Ending the poll calls p.then.
 func (p *poll) judge() {
 	switch {
 	case p.then == nil:
@@ -146,7 +146,7 @@ func (p *poll) judge() {
 	then(p)
 }
 
-// votes returns the votes in one replica set, of the voters that have agreed.
+// votes returns the votes of one replica set. It includes only the voters that have agreed.
 func (p *poll) votes(replicaSet int) iter.Seq2[*ring.Node, *vote] {
 	return func(yield func(*ring.Node, *vote) bool) {
 		for _, c := range p.calls {
@@ -168,9 +168,9 @@ func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	return b, m
 }
 
-// level reports whether the rows that the voters of one partition have sent contain all committed writes. That is certain only if each
-// voter knew, when it read its rows, that the last ballot was over. Otherwise one voter may have read before a commit that another voter
-// reports as over.
+// level reports whether the voters of one partition have sent rows that contain all committed writes. That is certain only if each voter
+// read its rows knowing that the last ballot was over. Otherwise one voter may have read before a commit that another voter reports as
+// over.
 func (p *poll) level(replicaSet int) bool {
 	b, _ := p.top(replicaSet)
 	for _, v := range p.votes(replicaSet) {

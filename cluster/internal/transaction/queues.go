@@ -30,16 +30,16 @@ type queue struct {
 // seat is a request's claim to compete for all its partitions. Every seat takes its partitions in sorted order, so there is no deadlock.
 type seat struct {
 	partitions []partition
-	// held is the number of partitions for which the request may already compete. If that is not all of them, the request waits for
+	// The field held counts the partitions for which the request may already compete. If partitions remain, the request waits for
 	// partitions[held].
 	held   int
 	left   bool
 	seated func()
 }
 
-// enter queues a request for its partitions, and returns the request's place in the queues (its seat). It reports whether the request may
-// compete for all partitions at once. If not, a later call of leave returns the given callback, when the request has got its last
-// partition.
+// enter queues a request for its partitions, and returns the request's place in the queues (its seat). The second result is true if the
+// request may already compete for all its partitions. Otherwise the request must wait. When it gets its last partition, a call of
+// queues.leave returns the given callback.
 func (q *queues) enter(partitions []partition, seated func()) (*seat, bool) {
 	s := &seat{partitions: slices.SortedFunc(slices.Values(partitions), partition.compare), seated: seated}
 	q.mu.Lock()

@@ -52,10 +52,10 @@ func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 type keptRows struct {
 	rd   *request.Read
 	paid ram.Tab
-	// left holds the partitions that the iterator has not reached yet, and now is the current one.
+	// The first of these fields holds the partitions that the iterator has not reached yet. The second holds the current partition.
 	left []keptPartition
 	now  keptPartition
-	// short says that the read had more rows than were copied.
+	// The flag short is set if the read had more rows than were copied.
 	short bool
 	err   error
 }
@@ -69,8 +69,8 @@ type keptPartition struct {
 
 // fill copies the rows, up to one more than the read's row limit.
 //
-// The parameter resumed is true if the page begins inside the first partition. If the read also has a limit for each partition, the reader
-// may skip rows of that first partition. Its rows then do not count towards the row limit.
+// The last parameter is true if the page begins inside the first partition. If the read also has a limit for each partition, the reader
+// may skip rows of that first partition. The rows of that partition then do not count towards the row limit.
 func (k *keptRows) fill(all []row.Iterator, resumed bool) error {
 	k.left, k.short = nil, false
 	k.paid.Rewind(0)

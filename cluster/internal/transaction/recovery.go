@@ -100,7 +100,7 @@ func (x *run) recoverIntent(m *intent) {
 		// A partition is missing if its table was dropped. A table is dropped, or its transactional_mode turned off, only after all its
 		// transactions are over.
 		whole := len(replicaSets) == len(m.partitions)
-		// free collects the partitions in which no other transaction is unfinished.
+		// This list collects the partitions that hold no other unfinished transaction.
 		var free []replicaSet
 		var other *intent
 		for i := range replicaSets {
@@ -127,9 +127,9 @@ func (x *run) recoverIntent(m *intent) {
 
 var errForgotten = errors.New("other nodes have recovered it, and no longer remember how")
 
-// abort makes an empty proposal in place of a transaction, so that no later ballot can commit it. If the transaction is this request's
-// own, the votes show whether another node has already committed it during a recovery. Only if none has does the request read and decide
-// again.
+// abort makes an empty proposal in place of a transaction, so that no later ballot can commit the transaction. If the transaction is this
+// request's own, the votes show whether another node has already committed it during a recovery. The request reads and decides again only
+// if no node has committed it.
 func (x *run) abort(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(p *poll) {
 		if !x.isOwn(m) {

@@ -24,7 +24,7 @@ func unfiltered(rd *request.Read) *request.Read {
 
 // rowsRead is what one attempt has read.
 type rowsRead struct {
-	// reads are the request's reads. Each judges TTLs by the earliest time that a voter of its partition has reported.
+	// reads are the request's reads. Each read checks TTLs against the earliest time that a voter of its partition has reported.
 	reads []*request.Read
 	// answers[i] holds the rows for reads[i]. It is nil while those rows are missing.
 	answers []*answer.Answer
@@ -40,8 +40,8 @@ func (r *rowsRead) release() {
 	}
 }
 
-// rowsOf returns the rows that came with the votes of a poll, which must have its majorities. It also raises the time by which the request
-// judges TTLs to the latest time among the votes.
+// rowsOf returns the rows that came with the votes of a poll. The poll must have its majorities. As a side effect, x.now advances to the
+// latest time among the votes. The request checks TTLs against x.now.
 func (x *run) rowsOf(p *poll) *rowsRead {
 	r := &rowsRead{}
 	for _, asked := range x.reads {
@@ -113,15 +113,17 @@ func (x *run) fetch(p *poll, r *rowsRead, then func()) {
 	end(nil)
 }
 
-// fetchRest reads one block of rows after the other, and adds each to *all, until the answer suffices.
+// fetchRest reads blocks of rows one after the other, and adds them to the given answer. It stops when the answer has all the rows that
+// the read needs.
 func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
 	next := *rd
 	if *all != nil {
 		if last := (*all).Partitions[0].Last(); last != nil {
 			next.After = &request.Position{Key: rd.Keys[0], Clustering: last}
 		}
-		// The next block is requested as an ordinary read instead of a DISTINCT read. For DISTINCT, a replica stops at a static row that
-		// it has as live. With read_repair = 'NONE' it would stop there again, although another replica has deleted that row.
+		// The next block is requested as an ordinary read instead of a DISTINCT read. For DISTINCT, a replica stops as soon as it finds a
+		// live static row. With read_repair = 'NONE', the replica would stop at the same row again, although another replica has deleted
+		// that row.
 		if rd.Distinct {
 			next.Distinct, next.PartitionLimit = false, 1
 		}
@@ -154,8 +156,7 @@ func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answ
 	})
 }
 
-// decide passes the live rows to the request, and returns the writes that the request computes from them. TTLs are judged by the request's
-// expiry time.
+// decide passes the live rows to the request, and returns the writes that the request computes from them. TTLs are checked against x.now.
 func (x *run) decide(r *rowsRead, timestamp int64) ([]request.Mutation, error) {
 	defer r.release()
 	rows := make([]row.Iterator, len(r.answers))

@@ -19,7 +19,7 @@ import (
 )
 
 // run carries one request through all its ballots. This file handles the request's timeout, sends its steps and ends it. The files
-// attempt.go and recovery.go decide which step comes next. All that code runs inside the method post, one event at a time, so the fields
+// attempt.go and recovery.go decide which step comes next. All that code is called through run.post, one event at a time, so the fields
 // need no lock.
 type run struct {
 	*Runner
@@ -27,7 +27,7 @@ type run struct {
 	ctx context.Context //nolint:containedctx // of the request
 	// request is nil if the run has no client. Such a run only recovers the unfinished transactions that it finds in its partitions.
 	request *request.Transaction
-	// wanted holds copies of the request's reads.
+	// The field wanted holds copies of the request's reads.
 	wanted     []*request.Read
 	partitions []partition
 	level      cql.Consistency
@@ -43,16 +43,17 @@ type progress struct {
 	// owner identifies the request when it waits for its turn at the voters. ballot is the request's current ballot, and is zero before
 	// the first prepare.
 	owner, ballot paxos.Ballot
-	// seen is the highest ballot time that the request knows of. Its next ballot must be above that time.
+	// The field seen holds the highest ballot time that the request knows of. The request's next ballot must be above that time.
 	seen int64
-	// now is the time, in Unix seconds, by which the request asks the voters to judge TTLs in its partitions. It never goes back.
+	// The field now holds the time that the voters are asked to use for checking TTLs, in Unix seconds. It never goes back.
 	now int64
-	// reads are the request's reads as the voters get them: without filters, and with TTLs judged by the time in the field now.
+	// reads are the request's reads as the voters get them. They have no filters, and they check TTLs against progress.now.
 	reads []*request.Read
-	// epoch is the epoch of the metadata from which the replicas for the current ballot were taken.
+	// epoch identifies the metadata that were used to find the replicas for the current ballot.
 	epoch uint64
-	// proposed is the run's own transaction, for as long as some voter may have accepted it. While it is set, the run must learn the fate
-	// of that transaction before it decides again. committed says that a majority in each partition has accepted it.
+	// The field proposed holds the run's own transaction, for as long as some voter may have accepted it. While the field is set, the run
+	// must learn the fate of that transaction before deciding again. The flag committed is set once a majority in each partition has
+	// accepted the transaction.
 	proposed  *proposal
 	committed bool
 	// applied says that enough replicas have applied the writes to meet the request's consistency level.
@@ -66,11 +67,11 @@ type progress struct {
 	// time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
-	// queued lists the voters to which the request has sent a prepare. These voters may be reserving partitions for the request, or
-	// keeping it in their waiting lines, until the request releases them.
+	// The field queued lists the voters to which the request has sent a prepare. Until the request releases them, these voters may reserve
+	// partitions for the request or keep it in their waiting lines.
 	queued []*ring.Node
-	// flying is the count of running writes that a TRUNCATE waits for. The request is included in that count during a ballot. The field is
-	// nil between ballots.
+	// The field flying points to the count of running writes that a TRUNCATE waits for. The request is included in that count during a
+	// ballot. The field is nil between ballots.
 	flying *atomic.Int64
 	stop   func() // stops the timer
 }
@@ -90,8 +91,8 @@ func (r *Runner) newRun(ctx context.Context, c *coordinator.Coordinator, partiti
 	return x
 }
 
-// drawTicket gives the request its ticket, the time by which voters serve older requests first. It also sets the time that the request's
-// first ballot must exceed.
+// drawTicket gives the request its ticket. A ticket is a time, which voters compare in order to serve older requests first. The method
+// also sets the time that the request's first ballot must exceed.
 func (x *run) drawTicket() {
 	x.owner.Time = x.voter.tickets.now()
 	x.seen = max(x.voter.timestamp()-1, x.voter.horizon.Load().Bar)
@@ -227,8 +228,8 @@ func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 }
 
 // prepare is step 1: it asks the voters to promise a new ballot, and runs the callback once majorities have promised. The ballot is as low
-// as possible, so that it does not supersede the ballots of other requests that are waiting at the voters. The parameter now is the time
-// by which the voters are to judge TTLs, or 0.
+// as possible, so that it does not supersede the ballots of other requests that are waiting at the voters. The voters check TTLs against
+// the given time, or against their own times if the given time is 0.
 func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)
@@ -328,7 +329,7 @@ func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 	}
 }
 
-// send sends a step to one node, and passes the reply to done. If done is nil, no reply is asked for.
+// send sends a step to one node, and passes the reply to the callback. If the callback is nil, no reply is asked for.
 func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply, error)) {
 	timeout, flying := x.c.Timeouts().Write, x.flying
 	ended := func(*reply, error) {}

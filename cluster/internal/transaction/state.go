@@ -23,7 +23,7 @@ func (p partition) compare(other partition) int {
 
 // intent is a proposed transaction, as a voter stores it in one partition. No read sees its writes until they are committed.
 type intent struct {
-	// id is the ballot that first proposed the transaction. The timestamp of its writes is no later.
+	// id is the ballot that first proposed the transaction. The timestamp of the transaction's writes is never later than this ballot.
 	id paxos.Ballot
 	// epoch is the epoch of the coordinator's metadata. A node with an older epoch may not know all tables of the transaction yet.
 	epoch uint64
@@ -35,14 +35,14 @@ type intent struct {
 
 // state is what a voter remembers of a partition. Its methods are pure.
 type state struct {
-	// promised is the highest ballot that the voter has promised, and accepted is the highest that it has accepted. Neither goes down, and
-	// accepted is never above promised.
+	// These fields hold the highest ballot that the voter has promised, and the highest ballot that it has accepted. Neither goes down,
+	// and the accepted ballot is never above the promised one.
 	promised, accepted paxos.Ballot
 	// intent is the transaction that the voter has accepted under its highest accepted ballot. If it is nil, all transactions up to that
 	// ballot are over: each of them is either applied by a majority in all its partitions, or will never be applied.
 	intent *intent
-	// rescued lists the latest transactions that a recovery has committed, under a later ballot than their first one. It holds their ids
-	// in ascending order. The list may lack ids whose time is not later than the field forgotten.
+	// The field rescued lists the latest transactions that a recovery has committed, under a later ballot than their first one. It holds
+	// their ids in ascending order. Ids with a time up to state.forgotten may be missing from the list.
 	rescued   []paxos.Ballot
 	forgotten int64
 	// intentSince is when the voter accepted the intent. checkedAt is when it last verified that no row of the partition has a timestamp

@@ -13,20 +13,20 @@ type step struct {
 	// ballot is the Paxos ballot of the step. It is zero in a read that needs no promise. It is also zero in a finish step whose only
 	// purpose is to let the voter serve the next waiting request.
 	ballot paxos.Ballot
-	// intent is the transaction that an accept or a commit is about. Its writes are carried separately, in the field parts. An accept with
-	// a nil intent is an empty proposal.
+	// intent is the transaction that an accept or a commit is about. The transaction's writes are carried separately, in step.parts. An
+	// accept with a nil intent is an empty proposal.
 	intent *intent
-	// now is the time by which the coordinator wants TTLs judged in a read or a prepare, in Unix seconds. It is 0 if the voter is to keep
-	// the partitions' own times. That is so if the coordinator only recovers a transaction, if its client has named the time, or if it
-	// runs an earlier version.
+	// The field now holds the time that the voter should use for checking TTLs in a read or a prepare, in Unix seconds. The value 0 tells
+	// the voter to keep the partitions' own times. A coordinator sends 0 if it only recovers a transaction, if its client has named the
+	// time, or if it runs an earlier version.
 	now int64
-	// last says that this is the request's last step at the voter. The voter then stops reserving the partitions for the request, so that
+	// The flag last is set in the request's last step at the voter. The voter then stops reserving the partitions for the request, so that
 	// waiting requests can go on.
 	last  bool
 	parts []part
 }
 
-// rescues reports whether the step is about a transaction that an earlier ballot has first proposed.
+// rescues reports whether the step's transaction was first proposed under an earlier ballot.
 func (s *step) rescues() bool { return s.intent != nil && s.intent.id != s.ballot }
 
 // part is one partition of a step.
@@ -34,7 +34,7 @@ type part struct {
 	partition
 	// electorate identifies the voters of the partition as the coordinator sees them: it is the ID of their ring.Electorate.
 	electorate uint64
-	// written says, in a prepare, that the transaction may write this partition.
+	// The flag written is set in a prepare if the transaction may write this partition.
 	written bool
 	reads   []*request.Read
 	change  []byte
@@ -47,20 +47,22 @@ const (
 	agreed verdict = iota
 	// beaten means that the ballot is too low, and that a higher one would be accepted.
 	beaten
-	// later means that the coordinator must wait, because a table accepts no new transactions now, or the nodes disagree on who votes.
+	// later is the verdict which says that the coordinator must wait. Either a table accepts no new transactions now, or the nodes
+	// disagree on who votes.
 	later
 )
 
 // reply answers a step.
 type reply struct {
 	verdict verdict
-	// beat is the time that the next ballot must exceed, if the voter has refused the ballot as too low. In the reply to TransactionNewest
-	// it is the time that the transaction's timestamp must exceed.
+	// If the voter has refused the ballot as too low, the field beat holds the time that the next ballot must exceed. In the reply to
+	// TransactionNewest, it holds the time that the transaction's timestamp must exceed.
 	beat int64
 	// votes has one element for each partition of the step, if the voter has agreed to a read without a ballot, a prepare or an accept.
 	votes []vote
-	// times[i] is the time by which the partition of votes[i] judges TTLs after the step. ticket is the current value of the voter's
-	// logical clock (see the type tickets). Both are set only if step.now was set, and never by an earlier version.
+	// times[i] belongs to the partition of votes[i]. After the step, that partition checks TTLs against this time. The ticket is the
+	// current value of the voter's logical clock (see the type tickets). Both fields are set only if step.now was set, and an earlier
+	// version never sets them.
 	times  []int64
 	ticket int64
 }

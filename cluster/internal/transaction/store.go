@@ -15,17 +15,16 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// store keeps a voter's Paxos state in the table system.paxos, so that it is streamed, repaired and recovered like the state of
-// conditional writes. The state of a partition is a row beside the row that conditional writes use for that partition. One cell of the row
-// holds the state, and another cell holds the time by which the partition judges TTLs.
+// store keeps a voter's Paxos state in the table system.paxos, so that the state is streamed, repaired and recovered like the state of
+// conditional writes. Each partition gets a row of its own, beside the row that conditional writes use. One cell of the row holds the
+// state. Another cell holds the partition's expiry time, against which its TTLs are checked.
 type store struct {
 	*Options
 	table *schema.Table
-	// cell and timeCell are the columns of the state and of the expiry time. legacy is a column that only the rows of conditional writes
-	// have.
+	// The first two of these columns hold the state and the expiry time. The third column exists only in the rows of conditional writes.
 	cell, timeCell, legacy schema.ColumnID
-	// used says that system.paxos may hold Paxos state of transactions. While it is false, a single node neither reads nor stores such
-	// state.
+	// The flag used is set if system.paxos may hold Paxos state of transactions. While the flag is false, a single node neither reads nor
+	// stores such state.
 	used    atomic.Bool
 	horizon atomic.Pointer[horizon]
 	// locks keep the state and the rows of a partition from changing while a step reads both. A lock is held until the step's change is
@@ -40,7 +39,8 @@ type store struct {
 type horizon struct {
 	// Bar is the latest ballot time that the voter refuses in all partitions.
 	Bar int64
-	// Over is a ballot time up to which all transactions of the cluster are over. In messages between nodes, the field is named Settled.
+	// Over is a ballot time. All transactions of the cluster with a ballot up to that time are over. In messages between nodes, the field
+	// is named Settled.
 	Over int64 `json:"Settled"` // the name on the wire
 }
 
@@ -102,8 +102,8 @@ func (s *store) pass() {
 type entry struct {
 	partition
 	state
-	// expiryTime is the latest time, in Unix seconds, by which a transaction has judged the TTLs of the partition. It never goes back.
-	// expiry.go says why.
+	// expiryTime is the latest time that any transaction has used to check the partition's TTLs, in Unix seconds. It never goes back, for
+	// the reason that expiry.go gives.
 	expiryTime int64
 	version    int64 // the timestamp of its row
 }
@@ -169,9 +169,9 @@ func (s *store) expiryTimeOf(r *row.Row) int64 {
 	return 0
 }
 
-// leastExpiryTime returns the time by which a partition judges TTLs after a compaction has dropped its Paxos state. That is the time up to
-// which all transactions are over (horizon.Over), but never later than the node's clock. The limit matters if all clocks were ahead for a
-// while: horizon.Over then lies in the future, and rows would expire early in all partitions.
+// leastExpiryTime returns the time for checking TTLs in a partition whose Paxos state a compaction has dropped. The result is horizon.Over
+// or the node's clock, whichever is earlier. The clock matters if all clocks were ahead for a while. horizon.Over then lies in the future,
+// and would make rows expire early in all partitions.
 func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Over/1e6, s.Now().Unix()) }
 
 // appendRows appends the mutations that store some states.
@@ -208,8 +208,8 @@ func (s *store) saveSynced(entries []entry, ms []request.Mutation) error {
 	return s.Engine.Sync()
 }
 
-// raise advances the times up to which the voter refuses ballots and may forget Paxos state (its horizon). The new times take effect only
-// after they are synced to disk.
+// raise advances the voter's horizon. The horizon says which ballots the voter refuses as too old, and which Paxos state it may forget.
+// The new values take effect only after they are synced to disk.
 func (s *store) raise(to horizon) error {
 	s.raising.Lock()
 	defer s.raising.Unlock()
@@ -230,8 +230,9 @@ func (s *store) raise(to horizon) error {
 	return nil
 }
 
-// Obsolete reports to a compaction whether a row of system.paxos holds the Paxos state of transactions, and whether the row may be
-// dropped. The row may be dropped if everything in it is older than the horizon, the time up to which all transactions are over.
+// Obsolete answers two questions of a compaction about a row of system.paxos: whether the row holds the Paxos state of transactions, and
+// whether the row may be dropped. The row may be dropped if everything in it is older than the horizon, because all transactions of that
+// age are over.
 func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	c := s.cellOf(x)
 	if c == nil {

@@ -12,11 +12,11 @@ import (
 // true time.
 type tickets struct {
 	clock coordinator.Clock
-	// lead is how far the tickets are ahead of clock, in microseconds. It only goes up.
+	// lead is how far the tickets are ahead of the node's clock, in microseconds. It only goes up.
 	lead atomic.Int64
 }
 
-// now returns the ticket of a request that arrives now.
+// now is a method that returns the ticket for a request that arrives at this moment.
 func (t *tickets) now() int64 { return t.clock.Now().UnixMicro() + t.lead.Load() }
 
 // follow moves the clock ahead, if needed, so that it is not behind a ticket that another node has drawn.

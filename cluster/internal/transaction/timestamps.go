@@ -25,8 +25,8 @@ import (
 // partitions. As a timestamp it would hide plain writes until that time is reached. So a coordinator with such a ballot asks the voters
 // for the highest timestamp that it really has to exceed.
 
-// Two clocks count as equal if they differ by at most clockSlack. A time that is more than farAhead ahead counts as from the future. Both
-// are in microseconds.
+// Two clocks count as equal if they differ by at most clockSlack. A time counts as being in the future if its lead exceeds farAhead. Both
+// constants are in microseconds.
 const (
 	clockSlack = 1e6
 	farAhead   = 2 * clockSlack
@@ -74,7 +74,8 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 	}), messaging.TransactionNewest, step{now: now/1e6 + 1})
 }
 
-// searchedBlocks is how many blocks of rows a voter reads at most, for each transaction, to find the greatest timestamp of a partition.
+// searchedBlocks limits the search for a partition's greatest timestamp. For each transaction, a voter reads at most this many blocks of
+// rows.
 const searchedBlocks = 4
 
 // tellNewest answers TransactionNewest with an upper bound of the timestamps in the step's partitions. It reads a partition only if its

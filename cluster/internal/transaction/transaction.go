@@ -27,8 +27,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The limits of one transaction. Each partition stores the keys of all partitions of the transaction, so MaxBytes counts those keys once
-// for each partition, besides the writes.
+// These are the limits of one transaction. MaxBytes covers the writes and the partition keys. Each partition stores the keys of all the
+// transaction's partitions, so the keys count once for each partition.
 const (
 	MaxPartitions = 128
 	MaxBytes      = 4 << 20
@@ -70,7 +70,8 @@ type Options struct {
 	// Epoch returns the epoch of this node's metadata. Fence returns the oldest epoch that a request may carry; a request with an older
 	// one may have been sent to the wrong replicas.
 	Epoch, Fence func() uint64
-	// TruncatedAt returns when this node last truncated a table, in milliseconds of Count, or 0 for never.
+	// TruncatedAt returns when this node last truncated a table, or 0 for never. The time comes from Count, and is converted to
+	// milliseconds.
 	TruncatedAt func(table schema.UUID) int64
 	// Land returns nil once this node has no plain write to the table in flight, and keeps none as a hint or in its batch log.
 	Land func(table schema.UUID) error
@@ -82,7 +83,8 @@ type Options struct {
 // safe for concurrent use.
 type Runner struct {
 	voter *Voter
-	// owners counts the requests, to give each one its own ballots. It begins at the node's counter, so that a restart repeats no number.
+	// owners counts the requests, so that each request gets its own ballots. The count starts from the value of Options.Count, so that a
+	// restart repeats no number.
 	owners atomic.Uint32
 	chores chores
 	queues queues
@@ -114,8 +116,8 @@ func (r *Runner) Run(ctx context.Context, c *coordinator.Coordinator, t *request
 	return <-ended
 }
 
-// Start runs a transaction as Run does, but passes the result to done instead of waiting for other nodes. In a cluster of one node, it
-// does all the work before it returns.
+// Start runs a transaction as Run does, but passes the result to the callback instead of waiting for other nodes. In a cluster of one
+// node, it does all the work before it returns.
 func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, cl cql.Consistency, done func(error)) {
 	tell := func(err error) {
 		r.Counts.of(err).Add(1)
@@ -144,7 +146,8 @@ func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *reque
 	x.start()
 }
 
-// newOwner returns an id for a request, which all its ballots carry beside their time. The id is unique in the cluster.
+// newOwner returns an id for a request. The id is unique in the cluster, and each ballot of the request carries it beside the ballot's
+// time.
 func (r *Runner) newOwner() (id [8]byte) {
 	copy(id[:], r.voter.Self[12:])
 	binary.BigEndian.PutUint32(id[4:], r.owners.Add(1))

@@ -21,11 +21,11 @@ const (
 	maxWaiting = 4096
 )
 
-// turns makes the prepares for a partition wait while another transaction runs in it. That keeps competing ballots from beating each other
-// again and again. Safety does not depend on it.
+// turns is a type that makes the prepares for a partition wait while another transaction runs in that partition. This keeps competing
+// ballots from beating each other again and again. Safety does not depend on the waiting.
 //
-// A request waits only for an older request, or for a request whose proposal is already accepted and which therefore waits for nobody. So
-// there is no deadlock.
+// A request waits only for an older request, or for a request whose proposal is already accepted. A request of the second kind waits for
+// nobody, so there is no deadlock.
 type turns struct {
 	clock coordinator.Clock
 	spawn func(func())
@@ -156,7 +156,7 @@ func (t *turns) grantLocked() (fastReads, prepares, late []*waiter) {
 		}
 		return ready
 	})
-	// wanted has the partitions for which older requests still wait. A younger request must not overtake them.
+	// This set holds the partitions for which older requests still wait. A younger request must not overtake those requests.
 	wanted := map[partition]bool{}
 	t.waiting = slices.DeleteFunc(t.waiting, func(w *waiter) bool {
 		blocked := func(p partition) bool {

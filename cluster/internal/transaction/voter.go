@@ -24,7 +24,7 @@ type Voter struct {
 	tickets *tickets
 	blocked blocked
 	holds   holds
-	// distrusted is the value of the node's counter when Distrust was last called.
+	// The field distrusted holds the value that the node's counter had at the last call of Distrust.
 	distrusted atomic.Int64
 	// closedRescues counts the recovered transactions that the voter has accepted in tables which take no new transactions. Drain watches
 	// it for changes. It begins at the value of the node's counter, so that a restart also changes it.
@@ -73,7 +73,7 @@ var (
 	errUnknownTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 )
 
-// take runs a step without blocking, and calls done once, with either a reply or an error.
+// take runs a step without blocking. It calls the callback once, with either a reply or an error.
 func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.Time, done func(*reply, error)) {
 	partitions := lists.Map(s.parts, func(p part) partition { return p.partition })
 	v.tickets.follow(s.owner.Time)
