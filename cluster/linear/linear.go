@@ -13,8 +13,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Step is one operation on the register Key. It is either a read, or a compare-and-set that writes To if the register holds From. To must
-// be unique, and must not be 0, which is the initial value of every register.
+// Step is one operation on the register that the field Key names. It is either a read or a compare-and-set. A compare-and-set writes the
+// value Step.To if the register holds the value Step.From. The written value must be unique. It must not be 0, which is the initial value
+// of every register.
 type Step struct {
 	Key      string
 	Read     bool
@@ -38,8 +39,8 @@ type History struct {
 	ops []*porcupine.Operation
 }
 
-// Begin records the start of a step. Call end with the step's result, or with Failed after an error. If the client never gets an answer,
-// do not call end.
+// Begin records the start of a step. Call the returned function with the step's result, or with Failed after an error. If the client never
+// gets an answer, do not call the function.
 func (h *History) Begin(s Step, at int64) (end func(r Result, at int64)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -53,7 +54,7 @@ func (h *History) Begin(s Step, at int64) (end func(r Result, at int64)) {
 }
 
 // Check searches for an order of the steps that explains all results. It returns an error if there is no such order, or if none was found
-// within limit.
+// within the given time limit.
 func (h *History) Check(limit time.Duration) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -98,8 +99,8 @@ func (h *History) known() []porcupine.Operation {
 	return list
 }
 
-// knownAt returns the time by which the failed step op must have taken effect, if it ever did. That is the earliest end of a successful
-// step on the same register that began after op had failed.
+// knownAt returns a deadline for a failed step: if the step ever took effect, it did so before the deadline. The method looks at the
+// successful steps on the same register that began after the failure. The deadline is the earliest end among them.
 func (h *History) knownAt(op *porcupine.Operation) int64 {
 	at := int64(math.MaxInt64)
 	for _, later := range h.ops {

@@ -28,10 +28,10 @@ type Node struct {
 
 	mu  sync.Mutex         // guards the rest
 	run *instance.Instance // nil while it is dead
-	// peers carries the node's connections with other nodes, and clients carries its connections with clients. Each start creates both
-	// anew.
+	// The first network carries the node's connections with other nodes, and the second carries its connections with clients. Each start
+	// creates both anew.
 	peers, clients *faultnet.Network
-	// dead is set when the node is killed, and silences the log of that run.
+	// The flag dead is set when the node is killed. It silences the log of that run.
 	dead *atomic.Bool
 }
 
@@ -162,7 +162,7 @@ func (x *Node) Heal() {
 	})
 }
 
-// with calls f unless the node is dead.
+// with is a method that calls f unless the node is dead.
 func (x *Node) with(f func()) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

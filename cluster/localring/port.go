@@ -40,7 +40,7 @@ type port struct {
 	end func() // stops the resetting; nil while a node listens
 }
 
-// takePort binds a port of this machine. If number is 0, it binds any free port.
+// takePort binds a port of this machine. If the port number is 0, it binds any free port.
 func takePort(host string, number int) (*port, error) {
 	l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(number)))
 	if err != nil {
@@ -123,8 +123,8 @@ func (g *guest) Close() error {
 // Addr implements net.Listener.
 func (g *guest) Addr() net.Addr { return g.port.l.Addr() }
 
-// takePorts binds the same port number on all hosts. It takes the first number, starting at number, that is free on all of them. If exact
-// is set, it tries only number. A number of 0 means any free port.
+// takePorts binds the same port number on all hosts. It counts up from the given number until it finds a port that is free on all of them.
+// If the last parameter is true, only the given number is tried. The number 0 means any free port.
 func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
 	const tries = 1000
 	for i := range tries {

@@ -37,8 +37,8 @@ type Options struct {
 	// Native, Internode and Admin are the first port numbers to try. Nodes that have their own addresses all use the same numbers. 0 means
 	// any free port, except that an Admin of 0 turns the admin endpoint off.
 	//
-	// A ring on disk must use exactly the port Internode, because the nodes have stored it. If the nodes share one address, they use
-	// consecutive ports from Internode on.
+	// A ring on disk must use exactly the given internode port, because the nodes have stored that port. If the nodes share one address,
+	// they use consecutive ports, starting with the given one.
 	Native, Internode, Admin int
 	// Set is called to adjust the settings of each node. It may be nil.
 	Set func(*config.Config) error
@@ -202,7 +202,7 @@ func (r *Ring) Start(ctx context.Context) error {
 // Last returns the highest number that a node was given.
 func (r *Ring) Last() int { return r.last }
 
-// each calls f for all nodes at once.
+// each is a method that calls f for all nodes at once.
 func (r *Ring) each(f func(*Node) error) error {
 	errs := make([]error, len(r.Nodes))
 	var wg sync.WaitGroup

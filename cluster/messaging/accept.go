@@ -33,8 +33,8 @@ func (m *Messenger) accept(l net.Listener) {
 	}
 }
 
-// enter registers a connection that has not finished its handshake. If there are too many such connections, it closes the oldest
-// connection of the IP address that has the most. It returns false if the Messenger is closed.
+// enter registers a connection that has not finished its handshake. If there are too many such connections, one is closed: the oldest from
+// the IP address with the most connections. The result is false if the Messenger is closed.
 func (m *Messenger) enter(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -30,7 +30,7 @@ type capacity struct {
 	peer, all *reserve
 }
 
-// beyond returns how many of n bytes exceed the queue's own share, and so must come from the shared reserves.
+// beyond is a method that returns how many of n bytes exceed the queue's own share. Those bytes must come from the shared reserves.
 func (c *capacity) beyond(n int64) int64 { return max(0, n-c.own) }
 
 // take reserves n bytes, all or nothing.

@@ -10,8 +10,8 @@ import (
 // errMore is returned by decoder.next when the input ends before the next message does.
 var errMore = errors.New("more bytes are needed")
 
-// message is a received message. Unless owned is set, its body points into the decoder's input or scratch buffer, and is valid only until
-// the next call of decoder.next.
+// message is a received message. Unless the flag owned is set, the body points into the decoder's input or scratch buffer. Such a body is
+// valid only until the next call of decoder.next.
 type message struct {
 	header
 	body  []byte
@@ -19,28 +19,30 @@ type message struct {
 }
 
 // decoder extracts messages from bytes that its caller has read. It does no I/O itself. It buffers one decompressed frame and one partly
-// received large message. Beyond 1 MiB, the buffer of that message is at most four times the size of the bytes received.
+// received large message. The buffer for the large message grows beyond 1 MiB only as bytes arrive, to at most four times the amount
+// received.
 type decoder struct {
-	// room, if set, is called before a large message is assembled. It may block; an error ends the connection.
+	// The callback room is optional, and is called before a large message is assembled. It may block. If it returns an error, the
+	// connection ends.
 	room func(h *header) error
 	// maxMessage bounds the body of a message, in bytes.
 	maxMessage int
 
 	// clock is the sender's clock at the time when it wrote the current frame, in microseconds.
 	clock uint32
-	// need is the number of input bytes that are needed to decode the next frame.
+	// The field need holds the number of input bytes that are required to decode the next frame.
 	need int
 	// frame is the undecoded rest of the current frame, if that frame holds whole messages.
 	frame []byte
 	// scratch holds the decompressed payload of a compressed frame.
 	scratch []byte
 	large   message
-	// within is set while a large message is partly received.
+	// This flag is set while a large message is partly received.
 	within bool
 }
 
-// next returns the next message and the number of input bytes that it has consumed. After the error errMore, the caller adds bytes and
-// calls again. The caller must not change the consumed bytes until next has returned errMore. Any other error is fatal for the stream.
+// next returns the next message, and the number of input bytes that were consumed. After the error errMore, the caller adds bytes and
+// calls again. The caller must not change the consumed bytes until a call has returned errMore. Any other error is fatal for the stream.
 func (d *decoder) next(in []byte) (m message, n int, err error) {
 	for len(d.frame) == 0 {
 		payload, k, whole, err := d.open(in[n:])

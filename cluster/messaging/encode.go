@@ -22,10 +22,11 @@ const (
 	writeStep = 256 << 10
 )
 
-// encoder puts messages into frames. Its caller writes the result of the method bytes to the connection, and then calls reset.
+// encoder puts messages into frames. Its caller gets the frames from encoder.bytes, writes them to the connection, and then calls
+// encoder.reset.
 type encoder struct {
 	buf []byte
-	// open is the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
+	// The field open holds the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
 	open     int
 	clock    uint32
 	compress bool
@@ -36,7 +37,8 @@ type encoder struct {
 // encoders pools encoders between writes, so that an idle connection holds no buffer.
 var encoders = sync.Pool{New: func() any { return &encoder{open: -1} }}
 
-// newEncoder returns an encoder for the frames of one write. clock is the sender's time in microseconds, counted from an arbitrary start.
+// newEncoder returns an encoder for the frames of one write. The first parameter is the sender's time in microseconds, counted from an
+// arbitrary start.
 func newEncoder(clock uint32, compress bool) *encoder {
 	e := encoders.Get().(*encoder)
 	e.clock, e.compress = clock, compress
@@ -132,9 +134,9 @@ func (e *encoder) bytes() []byte {
 	return e.buf
 }
 
-// putFrameHeader writes a frame's header to the first 8 bytes of b. The header has 17 bits for the payload's size on the wire, and 17 bits
-// for its uncompressed size, which are 0 if it is not compressed. Then come one bit that is set if the frame holds whole messages, 5 zero
-// bits, and a 24-bit checksum.
+// putFrameHeader writes a frame's header to the first 8 bytes of b. The header begins with two sizes of 17 bits each: the payload's size
+// on the wire, and its uncompressed size. The second size is 0 if the payload is not compressed. Then come one bit that is set if the
+// frame holds whole messages, 5 zero bits, and a 24-bit checksum.
 func putFrameHeader(b []byte, size, raw int, whole bool) {
 	v := uint64(size) | uint64(raw)<<17
 	if whole {

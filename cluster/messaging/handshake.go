@@ -17,7 +17,7 @@ const (
 // magic begins a handshake in both directions.
 const magic = "HLNS"
 
-// maxHandshake is the largest size of a handshake message after its magic and its length field, in bytes.
+// maxHandshake limits the size of a handshake message, in bytes. The magic and the length field are not counted.
 const maxHandshake = 256
 
 // hello is the first message of the connecting side.
@@ -28,7 +28,7 @@ type hello struct {
 	cluster  [16]byte // zero if the sender has no cluster yet
 	host     [16]byte
 	addr     netip.AddrPort // the sender's internode address
-	// name is the nameSum of the sender's cluster name. It is 0 if the sender runs an older version that does not send it.
+	// name is the checksum of the sender's cluster name (see nameSum). It is 0 if the sender runs an older version that does not send it.
 	name uint32
 }
 

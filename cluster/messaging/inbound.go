@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// inbound is a connection that a peer opened. Its goroutine reads requests, calls their handlers and writes the
-// immediate answers. A temporary goroutine writes later answers.
+// inbound is a connection that a peer opened. Its goroutine reads requests, calls their handlers and writes the immediate answers. Answers
+// that come later are written by a temporary goroutine.
 type inbound struct {
 	*link
 	m     *Messenger
@@ -19,7 +19,7 @@ type inbound struct {
 	// member is set if the peer belongs to this node's cluster.
 	member bool
 	r      reader
-	// count holds the statistics since the connection last wrote its replies. They are then added to the field total.
+	// The field count holds the statistics since the last call of inbound.flush. The next call adds them to inbound.total.
 	count InboundStats
 	now   int64 // a recent clock reading, for deadlines
 
@@ -37,7 +37,7 @@ type inbound struct {
 	done      chan struct{} // closed when the connection is to end
 }
 
-// served is a request that is not answered yet.
+// served describes a request that is not answered yet.
 type served struct {
 	// id is the id that the peer gave the request.
 	id       uint64

@@ -28,9 +28,9 @@ type Limits struct {
 	SendBuffer, ReceiveBuffer int
 }
 
-// Within returns the limits for a node that may use the given number of bytes of memory. Each queue size that is not set becomes a
-// fraction of the memory, but no more than its default. The limit for one peer gets the same fraction as the node gives to all clients'
-// requests together. So those requests alone cannot fill the queue to a peer.
+// Within returns the limits for a node with the given memory limit, in bytes. Each queue size that is not set becomes a fraction of the
+// memory, but no more than its default. The queue to one peer gets as much memory as all clients' requests may use together. So those
+// requests alone cannot fill that queue.
 func (l Limits) Within(memory int64) Limits {
 	usual := Limits{}.withDefaults()
 	own, peer, all := min(memory/64, usual.Send), min(memory/8, usual.SendPeer), min(memory/4, usual.SendAll)

@@ -49,9 +49,9 @@ type Request struct {
 	Note func(activity string)
 }
 
-// Handler answers the requests of one verb. It must not block. It may call reply at most once, from any goroutine, even after it has
-// returned, and it must not change the body afterwards. reply is nil if the sender wants no answer. An error reaches the caller as a
-// *Failure.
+// Handler answers the requests of one verb, and must not block. It may call the reply function at most once, from any goroutine, even
+// after the handler has returned. The body of the reply must not be changed after that call. The reply function is nil if the sender wants
+// no answer. An error reaches the caller as a *Failure.
 type Handler func(r *Request, reply func(body []byte, err error))
 
 // Failure is an error that a peer sends back when it refuses a request or fails to carry it out.

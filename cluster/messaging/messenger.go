@@ -33,8 +33,8 @@ type Options struct {
 	Encryption *Encryption
 	// HostAt, if set, returns the host id of the member that is known to be at an address, or zero. See Message.To.
 	HostAt func(addr netip.AddrPort) [16]byte
-	// Knocked, if set, is called when a node connects that belongs to another cluster than this node. If this node has no cluster yet,
-	// that is a member of any cluster. sameName is true if the peer's cluster has the name ClusterName. Knocked must not block.
+	// Knocked, if set, is called when a node of another cluster connects. If this node has no cluster yet, Knocked is called for members
+	// of any cluster. The parameter sameName is true if the name of the peer's cluster equals ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
 	// FlushLog, if set, is called before each write to a connection, so that peers never see state that this node would lose if its
@@ -60,11 +60,11 @@ type Messenger struct {
 	stats    stats
 	patience atomic.Pointer[Patience]
 
-	// began is the zero point of Messenger.clock.
+	// The field began holds the zero point of Messenger.clock.
 	began time.Time
-	// ticked is the result of Messenger.clock when the periodic deadline check last ran.
+	// The field ticked holds the time of the last periodic deadline check, as read from Messenger.clock.
 	ticked atomic.Int64
-	// send and receive are the byte budgets for queued messages that all peers share.
+	// These two byte budgets limit the send queues and the receive queues. All peers share them.
 	send, receive reserve
 	turnstile     turnstile
 	stall         time.Duration // stallTime, except in tests
@@ -80,12 +80,13 @@ type Messenger struct {
 	listeners []net.Listener
 	greeting  []net.Conn // connections in the handshake, oldest first
 	inbound   map[*inbound]struct{}
-	// strangers counts the inbound connections from nodes that are not members.
+	// The field strangers counts the inbound connections from nodes that are not members.
 	strangers int
 	running   sync.WaitGroup
 }
 
-// identity holds the host id, zero until Start, and the cluster id, zero until Join.
+// identity holds the host id and the cluster id. The host id is zero until Start is called, and the cluster id is zero until Join is
+// called.
 type identity struct{ host, cluster [16]byte }
 
 // These errors give further reasons why a request was not sent.
@@ -137,7 +138,7 @@ func (m *Messenger) handler(v Verb) Handler {
 	return nil
 }
 
-// Start begins to accept connections from the listeners, which Close will close. host is this node's host id.
+// Start begins to accept connections from the listeners. Messenger.Close closes the listeners. The first parameter is this node's host id.
 func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	m.identify(func(id *identity) { id.host = host })
 	for _, p := range *m.peers.Load() {
@@ -153,8 +154,8 @@ func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	}
 }
 
-// Call sends a request to a peer, or passes it to this node's own handler if the address is this node's own. done is called exactly once,
-// from another goroutine, and must not block. A nil done means that no answer is wanted. The error is a *Failure, ErrTimeout or
+// Call sends a request to a peer. If the address is this node's own, the request goes to the local handler. The callback is called exactly
+// once, from another goroutine, and must not block. A nil callback means that no answer is wanted. The error is a *Failure, ErrTimeout or
 // ErrUnreachable, or wraps one of them.
 func (m *Messenger) Call(to netip.AddrPort, msg Message, done func(reply []byte, err error)) {
 	if to == m.opts.Address {
@@ -184,8 +185,8 @@ func (m *Messenger) peer(addr netip.AddrPort) *peer {
 	return p
 }
 
-// Traffic returns the time at which this node last received anything from a peer, or the zero time if it never has. It also reports
-// whether any calls to the peer are waiting for answers.
+// Traffic returns when this node last received anything from a peer, or the zero time if nothing has come yet. It also reports whether any
+// calls to the peer are waiting for answers.
 func (m *Messenger) Traffic(peer netip.AddrPort) (heard time.Time, waiting bool) {
 	p := (*m.peers.Load())[peer]
 	if p == nil {

@@ -26,10 +26,10 @@ func (l *link) Close() error {
 type outgoing struct {
 	header
 	body []byte
-	// to is the host id of the intended receiver, or zero if any host will do.
+	// This field holds the host id of the intended receiver, or zero if any host will do.
 	to     [16]byte
 	queued int64 // nanoseconds since the messenger's start
-	// deadline is the time after which nobody waits for the message, in the same unit as queued.
+	// deadline is the time after which nobody waits for the message, in nanoseconds since the messenger's start.
 	deadline int64
 }
 
@@ -43,7 +43,7 @@ func (o *outgoing) cost() int64 { return int64(len(o.body)) + 128 }
 type outbox struct {
 	queue, spare []outgoing
 	room         capacity
-	// cost is the total capacity that the messages in queue use.
+	// cost is the total capacity that the queued messages use.
 	cost int64
 	// writing is set while a goroutine is writing. That goroutine checks the queue again before it stops.
 	writing bool
@@ -60,8 +60,8 @@ func (b *outbox) push(o *outgoing) (ok bool) {
 	return true
 }
 
-// take empties the queue, and returns its messages and the capacity that they use. After writing them, the caller must pass both results
-// to the method done.
+// take empties the queue, and returns its messages and the capacity that they use. After writing the messages, the caller must pass both
+// results to outbox.done.
 func (b *outbox) take() (batch []outgoing, cost int64) {
 	batch, cost = b.queue, b.cost
 	b.queue, b.spare, b.cost = b.spare[:0], nil, 0

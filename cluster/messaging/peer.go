@@ -14,7 +14,7 @@ import (
 type peer struct {
 	m    *Messenger
 	addr netip.AddrPort
-	// heard is the time, by Messenger.clock, at which data last came from the peer, or 0 if none has come.
+	// The field heard holds the time at which data last came from the peer, as read from Messenger.clock. It is 0 if no data have come.
 	heard         atomic.Int64
 	send, receive reserve // the reserves that its queues share, per direction
 
@@ -23,9 +23,9 @@ type peer struct {
 	used   int64 // when a message was last queued
 	calls  pending[call]
 	lanes  [lanes]outbound
-	// from holds the peer's newest inbound connection for each lane.
+	// This array holds the peer's newest inbound connection for each lane.
 	from [lanes]*inbound
-	// past holds the statistics of the inbound connections that have ended.
+	// This array holds the statistics of the inbound connections that have ended.
 	past [lanes]InboundStats
 }
 
@@ -74,7 +74,7 @@ func (p *peer) call(msg *Message, done func(reply []byte, err error)) {
 	}
 }
 
-// sendLocked queues a message. done, if set, is called when it is answered or expires.
+// sendLocked queues a message. The callback, if set, is called when the message is answered or expires.
 func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error {
 	lane := o.verb.lane(o.size)
 	l := &p.lanes[lane]
@@ -264,7 +264,8 @@ func (p *peer) lose(lane Lane, c *link) {
 	p.m.watch(p.addr)
 }
 
-// begin registers a call to the node itself and counts its goroutine. id is 0 if no answer is wanted.
+// begin registers a call that this node makes to itself, and counts the call's goroutine as running. The returned id is 0 if no answer is
+// wanted.
 func (p *peer) begin(c call, deadline int64) (id uint64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -14,8 +14,8 @@ const (
 	maxPending = 1<<slotBits - 1
 )
 
-// pending stores values under generated ids until they are taken or their deadlines pass. Times are nanoseconds from an arbitrary start.
-// It is guarded by its owner's lock, and its zero value is empty.
+// pending is a container that stores values under generated ids until they are taken or their deadlines pass. Times are nanoseconds from
+// an arbitrary start. The owner's lock guards the whole struct, and the zero value is empty.
 type pending[T any] struct {
 	// slots[0] is never used, so that the index 0 can mean "no slot".
 	slots []slot[T]
@@ -28,8 +28,8 @@ type pending[T any] struct {
 	step int64
 }
 
-// slot holds one value of a pending. next and prev are the indexes of its neighbours in its bucket. In a free slot, next is the index of
-// the next free slot.
+// slot holds one value in pending.slots. The fields next and prev are the indexes of the slot's neighbours in its bucket. In a
+// free slot, the field next is the index of the next free slot.
 type slot[T any] struct {
 	value      T
 	id         uint64 // 0 when it is free
@@ -113,7 +113,7 @@ func (p *pending[T]) expire(now int64, over []T) []T {
 	return over
 }
 
-// removeIf removes the matching values and appends them to removed.
+// removeIf removes the matching values, and appends them to the given slice.
 func (p *pending[T]) removeIf(is func(id uint64, value *T) bool, removed []T) []T {
 	for at := range p.slots {
 		if s := &p.slots[at]; s.id != 0 && is(s.id, &s.value) {

@@ -25,11 +25,11 @@ type reader struct {
 	// buf[r:w] holds the bytes that were read but not yet decoded.
 	r, w int
 	calm int // reads in a row that used little of buf
-	// timed is set while the connection has a read deadline.
+	// The flag timed is set while the connection has a read deadline.
 	timed bool
 
 	now int64 // the time of the last read
-	// away is how long the socket went unread before the last read.
+	// The field away says how long the socket went unread before the last read.
 	away time.Duration
 	way  transit
 
@@ -42,8 +42,8 @@ func (m *Messenger) newReader(c net.Conn) reader {
 	return reader{m: m, net: c, dec: decoder{maxMessage: m.limits.MaxMessage}, buf: make([]byte, minReadBuffer), now: m.clock()}
 }
 
-// next returns the next message, or nil if fill must be called. The message is valid until the next call; its body
-// stays valid.
+// next returns the next message, or nil if the caller must first call reader.fill. The message is valid only until the next call, but its
+// body stays valid.
 func (r *reader) next() (*message, error) {
 	m, n, err := r.dec.next(r.buf[r.r:r.w])
 	r.r += n

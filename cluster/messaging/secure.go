@@ -21,7 +21,7 @@ func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first 
 	}
 	e := m.opts.Encryption
 	switch {
-	// The connection is not encrypted. The method allowed may still refuse it later.
+	// The connection is not encrypted. Messenger.allowed may still refuse it later.
 	case first[0] != certs.ClientHello:
 		return nc, first, nil
 	case e == nil:
@@ -123,7 +123,7 @@ func (m *Messenger) refresh(now time.Time) {
 	}
 }
 
-// after returns a reader that yields the bytes in first, and then reads from c.
+// after is a function that returns a reader that first yields the given bytes, and then reads from c.
 func after(first []byte, c net.Conn) io.Reader {
 	if len(first) == 0 {
 		return c

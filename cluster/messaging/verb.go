@@ -13,7 +13,8 @@ const (
 	// GossipPacket and GossipStream carry what memberlist sends.
 	GossipPacket Verb = 2
 	GossipStream Verb = 3
-	// StateSyn, its answer, and then StateAck2 exchange the endpoint states in which two nodes differ.
+	// StateSyn and StateAck2 exchange the endpoint states in which two nodes differ. A node sends StateSyn, gets the answer, and then
+	// sends StateAck2.
 	StateSyn  Verb = 4
 	StateAck2 Verb = 6
 	// Shutdown announces that the sender is stopping on purpose.
@@ -62,7 +63,7 @@ const (
 	RepairNote Verb = 58
 	// TruncateStep is one of the steps of a truncation that all replicas take together.
 	TruncateStep Verb = 59
-	// SiftedHint is a hint that the node which stored it has checked and found to be still valid.
+	// SiftedHint carries a hint that the sender has already checked and found to be still valid.
 	SiftedHint Verb = 60
 	// ReadParts is a read of several ranges, or a read with a limit on the size of its result.
 	ReadParts Verb = 61

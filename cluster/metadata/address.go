@@ -15,8 +15,8 @@ import (
 // Displaced reports whether a node cannot be reached because another node has taken its address and its new address is unknown.
 func Displaced(n *ring.Node) bool { return n.Internode.Port() == 0 }
 
-// Shown returns a node's record as it should be shown to operators. A dead node that is being replaced at its own address has no address
-// in the state, so the result then has the address of the replacing node.
+// Shown returns a node's record as it should be shown to operators. A dead node has no address in the state while another node replaces it
+// at the same address. The result then shows the address of the replacement.
 func (s *State) Shown(n *ring.Node) *ring.Node {
 	for _, l := range s.Lost {
 		if next := s.Node(l.Successor); l.Node == n.ID && !n.Internode.IsValid() && next != nil {
@@ -34,7 +34,7 @@ func (p place) displaced() place {
 
 func placeOf(n *ring.Node) place { return place{n.Internode, n.Native} }
 
-// at returns a copy of the state in which each node has the addresses that the map gives for it. It returns s itself if no address
+// at is a method that returns a copy of the state that uses the node addresses from the given map. It returns s itself if no address
 // changes. No two entries of the map may have the same internode address.
 func (s *State) at(found map[schema.UUID]place) *State {
 	nodes, taken := s.Topology.Nodes(), map[netip.AddrPort]bool{}

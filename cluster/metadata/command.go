@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// Command is a log entry that describes one change of the metadata. Exactly one of its pointer fields is set, and the method change lists
-// them all. The proposer fixes all ids and times, so the result of applying a command depends only on the State.
+// Command is a log entry that describes one change of the metadata. Exactly one of its pointer fields is set, and Command.change lists
+// them all. The proposer chooses all ids and times in advance, so the result of applying a command depends only on the State.
 type Command struct {
 	// ID is unique to the command. A retry uses the same ID.
 	ID       schema.UUID   `json:"id"`
@@ -33,8 +33,8 @@ type Command struct {
 	Migration *MigrationChange `json:"migration,omitempty"`
 }
 
-// change is the effect of a command. Its method apply edits a shallow copy of the state, so it must replace the maps and slices that it
-// changes instead of modifying them. If apply returns an error, the state stays unchanged and the proposer gets the error.
+// change is the effect of a command. Its apply method edits a shallow copy of the state. So the method must replace maps and slices
+// instead of modifying them in place. If the method returns an error, the state stays unchanged and the proposer gets the error.
 type change interface {
 	fmt.Stringer
 	apply(next *State) error
@@ -86,13 +86,14 @@ type Register struct {
 	// Format is the newest storage format that the node supports. Versions up to format 2 do not set it.
 	Format format.Version `json:"format,omitempty"`
 
-	// outside is set if the node is registered without tokens, and enters the ring only later.
+	// The flag outside is set if the node is registered without tokens, and enters the ring only later.
 	outside bool
 }
 
 func (r *Register) String() string { return fmt.Sprintf("node %s at %v", r.Node.ID, r.Node.Internode) }
 
-// SchemaChange is a change of the schema. It is refused unless the schema is still at the epoch Base, from which the change was computed.
+// SchemaChange is a change of the schema. The field Base is the epoch of the schema from which the change was computed. The change is
+// refused unless the schema is still at that epoch.
 type SchemaChange struct {
 	Base uint64 `json:"base"`
 	// Change is encoded by schema.AppendChange.

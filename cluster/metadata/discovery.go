@@ -19,8 +19,8 @@ type place struct {
 	Native    netip.AddrPort `json:"native"`
 }
 
-// card is a member's description of itself. It is the body of the Discover request with which members look for each other (the roll call),
-// and a part of each answer. Versions up to format 2 neither send nor read it.
+// card is a member's description of itself. Members look for each other with Discover requests (the roll call). A card is the body of such
+// a request, and is also a part of each answer. Versions up to format 2 neither send nor read cards.
 type card struct {
 	Cluster schema.UUID `json:"cluster"`
 	Host    schema.UUID `json:"host"`
@@ -35,9 +35,9 @@ type card struct {
 	Wall int64 `json:"wall,omitempty"`
 }
 
-// precedes reports whether the process described by c started before another process with the same host id. The later process then runs
-// from a copy of the node's folder. The two may be on machines with different clocks, so their uptimes decide. Their start times decide
-// only if the uptimes are unknown, or so close that network delay could explain the difference.
+// precedes reports whether the process that c describes started before another process with the same host id. The later process then runs
+// from a copy of the node's folder. The two may be on machines with different clocks, so their uptimes are compared. Their start times are
+// compared only if the uptimes are unknown, or so close that network delay could explain the difference.
 func (c *card) precedes(other *card) bool {
 	switch {
 	case c == nil:
@@ -66,8 +66,8 @@ type discovery struct {
 	Format format.Version `json:"format,omitempty"`
 
 	Card *card `json:"card,omitempty"`
-	// Seen is the latest time at which the caller has run, as far as the answering node knows. Twin is the address of another process that
-	// has the caller's host id, started earlier and still runs. Twin is not set if there is no such process.
+	// Seen is the latest time at which the caller was running, as far as the answering node knows. Twin is the address of another process
+	// that has the caller's host id, started earlier and still runs. Twin is not set if there is no such process.
 	Seen int64          `json:"seen,omitempty"`
 	Twin netip.AddrPort `json:"twin,omitzero"`
 }
@@ -140,8 +140,8 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	reply(json.Marshal(d))
 }
 
-// discover sends a Discover request to whichever node is at an address. done gets the answer, or nil if there is none. c describes this
-// node, and may be nil.
+// discover sends a Discover request to whichever node is at an address. The callback gets the answer, or nil if there is none. The card c
+// describes this node, and may be nil.
 func (m *Machine) discover(at netip.AddrPort, c *card, timeout time.Duration, done func(*discovery)) {
 	out := messaging.Message{Verb: messaging.Discover, Timeout: timeout}
 	if c != nil {
@@ -157,8 +157,8 @@ func (m *Machine) discover(at netip.AddrPort, c *card, timeout time.Duration, do
 	})
 }
 
-// discoverAll sends Discover requests to several addresses at once. done gets the answers in the order of the addresses, with nil for each
-// address that did not answer.
+// discoverAll sends Discover requests to several addresses at once. The callback gets the answers in the order of the addresses, with nil
+// for each address that did not answer.
 func (m *Machine) discoverAll(at []netip.AddrPort, done func([]*discovery)) {
 	answers, left := make([]*discovery, len(at)), len(at)
 	if left == 0 {

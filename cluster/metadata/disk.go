@@ -28,8 +28,7 @@ const (
 	recordState
 )
 
-// recordSize is how many bytes of entries share a record when the file is rewritten. A larger entry gets its own
-// record.
+// recordSize limits how many bytes of entries go into one record when the file is rewritten. A larger entry gets its own record.
 const recordSize = 4 << 20
 
 // disk holds the Raft log twice: in a file, and as a copy in memory that Raft reads.
@@ -42,11 +41,12 @@ type disk struct {
 	host    schema.UUID
 	hard    *raftpb.HardState
 	storage *raft.MemoryStorage
-	// grown is the number of bytes appended since the file was last rewritten.
+	// The field grown counts the bytes that were appended since the file was last rewritten.
 	grown int
 	// size is the size of the snapshot's state, in bytes.
 	size int
-	// state is the encoded State from a recordState record, which a node has while it waits for a log. It is nil once there is a snapshot.
+	// state is the encoded State from a record of the kind recordState. A node has such a record while it waits for a log. The field is
+	// nil once there is a snapshot.
 	state []byte
 }
 
@@ -192,7 +192,7 @@ func (d *disk) snapshotAt() uint64 {
 	return first - 1
 }
 
-// compact replaces all entries up to index with a snapshot of the state.
+// compact replaces all entries up to the given index with a snapshot of the state.
 func (d *disk) compact(index uint64, members *raftpb.ConfState, state []byte) error {
 	if _, err := d.storage.CreateSnapshot(index, members, state); err != nil {
 		return err
@@ -226,8 +226,8 @@ func (d *disk) rewrite() error {
 	return d.replace(parts...)
 }
 
-// shrink rewrites the log file to make it smaller after a compaction. Unlike rewrite, it recovers from a failure such as a full disk: it
-// reopens whichever file is in place, the old or the new. That is safe because both files have all entries.
+// shrink rewrites the log file to make it smaller after a compaction. Unlike disk.rewrite, it recovers from a failure such as a full disk:
+// it reopens whichever file is in place, the old or the new. That is safe because both files have all entries.
 func (d *disk) shrink() error {
 	whole := d.journal != nil
 	err := d.rewrite()

@@ -17,8 +17,8 @@ import (
 // fork, so the log is begun anew, as a new generation. The new generation normally starts from the other nodes' state. It starts from the
 // voter's state only if the voter has seen more schema changes and at least as many nodes.
 
-// witnessed records whether a peer has confirmed, since this node's start, that the node does not run from an older copy of its folder. A
-// node without peers keeps that record only in memory.
+// witnessed records whether a peer has vouched for this node since the node started. A peer vouches by confirming that the node does not
+// run from an older copy of its folder. A node without peers keeps that record only in memory.
 func (m *Machine) witnessed(is bool) {
 	if m.life.Unwitnessed != is {
 		return
@@ -33,9 +33,9 @@ func (m *Machine) witnessed(is bool) {
 	}
 }
 
-// mayHaveForked reports whether this node's log may have forked from the log of a member. That is possible as long as no peer has
-// confirmed that this node does not run from an older copy of its folder. This node must then send the member no Raft messages until the
-// member has answered a Discover request.
+// mayHaveForked reports whether this node's log may have forked from the log of a member. A fork is possible until some peer has confirmed
+// that this node's folder is not an older copy. If the result is true, this node must send the member no Raft messages until the member
+// has answered a Discover request.
 func (m *Machine) mayHaveForked(member uint64) bool {
 	return m.life.Unwitnessed && !m.roll.met[member] &&
 		slices.ContainsFunc(slices.Collect(maps.Keys(m.life.Seen)), func(id schema.UUID) bool { return raftID(id) == member })

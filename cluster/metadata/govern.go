@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// recently is the number of ticks for which a silent member still counts as up.
+// recently is a constant that says for how many ticks a silent member still counts as up.
 const recently = 2 * electionTicks
 
 // govern keeps the Raft membership in line with the registered nodes: each node becomes a learner, and wantedVoters picks the voters. It
@@ -86,7 +86,7 @@ func (m *Machine) tooEarly(c *Command) bool {
 }
 
 // removals returns the membership changes that drop the nodes which have left the cluster. It delays each removal, so that the node can
-// first learn that it has left. If the leader itself has left, removals transfers the leadership.
+// first learn that it has left. If the leader itself has left, the method transfers the leadership.
 func (m *Machine) removals(nodes []*ring.Node) (changes []*raftpb.ConfChangeSingle) {
 	for _, id := range slices.Concat(m.members.GetVoters(), m.members.GetLearners()) {
 		if slices.ContainsFunc(nodes, func(n *ring.Node) bool { return raftID(n.ID) == id }) {
@@ -156,7 +156,7 @@ func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate fu
 		count = 3
 	}
 	dcs, racks := map[string]int{}, map[[2]string]int{}
-	// better compares two nodes as candidates for the next voter.
+	// This function compares two nodes as candidates for the next voter.
 	better := func(a, b *ring.Node) int {
 		flag := func(ok bool) int {
 			if ok {

@@ -20,8 +20,8 @@ const (
 	patientRounds = 10
 )
 
-// Join rejoins the node's cluster, joins the cluster of its seeds, or founds a new cluster. It calls done when the node is a member, or
-// with an error when the node cannot become a member.
+// Join rejoins the node's cluster, joins the cluster of its seeds, or founds a new cluster. It calls the callback once the node is a
+// member. If the node cannot become a member, the callback gets the error.
 func (m *Machine) Join(done func(error)) {
 	switch {
 	case m.state == nil:
@@ -123,9 +123,9 @@ func (m *Machine) enter(s *search, c *census) {
 	}
 }
 
-// named returns the candidates for the dead node that this node is to replace. With --replace-address, these are the node at that address
-// and the nodes that have lost that address to another node. Without the flag, they are the nodes that have the same Options.StableName as
-// this node.
+// named is a method that returns the candidates for the dead node that this node is to replace. With --replace-address, the candidates are
+// the node at that address and any node that was displaced from it. Without the flag, they are the nodes that have the same
+// Options.StableName as this node.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
 	if !at.IsValid() {
@@ -146,8 +146,8 @@ func (m *Machine) named(c *census) (all []schema.UUID) {
 	return all
 }
 
-// earlierAttempt looks for a node that began to join, no longer answers, and blocks this node's join. It blocks the join in three cases:
-// it has this node's address, it is the node that this node should replace, or it was itself replacing that node.
+// earlierAttempt looks for a node that began to join, no longer answers, and blocks this node's join. Such a node is in the way in three
+// cases: it has this node's address, it is the node to be replaced, or it was trying to replace the same node.
 func (m *Machine) earlierAttempt(c *census) (schema.UUID, bool) {
 	named := m.named(c)
 	for _, j := range c.Joiners {
@@ -184,8 +184,8 @@ func (m *Machine) replace(s *search, c *census) {
 	}
 }
 
-// notAccepted schedules the next round of the search after a request to a seed that did not get this node into the cluster. If err is not
-// nil, the seed could not get the request committed, and a warning is logged.
+// notAccepted schedules the next round of the search when a seed has not got this node into the cluster. If err is not nil, the seed could
+// not get the request committed, and a warning is logged.
 func (m *Machine) notAccepted(s *search, seed netip.AddrPort, err error) {
 	if err != nil {
 		m.opts.Log.Warn("The cluster has not accepted this node yet, which needs a majority of its voters. "+RecoverAdvice,

@@ -22,9 +22,10 @@ const (
 	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
 	// copy of the folder that is less than beatEvery out of date may go undetected.
 	beatEvery = 2 * time.Second
-	// beatStride helps to tell two copies of a node's folder apart. It is a number of microseconds. A running node regularly saves the
-	// current time as proof that it ran (a beat). The beats of one uninterrupted run are multiples of beatStride apart, and the first beat
-	// gets a random offset. So nodes that run from two copies of a folder save different beats, even if their clocks show the same times.
+	// beatStride is a number of microseconds that helps to tell two copies of a node's folder apart. A running node regularly saves the
+	// current time as proof that it ran (a beat). Within one uninterrupted run, the distance between any two beats is a multiple of
+	// beatStride. The first beat gets a random offset. So nodes that run from two copies of a folder save different beats, even if their
+	// clocks show the same times.
 	beatStride = 1 << 16
 	maxGaps    = 16
 	maxLife    = 4 << 20 // bytes
@@ -34,8 +35,9 @@ const (
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Strided describes the run of the node that began at To. It is set if the times that this run has saved as proof that it ran (its
-	// beats) are multiples of beatStride apart. Older versions did not space their beats in this way.
+	// Strided describes the run of the node that began at the end of this span. A run regularly saves the current time as proof that the
+	// node ran (a beat). Strided is set if the beats of that run are multiples of beatStride apart. Older versions did not space their
+	// beats in this way.
 	Strided bool `json:"strided,omitempty"`
 }
 
@@ -51,8 +53,8 @@ type history struct {
 
 func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
-// lacks reports whether the given time, at which the node is known to have run, is missing from this history. If so, the node was then
-// running from another copy of its folder.
+// lacks takes a time at which the node is known to have run, and reports whether this history is missing that time. If so, the node was
+// then running from another copy of its folder.
 func (h *history) lacks(beat int64) bool {
 	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
 		return true
@@ -60,7 +62,8 @@ func (h *history) lacks(beat int64) bool {
 	return beat > h.Beat || slices.ContainsFunc(h.Gaps, func(g span) bool { return g.has(beat) })
 }
 
-// gapBefore returns the last period in which the node did not run that ended at or before the given time, or nil.
+// gapBefore looks for a gap, a period in which the node did not run. It returns the last gap that ended at or before the given time, or
+// nil.
 func (h *history) gapBefore(beat int64) *span {
 	for i, g := range slices.Backward(h.Gaps) {
 		if g.To <= beat {
@@ -98,13 +101,13 @@ type life struct {
 	lifeRecord
 	fs   vfs.FS
 	path string
-	// began is the start of this run, in Unix microseconds. If the clock has gone back, began is raised above every time that an earlier
-	// run has saved in this folder. started is the start of this run by the monotonic clock.
+	// The field began holds the start of this run, in Unix microseconds. If the clock has gone back, the value is raised, so that it
+	// exceeds every time that an earlier run has saved in this folder. The next field holds the start of this run by the monotonic clock.
 	began   int64
 	started time.Time
 	// wall is the time of the wall clock at the start of this run, in Unix microseconds.
 	wall int64
-	// beating is set once this run has saved a time as proof that the node runs.
+	// The flag beating is set once this run has saved a time as proof that the node runs.
 	beating bool
 }
 
@@ -175,8 +178,8 @@ func (l *life) beat(now time.Time, random *rand.Rand) error {
 	return nil
 }
 
-// lose records that the node's folder is an older copy, because its history lacks the given time at which the node ran. It also extends
-// the history to cover that time, so that the same loss is not detected again.
+// lose records that the node's folder is an older copy. The evidence is the given time: the node ran then, but the folder's history lacks
+// that time. The history is extended to cover the time, so that the same loss is not detected again.
 func (l *life) lose(beat int64) error {
 	l.Gaps = slices.DeleteFunc(slices.Clone(l.Gaps), func(g span) bool { return g.has(beat) })
 	l.Lost, l.Relearn, l.Beat, l.beating = true, true, max(l.Beat, beat, l.began), false
@@ -199,9 +202,9 @@ func (l *life) lackLog() error {
 	return l.save()
 }
 
-// see records the latest time at which a peer is known to have run, from the peer's own history h. If h lacks the time that this node had
-// recorded before, the peer runs from an older copy of its folder. see then keeps the earlier record, because the peer still has to learn
-// that fact from it.
+// see is a method that records the latest time at which a peer is known to have run. That time comes from h, the peer's own history. If h
+// lacks the time that this node recorded earlier, the peer runs from an older copy of its folder. This node then keeps its earlier record,
+// because the peer needs that record to find out that its folder is old.
 func (l *life) see(peer schema.UUID, h *history) {
 	if !h.lacks(l.Seen[peer]) {
 		l.Seen[peer] = h.Beat

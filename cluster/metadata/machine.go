@@ -71,7 +71,7 @@ type Options struct {
 	// Applied is called with each new state in order, and with the schema events that led to it. The new state has the nodes' addresses as
 	// View returns them.
 	Applied func(old, next *State, events []schema.Event)
-	// Moved and the functions after it may be nil. Moved is called with the result of View whenever a node is found at a new address.
+	// Moved is called with the result of View whenever a node is found at a new address. This callback and the ones below it may be nil.
 	Moved func(view *State)
 	// Up reports whether a member can be reached. The Machine immediately starts to search for a member that cannot be reached.
 	Up func(*ring.Node) bool
@@ -100,51 +100,51 @@ type Machine struct {
 	node   *raft.RawNode
 	state  *State // nil until the node has a cluster
 	leader uint64
-	// members is the Raft membership after the last entry that was applied. The field applied is the index of that entry.
+	// members is the Raft membership as of the last applied entry. The next field holds the index of that entry.
 	members *raftpb.ConfState
 	applied uint64
-	// alone is set if this node has always been the only member. All its entries are then committed.
+	// The flag alone is set if this node has always been the only member. All its entries are then committed.
 	alone bool
-	// quiet counts the ticks since the leader's last message. An election starts when that count reaches the timeout in the field
-	// patience.
+	// The first field counts the ticks since the leader's last message. The second field is the election timeout, in ticks. An election
+	// starts when the count reaches the timeout.
 	quiet, patience int
 	ticking         bool
-	// lastSeen counts, on the leader, the ticks since each member's last message.
+	// lastSeen counts the ticks since each member's last message. The leader keeps these counts.
 	lastSeen map[uint64]int
-	// reshaped is the highest log index that may hold a change of the Raft membership. The next such change must wait until that index is
-	// applied, because Raft would otherwise replace the change with an empty entry.
+	// The field reshaped holds the highest log index that may contain a change of the Raft membership. The next such change must wait
+	// until that index is applied, because Raft would otherwise replace the change with an empty entry.
 	reshaped uint64
-	// leaving delays the removal of departed nodes from the Raft membership. For each such node, it counts how often the method govern has
-	// run since the node left the cluster. Only the leader uses it.
+	// The map leaving delays the removal of departed nodes from the Raft membership. For each such node, it counts the calls of
+	// Machine.govern since the node left the cluster. Only the leader uses the map.
 	leaving map[uint64]int
-	// governed is set if nothing has changed since the method govern last checked the Raft membership.
+	// The flag governed is set if nothing has changed since Machine.govern last checked the Raft membership.
 	governed bool
-	// proposed holds the commands that this node has appended as leader and not yet applied.
+	// The set proposed holds the commands that this node has appended as leader and not yet applied.
 	proposed map[schema.UUID]bool
 	waiting  map[schema.UUID]func(Outcome)
-	// heard holds the address from which each member sent its last message, until the state has that address. The state lacks the address
-	// if the member has changed it, or has joined while this node was down.
+	// The map heard holds the address from which each member sent its last message. An entry is kept until the state has that address. The
+	// state lacks the address if the member has changed it, or has joined while this node was down.
 	heard map[uint64]netip.AddrPort
-	// joining and joiningAt are the cluster id and the log generation that this new node has asked to join. joined is called once the node
-	// is a member.
+	// The first two fields name the cluster id and the log generation that this new node has asked to join. The third is a callback that
+	// runs once the node is a member.
 	joining   schema.UUID
 	joiningAt uint64
 	joined    func(error)
 	// broken is set after a failure that retrying cannot fix. The node then takes no further part in the log.
 	broken error
 	stall  stall
-	// running is set during a call of Machine.ready, so that nested calls can be detected.
+	// The flag running is set during a call of Machine.ready, so that nested calls can be detected.
 	running bool
 
 	life *life
 	roll *roll
-	// view caches the result of the method View: the metadata, with each node at the address where it was last found. The field viewed is
-	// the State from which that result was computed. The cache is valid as long as that State is the current one.
+	// The first field caches the result of Machine.View: the metadata, with each node at the address where it was last found. The second
+	// field is the State from which that result was computed. The cache is valid as long as that State is the current one.
 	view, viewed *State
 	searching    *search // nil unless the node was new at its start
 	// founded is set if this run of the node founded the cluster.
 	founded bool
-	// telling is set while a proposal of this node's addresses is pending.
+	// The flag telling is set while a proposal of this node's addresses is pending.
 	telling    bool
 	relearning bool
 	// reunion is set only if all nodes were restored from snapshots, so that no node had a Raft log. It then describes the new log that
@@ -367,7 +367,8 @@ func (m *Machine) ready() {
 	m.startTicking()
 }
 
-// handle sends the messages of a raft.Ready and applies its committed entries. Machine.keep must have written the Ready to disk first.
+// handle sends the messages of a raft.Ready and applies its committed entries. The caller must first write the raft.Ready to disk with
+// Machine.keep.
 func (m *Machine) handle(rd raft.Ready) error {
 	if rd.SoftState != nil && rd.Lead != m.leader {
 		m.leader = rd.Lead
@@ -479,8 +480,8 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		if err := proto.Unmarshal(e.Data, &cc); err != nil {
 			return fmt.Errorf("entry %d: %w", m.applied, err)
 		}
-		// Raft may ask for a snapshot while it applies the membership change. The old members are cleared first, so that no snapshot lists
-		// them when Raft already has the new members.
+		// Raft may ask for a snapshot while it applies the membership change. Raft may have the new members by then, so the snapshot must
+		// not list the old ones. The old members are therefore cleared first.
 		m.members = nil
 		m.members = m.node.ApplyConfChange(&cc)
 		return nil
@@ -538,8 +539,8 @@ func (m *Machine) answerProposer(o Outcome) {
 	}
 }
 
-// The log file is rewritten only after it has grown by at least 1/rewritePart of the state's size. So the average cost of rewriting, for
-// each change, does not grow with the size of the state.
+// The log file is rewritten only after it has grown by at least 1/rewritePart of the state's size. So the average cost for each change
+// stays the same, however large the state is.
 const rewritePart = 2
 
 // compact replaces the applied entries with a snapshot and rewrites the log file, once the file has grown enough. If no entry was applied

@@ -83,15 +83,15 @@ type Migration struct {
 	// AcceptInexact is set if the operator has allowed the switch despite such rows.
 	Guessed       map[string]int64 `json:"guessed,omitempty"`
 	AcceptInexact bool             `json:"accept_inexact,omitempty"`
-	// Roles is nil unless roles were copied. The step check may set it before a migration begins.
+	// Roles is nil unless roles were copied. The migration's "check" step may set the field before the migration begins.
 	Roles *CopiedRoles `json:"roles,omitempty"`
 }
 
 // SnapshotCopy tracks a copy that is made from snapshots of the SSTables on the origin's nodes.
 type SnapshotCopy struct {
-	// Tag is the name that the snapshots on the origin's nodes must have. It is chosen only when the Tables have been emptied in this
-	// cluster and every write goes to both clusters, and is "" until then. So every write either is in a snapshot with this name, or has
-	// reached this cluster directly.
+	// Tag is the name that the snapshots on the origin's nodes must have. It is "" until two conditions hold: the tables have been emptied
+	// in this cluster, and every write goes to both clusters. So each write is either in a snapshot with this name, or has reached this
+	// cluster directly.
 	Tag    string        `json:"tag,omitempty"`
 	Tables []schema.UUID `json:"tables"`
 	// Nodes lists the origin's nodes at the time when Tag was chosen. Unsent holds the addresses of the nodes that have not sent their
@@ -126,8 +126,8 @@ type Census struct {
 	// Starts is a hash of the origin's nodes and their start times. If it changes, the counts cannot be compared, because a restarted node
 	// counts from 0.
 	Starts uint64 `json:"starts"`
-	// Foreign holds, by "keyspace.table", the origin's count of unconditional writes minus the writes that this cluster has sent. Entries
-	// that are 0 are left out.
+	// Foreign counts the unconditional writes of other clients, by "keyspace.table". Each entry is the origin's count minus the writes
+	// that this cluster has sent. Entries that are 0 are left out.
 	Foreign map[string]int64 `json:"foreign,omitempty"`
 	// Paxos counts the origin's writes to system.paxos. Rounds counts the requests from this cluster that cause such writes.
 	Paxos  int64 `json:"paxos,omitempty"`
@@ -149,7 +149,8 @@ type CopyMark struct {
 // Moves reports whether a keyspace is being migrated.
 func (m *Migration) Moves(keyspace string) bool { return slices.Contains(m.Keyspaces, keyspace) }
 
-// MigrationChange replaces the Migration record with Next. It is refused unless Next.Version is exactly one more than the current version.
+// MigrationChange replaces the Migration record with the record in the field Next. The change is refused unless Next.Version is exactly
+// one more than the current version.
 type MigrationChange struct {
 	Next Migration `json:"next"`
 	Step *Step     `json:"step,omitempty"`

@@ -17,13 +17,13 @@ type Phase uint8
 
 // These are the phases of a move, in order.
 const (
-	// In Announced, the coordinators learn of the new replicas.
+	// In the phase Announced, the coordinators learn of the new replicas.
 	Announced Phase = iota + 1
-	// In Moving, the data are copied, and replicas refuse coordinators that do not know of the move.
+	// In the phase Moving, the data are copied, and replicas refuse coordinators that do not know of the move.
 	Moving
-	// In Switched, reads go to the new replicas.
+	// In the phase Switched, reads go to the new replicas.
 	Switched
-	// In Finishing, replicas refuse coordinators that still read from the old replicas.
+	// In the phase Finishing, replicas refuse coordinators that still read from the old replicas.
 	Finishing
 )
 
@@ -80,8 +80,8 @@ type Lost struct {
 	Final bool `json:"final,omitempty"`
 }
 
-// Unclean names a node that still stores rows of ranges which it gave up in the epoch Epoch. The node must remove those rows before it
-// gains any range, because it has missed their deletions since then.
+// Unclean names a node that has given up some ranges but still stores their rows. The field Epoch says when the node gave them up. The
+// node has missed the deletions in those ranges since then, so it must remove the rows before it gains any range.
 type Unclean struct {
 	Node  schema.UUID `json:"node"`
 	Epoch uint64      `json:"epoch"`
@@ -97,7 +97,7 @@ type Motion struct {
 	Lost    []Lost    `json:"lost,omitempty"`
 	Unclean []Unclean `json:"unclean,omitempty"`
 	// Placed has an entry for each keyspace whose replication was altered but whose data have not moved yet. The entry is the old
-	// replication, by which the data are still placed.
+	// replication, which still determines where the data are.
 	Placed map[string]map[string]string `json:"placed,omitempty"`
 }
 
@@ -121,7 +121,7 @@ func (m *Motion) find(is func(*Move) bool) *Move {
 	return nil
 }
 
-// Move returns the move with an ID, or nil.
+// Move returns the move that has the given ID, or nil.
 func (m *Motion) Move(id uint64) *Move { return m.find(func(x *Move) bool { return x.ID == id }) }
 
 // MoveOf returns the move that changes a node's tokens, or nil.

@@ -5,8 +5,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// maxOutcomes limits how many outcomes of commands are remembered. A proposer stops retrying a command long before that many other
-// commands are applied.
+// maxOutcomes limits how many outcomes of commands are remembered. A proposer stops retrying a command long before this many other
+// commands have been applied.
 const maxOutcomes = 1024
 
 // outcomes holds the outcomes of the most recent commands. It is immutable.
@@ -17,7 +17,8 @@ type outcomes struct {
 	next int
 }
 
-// with returns a copy of l with more outcomes added. It drops the oldest outcomes beyond maxOutcomes.
+// with is a method that returns a copy of l that also holds the given outcomes. If there are more than maxOutcomes, the oldest are
+// dropped.
 func (l outcomes) with(more ...Outcome) outcomes {
 	for _, o := range more {
 		if oldest := l.byNumber.At(l.next - maxOutcomes); oldest != nil {

@@ -21,8 +21,8 @@ import (
 // snapshotTimeout is how long a member may take to receive a small snapshot.
 const snapshotTimeout = 30 * time.Second
 
-// longestRest is the largest number of ticks for which the leader sends a learner no heartbeat. It is a little below the time after which
-// a silent learner counts as down (the constant recently), so that a lost heartbeat can still be repeated.
+// longestRest is the longest pause between the leader's heartbeats to a learner, in ticks. The pause ends a little before a silent learner
+// would count as down (see the constant recently). So there is still time to repeat a lost heartbeat.
 const longestRest = recently - 5
 
 // needless reports whether a message is a heartbeat that a Raft learner can do without. A learner starts no election, so it needs

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// replication returns the replication by which a keyspace's data are placed now. After an ALTER KEYSPACE, that is the old replication
-// until the data have moved.
+// replication returns the replication that now determines where a keyspace's data are. After an ALTER KEYSPACE, that is the old
+// replication until the data have moved.
 func (s *State) replication(ks *schema.Keyspace) map[string]string {
 	if old, ok := s.Placed[ks.Name]; ok {
 		return old
@@ -23,8 +23,8 @@ func (s *State) replication(ks *schema.Keyspace) map[string]string {
 	return ks.Replication
 }
 
-// Placement returns which nodes are the replicas for each range of a keyspace. self is the only replica if the keyspace uses
-// LocalStrategy.
+// Placement returns which nodes are the replicas for each range of a keyspace. If the keyspace uses LocalStrategy, the given node is the
+// only replica.
 func (s *State) Placement(ks *schema.Keyspace, self *ring.Node) (*ring.Placement, error) {
 	by, err := ring.ParseStrategy(s.replication(ks))
 	if err != nil {
@@ -84,7 +84,8 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	return out
 }
 
-// between returns the ranges whose replicas change when a keyspace goes from one ring and replication to another ring and replication.
+// between is a method that returns the ranges whose replicas differ between two layouts of a keyspace. Each layout is given as a ring and
+// a replication.
 func (s *State) between(before, after *ring.Topology, from, to map[string]string) []ring.Shift {
 	// Errors are ignored here, because Placement reports a strategy that cannot be parsed.
 	x, _ := ring.ParseStrategy(from)

@@ -16,7 +16,7 @@ import (
 type Placements struct {
 	state    *State
 	distinct []*ring.Placement
-	// The values of byKeyspace and byReplication are positions in the slice distinct, counted from 1, so that 0 means no entry.
+	// The values of byKeyspace and byReplication are positions in Placements.distinct. They count from 1, so that 0 means no entry.
 	byKeyspace    persistent.Map[string, int]
 	byReplication map[string]int
 }
@@ -40,7 +40,7 @@ func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) 
 	return p, nil
 }
 
-// renewed returns a placement from an earlier state with its epoch updated to the epoch of s. The placement must still be valid.
+// renewed takes a placement from an earlier state, and returns it with the epoch of s. The placement must still be valid.
 func (s *State) renewed(p *ring.Placement) *ring.Placement {
 	if p.Strategy.Kind != ring.Local {
 		p = new(*p)

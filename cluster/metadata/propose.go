@@ -18,18 +18,18 @@ const (
 	slowLine = time.Microsecond
 )
 
-// RecoverAdvice is the last sentence of each message that reports that no majority of the voters is up.
+// RecoverAdvice is the last sentence of every message about a missing majority of the voters.
 const RecoverAdvice = "If most of them are lost for good, stop one node and run helenus metadata recover on it"
 
 func timeFor(size int, least time.Duration) time.Duration {
 	return least + time.Duration(size)*slowLine
 }
 
-// Propose adds a command to the log and calls done with the outcome once this node has applied it. It retries until
-// then; call Forget to give up.
+// Propose adds a command to the log, and retries until this node has applied the command. It then passes the outcome to the callback. Call
+// Forget to give up.
 func (m *Machine) Propose(c *Command, done func(Outcome)) { m.propose(c, true, done) }
 
-// propose adds a command to the log. own is false for a command forwarded by another node.
+// propose adds a command to the log. The second parameter is false if another node has forwarded the command.
 func (m *Machine) propose(c *Command, own bool, done func(Outcome)) {
 	if m.state != nil {
 		if o, ok := m.state.outcome(c.ID); ok {

@@ -43,8 +43,8 @@ type position struct {
 }
 
 // reunion describes a new Raft log that was started because all nodes were restored from snapshots, and none had a log. The field Silent
-// holds, by Raft id, the time since which each node has stayed out of Raft. If a node is still out of Raft since that same time, it cannot
-// have forgotten a vote or an entry of the new log.
+// maps each node's Raft id to the time at which that node stopped taking part in Raft. A node that has stayed out of Raft ever since that
+// time cannot have forgotten a vote or an entry of the new log.
 type reunion struct {
 	Generation uint64           `json:"generation"`
 	Silent     map[uint64]int64 `json:"silent"`
@@ -91,8 +91,8 @@ func (m *Machine) fetched(r *messaging.Request, reply func([]byte, error)) {
 	reply(json.Marshal(p))
 }
 
-// fetch asks a node for the position of its log. If whole is set, it asks for the log itself too. done gets nil if the node does not
-// answer.
+// fetch asks a node for the position of its log. If the second parameter is true, it asks for the log itself too. The callback gets nil if
+// the node does not answer.
 func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 	out := messaging.Message{Verb: messaging.LogFetch, Timeout: discoverTimeout}
 	if whole {
@@ -110,8 +110,8 @@ func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 // silent reports whether this node must stay out of Raft for now.
 func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 
-// older handles the discovery that this node's folder is an older copy, and starts to copy the log from the peers. The parameter is a time
-// at which the node ran but which the folder does not record, or 0 if no such time is known.
+// older is the method that is called when this node's folder turns out to be an older copy. It starts to copy the log from the peers. The
+// parameter is a time at which the node ran, but which the folder does not record. It is 0 if no such time is known.
 func (m *Machine) older(beat int64) {
 	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
 	// A failure to save is not fatal, because after a crash the peers reveal the older copy again.
@@ -133,7 +133,7 @@ func (m *Machine) Recouped() error {
 	return m.life.save()
 }
 
-// resume makes this node take part in Raft again. If the node's folder is an older copy, resume starts to copy the log from the peers
+// resume makes this node take part in Raft again. If the node's folder is an older copy, the node starts to copy the log from the peers
 // instead.
 func (m *Machine) resume() {
 	switch {
@@ -184,7 +184,7 @@ func (m *Machine) relearn(round int) {
 }
 
 // conclude ends one attempt to copy the log from the peers. If this node now has the most advanced log, and has heard from enough voters,
-// it takes part in Raft again. Otherwise conclude schedules another attempt.
+// it takes part in Raft again. Otherwise another attempt is scheduled.
 func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	// The nodes may be in different generations of the log, if they were restored from snapshots that were taken at different times.
 	all := append(heard, m.position())

@@ -18,11 +18,11 @@ const (
 	// callEvery is how often a node sends a Discover request to a member that does not answer. A node with an empty folder listens for
 	// such requests before it founds a new cluster.
 	callEvery = 100 * time.Millisecond
-	// maxCalls limits the Discover requests in one tick. witnesses is the number of members to which a node periodically reports that it
-	// is running.
+	// maxCalls limits the Discover requests in one tick. The constant witnesses is the number of members to which a node periodically
+	// reports that it is running.
 	maxCalls, witnesses = 8, 3
-	// enoughCallers is about how many members together send a Discover request to a missing member in one tick. In a ring with more
-	// members, each of them sends less often.
+	// enoughCallers is roughly how many members send a Discover request to a missing member in one tick. In a ring with more members, each
+	// of them sends less often.
 	enoughCallers = 16
 	// openingTime limits how long a restarted node asks the other members for their addresses, before it goes on. That may take several
 	// Discover requests in a row, because each answer can name more addresses.
@@ -38,23 +38,24 @@ const (
 // The same requests reveal that a node's folder is an older copy, or that two processes run with the same host id.
 type roll struct {
 	m *Machine
-	// found holds the addresses at which each node last answered, and this node's own addresses. No two entries have the same internode
-	// address.
+	// The map found holds the addresses at which each node last answered, and this node's own addresses. No two entries have the same
+	// internode address.
 	found map[schema.UUID]place
-	// told holds the addresses that each node gave for itself in its last answer. Nodes that run older versions give none.
+	// The map told holds the addresses that each node gave for itself in its last answer. Nodes that run older versions give none.
 	told map[schema.UUID]place
-	// present has an entry for each node that answered the last call to its address. The value is the time at which that node started.
+	// The map present has an entry for each node that answered the last call to its address. The value is the time at which that node
+	// started.
 	present map[schema.UUID]int64
-	// met holds the Raft ids of the nodes that have answered in this run.
+	// The set met holds the Raft ids of the nodes that have answered in this run.
 	met map[uint64]bool
-	// busy holds the addresses to which a Discover request was sent a moment ago. The value is true if another request must be sent
-	// afterwards.
+	// The map busy holds the addresses to which a Discover request was sent a moment ago. The value is true if another request must be
+	// sent afterwards.
 	busy map[netip.AddrPort]bool
 	// aliases holds the addresses, such as seeds, at which a member has answered although it advertises a different address. The set is
 	// cleared periodically, every beatEvery.
 	aliases map[netip.AddrPort]bool
-	// opened is the callback for the end of the first round of Discover requests after a restart, and is nil once that round is over.
-	// calls counts the requests that are under way.
+	// The callback opened runs when the first round of Discover requests after a restart ends, and is nil afterwards. The field calls
+	// counts the requests that are under way.
 	opened  func(error)
 	begun   bool
 	calls   int
@@ -78,7 +79,7 @@ func newRoll(m *Machine) *roll {
 func (r *roll) opening() bool { return !r.begun }
 
 // open runs the first round of Discover requests after a restart. It asks every member and every seed once, and also this node's own
-// previous address. It calls done when all of them have answered or timed out.
+// previous address. It calls the callback when all of them have answered or timed out.
 func (r *roll) open(done func(error)) {
 	r.opened = done
 	if r.m.opts.NoPeers {
@@ -116,8 +117,8 @@ func (r *roll) finishOpening() {
 	done(r.m.halted)
 }
 
-// start begins to record and report periodically that this node runs, and to search for missing members. It does nothing until the cluster
-// has other nodes.
+// start begins two periodic tasks: recording and reporting that this node runs, and searching for missing members. It does nothing until
+// the cluster has other nodes.
 func (r *roll) start() {
 	if r.ticking || r.opening() || r.m.opts.NoPeers || r.m.self() == nil || len(r.m.state.Topology.Nodes()) < 2 {
 		return
@@ -171,8 +172,8 @@ func (r *roll) missing() (at []netip.AddrPort) {
 	return at
 }
 
-// announce records on disk that this node runs now, and reports that time to the given number of members. It calls done when they have
-// answered or timed out.
+// announce saves the current time on disk as proof that this node runs, and reports that time to the given number of members. It calls the
+// callback when those members have answered or timed out.
 func (r *roll) announce(count int, done func()) {
 	life, others := r.m.life, r.others()
 	maps.DeleteFunc(life.Seen, func(id schema.UUID, _ int64) bool { return r.m.state.Node(id) == nil })
@@ -220,8 +221,8 @@ func (r *roll) call(at netip.AddrPort) {
 	})
 }
 
-// ask sends a Discover request with this node's description to an address, and records the answer. done gets the answer, or nil if no
-// member of this cluster answered.
+// ask sends a Discover request with this node's description to an address, and records the answer. The callback gets the answer, or nil if
+// no member of this cluster answered.
 func (r *roll) ask(at netip.AddrPort, timeout time.Duration, done func(*discovery)) {
 	r.m.discover(at, r.m.card(), timeout, func(d *discovery) {
 		if d != nil && (d.Cluster == nil || d.Cluster.ID != r.m.state.Cluster.ID) {
@@ -323,8 +324,8 @@ func (r *roll) remember(host schema.UUID, p place) {
 	}
 }
 
-// greeted handles a Discover request from a member. If a process with the same host id started earlier and still answers, done gets that
-// process's address. Otherwise done gets the zero address.
+// greeted handles a Discover request from a member. Another process with the same host id may have started earlier and still answer. If
+// so, the callback gets that process's address. Otherwise it gets the zero address.
 func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	known := r.m.View().Node(c.Host)
 	if known != nil && known.Internode == c.Internode {
@@ -356,8 +357,8 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 }
 
 // follow updates the known addresses after a change in the metadata log. If the change contradicts the address at which a node was last
-// found, follow forgets that address, because the log's address may be newer. If the log is wrong, the next Discover request finds the
-// node again. Log entries about this node or about its address are ignored, because this node knows its own address best.
+// found, that address is forgotten, because the log's address may be newer. If the log is wrong, the next Discover request finds the node
+// again. Log entries about this node or about its address are ignored, because this node knows its own address best.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {
 		for id, p := range r.found {

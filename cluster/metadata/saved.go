@@ -26,7 +26,7 @@ type Saved struct {
 	Records [][]byte `json:"records"`
 }
 
-// Save returns the encoding of a Saved for a running node, whose log is at path and whose state is s.
+// Save returns an encoded Saved record for a running node. It takes the path of the node's log file, and the node's state s.
 func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *State) ([]byte, error) {
 	state, err := s.encode()
 	if err != nil {
@@ -43,7 +43,8 @@ func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *
 	return json.Marshal(&x)
 }
 
-// DecodeSaved decodes the bytes that Save returned. base is the schema of a new node. name identifies the source of b in error messages.
+// DecodeSaved decodes the bytes that Save returned. The base schema is the schema that a new node starts with. The given name identifies
+// the source of the bytes in error messages.
 func DecodeSaved(name string, b []byte, base *schema.Snapshot) (*Saved, error) {
 	x := new(Saved)
 	if err := json.Unmarshal(b, x); err != nil {

@@ -52,7 +52,7 @@ type search struct {
 	began time.Time
 	// callers holds the addresses of members of any cluster that have called this node.
 	callers []netip.AddrPort
-	// exists is set once the cluster is known to exist, so that this node must not found it.
+	// The flag exists is set once the cluster is known to exist. This node must then not found a new one.
 	exists  bool
 	command *Command
 	done    func(error)
@@ -61,11 +61,11 @@ type search struct {
 	wake func()
 }
 
-// Knock handles a request from a member of a cluster to which this node does not belong. Such requests come because members regularly
+// Knock handles a request from a member of a cluster that this node does not belong to. Such requests come because members regularly
 // contact their seeds and each missing member.
 //
-// sameName is set if the caller's cluster is known to have the name that this node is configured for. A new node then knows that its
-// cluster exists. A node that has just founded a second cluster of that name halts.
+// The parameter sameName is true if the caller's cluster is known to have this node's configured cluster name. A new node then knows that
+// its cluster exists. If this node has just founded a second cluster of that name, it halts.
 func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	if s := m.searching; s != nil && m.state == nil {
 		if s.exists = s.exists || sameName; !slices.Contains(s.callers, from) {
@@ -172,7 +172,7 @@ func (m *Machine) searchIn(s *search, d time.Duration) {
 	m.env.AfterFunc(d, s.wake)
 }
 
-// found starts a new cluster that has only this node.
+// found founds a new cluster, with this node as its only member.
 func (m *Machine) found() error {
 	self := &m.opts.Self
 	next := &State{Cluster: Cluster{randomUUID(m.env.Rand()), self.Cluster, self.Partitioner}, Topology: ring.New(nil), Schema: m.opts.Base}

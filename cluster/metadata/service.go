@@ -27,7 +27,7 @@ type Service struct {
 	effects *loop.Loop
 
 	mu sync.Mutex // guards the rest
-	// state is the newest state for which Applied has returned. waiting holds the callbacks for later epochs.
+	// state is the newest state for which Options.Applied has returned. The list below it holds the callbacks that wait for later epochs.
 	state   *State
 	waiting []awaited
 }
@@ -40,8 +40,8 @@ type awaited struct {
 // maxWaiting bounds the number of peer requests that wait for an epoch.
 const maxWaiting = 1 << 14
 
-// Open opens the log and starts its goroutines. The state of the previous run is available at once. Each later state
-// becomes visible after Applied has returned for it. The service takes ownership of random.
+// Open opens the log and starts its goroutines. The state of the previous run is available at once. Each later state becomes visible after
+// Options.Applied has returned for it. The service takes ownership of the random source.
 func Open(o Options, net loop.Network, random *rand.Rand) (*Service, error) {
 	s := &Service{net: net, log: loop.New(net, random), effects: loop.New(nil, nil)}
 	applied, older := o.Applied, o.Older
@@ -161,7 +161,7 @@ func (s *Service) Join(ctx context.Context) error {
 	return s.wait(ctx, 1)
 }
 
-// on runs f on the machine's goroutine and waits for it.
+// on is a method that runs f on the machine's goroutine, and waits until f has returned.
 func (s *Service) on(f func(m *Machine)) {
 	done := make(chan struct{})
 	if s.log.Post(func() { defer close(done); f(s.machine) }) {
@@ -184,7 +184,7 @@ func (s *Service) SetSeeds(seeds []netip.AddrPort) {
 	s.log.Post(func() { s.machine.opts.Seeds = seeds })
 }
 
-// Knock reports that a member of a cluster to which this node does not belong has called. It does not block. See Machine.Knock.
+// Knock reports a call from a member of a cluster that this node does not belong to. It does not block. See Machine.Knock.
 func (s *Service) Knock(from netip.AddrPort, sameName bool) {
 	s.log.Post(func() { s.machine.Knock(from, sameName) })
 }
@@ -345,8 +345,7 @@ var errClosed = errors.New("the metadata log is closed")
 // upEvery is how often Await checks that the nodes it waits for are still up.
 const upEvery = 100 * time.Millisecond
 
-// Await waits until the given nodes have fully applied epoch or are down. On timeout it returns the nodes that are
-// still behind.
+// Await waits until each of the given nodes has fully applied the epoch or is down. On timeout it returns the nodes that are still behind.
 func (s *Service) Await(epoch uint64, nodes []netip.AddrPort, timeout time.Duration, up func(netip.AddrPort) bool) (late []netip.AddrPort) {
 	type answer struct {
 		node netip.AddrPort

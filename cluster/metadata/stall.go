@@ -71,8 +71,8 @@ func (m *Machine) persistAgain() {
 	m.ready()
 }
 
-// cannotRelearn logs that this node could not write to disk the log that it is copying from its peers. The next attempt to copy the log
-// tries again.
+// cannotRelearn logs a warning when this node has failed to store the metadata log that it is copying from its peers. The next attempt at
+// the copy repeats the write.
 func (m *Machine) cannotRelearn(round int, err error) {
 	if round%complainEvery == 1 {
 		m.opts.Log.Warn("Cannot write the metadata log that this node has relearned", slog.Any("reason", err))

@@ -37,15 +37,17 @@ type State struct {
 	// Generation counts how often the log was restarted, for example by an operator after a majority of the voters was lost.
 	Generation uint64
 	// Reused has an entry for each table that was created with a given id instead of a new one, as in a restore. The value is the schema's
-	// epoch at that creation. A node that skips schema changes needs it to distinguish the table from an earlier table with the same id.
+	// epoch at that creation. A node that skips schema changes needs the epoch to distinguish the table from an earlier table with the
+	// same id.
 	Reused map[schema.UUID]uint64
 	// Format is the newest storage format that a change in the log has needed, or 0. All nodes support that format.
 	Format    format.Version
 	Migration Migration
 
 	partitioner token.Partitioner
-	// other is the second ring that writes must reach while nodes move, besides the ring that reads use. For a move whose reads still use
-	// the old tokens, it has the new tokens. For a move whose reads have switched, it has the old tokens. It is nil while no node moves.
+	// The field other holds the second ring that writes must reach while nodes move, besides the ring that reads use. If a move's reads
+	// still use the old tokens, this ring has the new tokens. If the move's reads have switched, this ring has the old tokens. The field
+	// is nil while no node moves.
 	other *ring.Topology
 	// outcomes remembers the results of the most recent commands, so that a command which is proposed twice is applied only once.
 	outcomes outcomes
@@ -66,7 +68,7 @@ func (s *State) Node(id schema.UUID) *ring.Node {
 	return lists.Find(s.Topology.Nodes(), func(n *ring.Node) bool { return n.ID == id })
 }
 
-// Precedes reports whether s is an earlier state than other.
+// Precedes reports whether s is older than the given state.
 func (s *State) Precedes(other *State) bool {
 	return s.Generation < other.Generation || s.Generation == other.Generation && s.Epoch < other.Epoch
 }
@@ -123,7 +125,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 	return r
 }
 
-// encode returns the state as decodeState reads it.
+// encode encodes the state. decodeState decodes the result.
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
 	r.Format, r.Migration = s.Format, s.Migration
@@ -132,7 +134,7 @@ func (s *State) encode() ([]byte, error) {
 	return json.Marshal(&r)
 }
 
-// decodeState reads a state; base is the schema of a new node.
+// decodeState decodes a state. The base schema is the schema that a new node starts with.
 func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 	var r stateRecord
 	if err := json.Unmarshal(b, &r); err != nil {

@@ -16,21 +16,22 @@ type Action string
 
 // These are the actions. Each comment names the fields of MoveStep that the action uses.
 const (
-	// Enter makes Node begin to join the ring, with the tokens that Register asks for.
+	// Enter starts the join of the node in MoveStep.Node, with the tokens that MoveStep.Register asks for.
 	Enter Action = "enter"
-	// Leave makes Node begin to leave the ring.
+	// Leave starts to take the node in MoveStep.Node out of the ring.
 	Leave Action = "leave"
-	// Relocate makes Node begin to move to Token.
+	// Relocate starts to move the node in MoveStep.Node to the token in MoveStep.Token.
 	Relocate Action = "relocate"
-	// Remove declares Node dead. If Force is set, its ranges are not copied to other nodes.
+	// Remove declares the node in MoveStep.Node dead. If MoveStep.Force is set, the node's ranges are not copied to other nodes.
 	Remove Action = "remove"
-	// Cancel cancels the move or the removal of Node.
+	// Cancel cancels the move or the removal of the node in MoveStep.Node.
 	Cancel Action = "cancel"
-	// Ready reports that Node has copied its data for Move.
+	// Ready reports that the node in MoveStep.Node has copied its data for the move in MoveStep.Move.
 	Ready Action = "ready"
-	// Advance ends Phase of Move.
+	// Advance ends a phase of a move. MoveStep.Move names the move, and MoveStep.Phase names the phase.
 	Advance Action = "advance"
-	// Cleaned reports that Node has removed the rows of the ranges that it gave up until Epoch.
+	// Cleaned reports that the node in MoveStep.Node has removed the rows of its former ranges. The report covers the ranges that the node
+	// gave up no later than MoveStep.Epoch.
 	Cleaned Action = "cleaned"
 )
 
@@ -187,9 +188,9 @@ func (s *State) remove(n *ring.Node, force bool) error {
 	return nil
 }
 
-// declare records a node as dead, and cancels the moves of live nodes and of keyspaces that have not switched their reads yet. Those moves
-// might wait for the dead node forever, and restoring the dead node's replicas takes priority. Canceled joins and keyspace moves restart
-// by themselves later.
+// declare records a node as dead. It also cancels the moves that have not switched their reads yet, if they are moves of live nodes or of
+// keyspaces. Those moves might wait for the dead node forever, and restoring the dead node's replicas takes priority. Canceled joins and
+// keyspace moves restart by themselves later.
 func (s *State) declare(l Lost) {
 	for _, m := range slices.Clone(s.Moves) {
 		if switched(m) {
@@ -223,7 +224,7 @@ func (s *State) takeBack(n *ring.Node) error {
 	}
 	if len(n.Tokens) == 0 {
 		s.forget(n.ID)
-		// The method forget has already deleted this node's entry in s.Lost, if it had one.
+		// The call of s.forget has already deleted this node's entry in s.Lost, if there was one.
 		l = nil
 	}
 	if p := s.predecessor(n.ID); p != nil {

@@ -35,8 +35,9 @@ type figure struct {
 	value                             int64
 }
 
-// Gauge adds a gauge for the whole node. exporter and jmx are its names in cassandra-exporter and in the JMX exporter, without the prefix
-// "cassandra_". An empty name leaves the gauge out of that naming scheme. A name may be followed by labels, each after a comma.
+// Gauge adds a gauge for the whole node. The first two parameters are the gauge's names in cassandra-exporter and in the JMX exporter,
+// without the prefix "cassandra_". An empty name leaves the gauge out of that naming scheme. A name may be followed by labels, each after
+// a comma.
 func (n *Node) Gauge(exporter, jmx, help string, value int64) {
 	n.figures = append(n.figures, figure{"cassandra_", exporter, jmx, "gauge", help, value})
 }
@@ -46,8 +47,8 @@ func (n *Node) Counter(exporter, jmx, help string, value int64) {
 	n.figures = append(n.figures, figure{"cassandra_", exporter, jmx, "counter", help, value})
 }
 
-// Own adds a metric that Cassandra does not have. name is given without the prefix "helenus_". The metric is a counter if name ends in
-// "_total", and a gauge otherwise.
+// Own adds a metric that Cassandra does not have. The name is given without the prefix "helenus_". The metric is a counter if its name
+// ends in "_total", and a gauge otherwise.
 func (n *Node) Own(name, help string, value int64) {
 	kind := "gauge"
 	if strings.HasSuffix(name, "_total") {

@@ -41,8 +41,8 @@ func (w *writer) process() {
 	put("cassandra_os_1m_load_average", "gauge", "Load average of the machine.", numbersAfter("/proc/loadavg", "")(0))
 }
 
-// numbersAfter returns a function that gives the i-th field after the last occurrence of a text in a file, or NaN.
-// With an empty text it counts from the start.
+// numbersAfter reads a file, and finds the last occurrence of the given text in it. The returned function gives the i-th field after that
+// text as a number, or NaN. If the text is empty, the fields are counted from the start of the file.
 func numbersAfter(file, text string) func(i int) float64 {
 	b, _ := os.ReadFile(file) // a missing file counts as empty
 	rest := string(b)
