@@ -19,8 +19,8 @@ var errForeign = errors.New("other clients may have written to rows of the origi
 // ignoresAll reports whether the operator has confirmed, with --ignore-client all, that no other client writes to the migrating keyspaces.
 func ignoresAll(m *metadata.Migration) bool { return slices.Contains(m.Ignored, "all") }
 
-// reliesOnComparison reports whether it is safe to enter the given phase only if the origin has no write that this cluster lacks. That is
-// so for every phase except Verifying. Going back to Verifying cannot lose such a write, because the origin then serves the reads again.
+// reliesOnComparison reports whether entering the given phase would lose a write that only the origin has. Every phase except Verifying
+// would. Going back to Verifying is safe, because the origin then serves the reads again.
 func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata.Verifying }
 
 // awaitCensus waits until the origin's writes have been counted for the current comparison of all rows, or until no count is needed. That
@@ -57,11 +57,11 @@ func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 	})
 }
 
-// takeCensus counts the writes that other clients have sent to the origin. It subtracts the writes that this cluster's nodes have sent
-// from the writes that the origin has counted.
+// takeCensus counts the writes that other clients have sent to the origin. It takes the origin's total, and subtracts the writes that came
+// from this cluster's nodes.
 //
 // Clients' writes must be paused (m.Held), but the nodes may still write to the origin to reconcile rows. So takeCensus asks the nodes for
-// their counts both before and after it asks the origin, and fails if a write was under way in between.
+// their counts twice, before and after it asks the origin. It fails if a write was under way in between.
 func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.Census, error) {
 	ask := question{Ask: askSent, Version: m.Version}
 	before, err := r.askAll(ctx, ask)
@@ -91,8 +91,8 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	return c, nil
 }
 
-// noteTruncation reports whether the origin has truncated a table between the earlier counts in m.Census and the given newer counts. If
-// the truncation came after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied.
+// noteTruncation reports whether the origin has truncated a table since m.Census was taken. It finds out by comparing m.Census with the
+// given newer census. If the truncation came after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied.
 //
 // This is a fallback. Migration.Truncations usually reveals a truncation first, but a node that runs an older version drops that field
 // from the record.

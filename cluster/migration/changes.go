@@ -14,7 +14,7 @@ type changes struct {
 	request.Builder
 	done []request.Mutation
 	at   scope
-	// size counts the bytes of the mutation that is being built. No mutation is being built if at.table is nil.
+	// The field size counts the bytes of the mutation that is being built. Between two mutations, the field at.table is nil.
 	size int
 	by   token.Partitioner
 }

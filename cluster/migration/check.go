@@ -87,8 +87,8 @@ func isView(c schema.Change) bool {
 	return ok && put.Table.View != nil
 }
 
-// checkUnsupported returns an error if the origin's unsupported objects, which left describes, forbid a migration. The parameter skip says
-// that the operator has agreed to leave such objects out.
+// checkUnsupported returns an error if the origin has unsupported objects that forbid a migration. The first parameter describes those
+// objects. The parameter skip is true if the operator has agreed to leave them out, which is not enough for triggers.
 func checkUnsupported(left []string, skip bool) error {
 	if len(left) > 0 && (!skip || slices.ContainsFunc(left, isTrigger)) {
 		return fmt.Errorf("the origin has unsupported objects: %s. --skip-unsupported leaves them out, "+
@@ -160,8 +160,8 @@ func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m
 	return err
 }
 
-// compareSchemas returns an error if a table in this cluster does not match the origin's table of the same name. If whole is set, it also
-// returns an error if this cluster lacks a table, view, type or function of the origin.
+// compareSchemas returns an error if a table in this cluster does not match the origin's table of the same name. If the last parameter is
+// true, it is also an error for this cluster to lack a table, view, type or function of the origin.
 func compareSchemas(ours, theirs *schema.Snapshot, keyspaces []string, whole bool) error {
 	for _, t := range slices.Concat(tablesOf(ours, keyspaces), tablesOf(theirs, keyspaces)) {
 		a, b := ours.Table(t.Keyspace, t.Name), theirs.Table(t.Keyspace, t.Name)

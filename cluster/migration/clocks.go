@@ -13,8 +13,8 @@ const (
 	// maxSkew is the largest allowed difference between this node's clock and any clock of the origin. This node's clock decides which
 	// rows have expired, so a node whose clock is ahead would leave live rows out of the copy.
 	maxSkew = 2 * time.Second
-	// maxClockLead applies when the role of deciding conditional writes passes from one cluster to the other. It limits how far the clock
-	// of the cluster that gives up the role may be ahead of the other cluster's clock.
+	// maxClockLead is checked when one cluster hands the conditional writes over to the other. The clock of the first cluster may then be
+	// ahead of the second cluster's clock by at most this much.
 	maxClockLead = 500 * time.Millisecond
 	// driftPart bounds clock drift: two clocks are assumed to differ in speed by at most one part in driftPart.
 	driftPart = 1000
@@ -26,8 +26,8 @@ type originClock struct {
 	skew trouble
 
 	mu sync.Mutex // guards the rest
-	// floor is a lower bound for all clocks of the origin. measured is the local time at which that bound was taken, and has a monotonic
-	// reading. Both fields are zero until the first measurement.
+	// The field floor is a time that all clocks of the origin had reached at the last measurement. The second field is the local time of
+	// that measurement, and has a monotonic reading. Both fields are zero until the first measurement.
 	floor, measured time.Time
 }
 
@@ -57,8 +57,8 @@ func (c *originClock) note(slowest time.Time, took time.Duration) {
 	}
 }
 
-// readClocks asks the origin's nodes for their times, and returns the time of the slowest clock. skew is an error if one of the times
-// differs from this node's time by more than maxSkew.
+// readClocks asks the origin's nodes for their times, and returns the time of the slowest clock. The second result is an error if any of
+// those clocks differs from this node's clock by more than maxSkew.
 func (s *Service) readClocks(ctx context.Context, c source) (slowest time.Time, skew, err error) {
 	before := s.clock.Wall()
 	slowest, fastest, err := c.Clocks(ctx)

@@ -77,15 +77,15 @@ func (r *run) copy(ctx context.Context, state *metadata.State) {
 // batch holds copied rows.
 type batch struct {
 	mutations []request.Mutation
-	// rows counts all rows of the batch, and keyOnly counts the rows without cells. guessed counts the rows that may be inexact, which are
-	// all rows outside of counter tables.
+	// These fields count the batch's rows: all of them (rows), the rows without cells (keyOnly), and the rows that may be inexact
+	// (guessed). Every copied row may be inexact, unless it belongs to a counter table.
 	rows, keyOnly, guessed int64
 	// end is the position of the batch's last row. It is nil if a read cannot resume from that row.
 	end *request.Position
 }
 
-// copyRows copies the rows that a read selects, and calls written after each batch. It continues to read from the origin while a batch is
-// being written.
+// copyRows copies the rows that a read selects, and runs the callback after each batch is written. It continues to read from the origin
+// while a batch is being written.
 func (r *run) copyRows(ctx context.Context, rd request.Read, written func(*batch) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	// A read error is only recorded here and returned later, so that the rows which were read before the error are still written.

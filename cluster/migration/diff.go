@@ -85,8 +85,8 @@ func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) 
 			added = append(added, e)
 		}
 	}
-	// rest holds our elements that are not yet kept or deleted, and theirs[from:] holds the origin's elements that are not yet placed.
-	// last is the time in the id of the last element that was kept.
+	// The slice rest holds the elements of our list that are not yet kept or deleted. The slice theirs[from:] holds the origin's elements
+	// that are not yet placed. The variable last is the time in the id of the most recently kept element.
 	rest, from, last := ours, 0, int64(0)
 	for i := range theirs {
 		at := slices.IndexFunc(rest[:min(len(rest), lookAhead)], func(e row.Cell) bool { return j.same(c, &e, &theirs[i]) })

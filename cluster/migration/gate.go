@@ -17,7 +17,7 @@ type gate struct {
 	mu sync.Mutex // guards the rest
 	// flying is the number of operations that have entered and not yet left.
 	flying int
-	// changed is closed at the next change. It is nil while nobody waits.
+	// The channel changed is closed to wake the waiters whenever the gate's state changes. It is nil while nobody waits.
 	changed chan struct{}
 }
 
@@ -31,8 +31,8 @@ func (g *gate) change(f func()) {
 	}
 }
 
-// unless lets a caller wait for a condition. It runs the callback under the lock. If the callback returns true, the result is nil.
-// Otherwise the result is a channel that is closed at the gate's next change, when the caller should check again.
+// unless lets a caller wait for a condition, which the callback tests under the lock. If the condition holds, the result is nil. Otherwise
+// the result is a channel that is closed at the gate's next change, and the caller should then check again.
 func (g *gate) unless(ok func() bool) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 type guesses struct {
 	mu      sync.Mutex // guards the rest
 	pending map[string]int64
-	// made counts the inexact rows that reconciliations have written since this node started.
+	// The field made is the number of inexact rows that reconciliations have written since this node started.
 	made int64
 }
 

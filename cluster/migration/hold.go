@@ -167,9 +167,9 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 	return p.checkCanClose()
 }
 
-// isVerified reports whether this node has finished the current comparison of its primary ranges, and nothing has called for a new
-// comparison since. If so, the node knows every row of those ranges that was left different, and every row that its own writes may have
-// made different since (see openKeys).
+// isVerified reports whether this node has finished comparing its primary ranges, and nothing has called for a new comparison since. If
+// so, the node knows every row that may still differ (see openKeys). Those are the rows that the comparison left different, and the rows
+// that the node's own writes may have made different since.
 func (r *run) isVerified() bool {
 	sure := r.doubts.Load() == r.announced.Load()
 	state, _ := r.port.State()

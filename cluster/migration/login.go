@@ -25,8 +25,8 @@ const loginName = "origin.login"
 type logins struct {
 	fs  vfs.FS
 	dir string
-	// The metadata log refers to credentials by their id. used holds the credentials that are in force. offered holds new credentials
-	// from an operator's command, which is about to put their id into the log.
+	// The metadata log refers to credentials by their id. The field "used" holds the credentials that are in force. The field "offered"
+	// holds new credentials from an operator's command, which is about to put their id into the log.
 	offered, used atomic.Pointer[savedLogin]
 }
 

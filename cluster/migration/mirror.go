@@ -182,8 +182,9 @@ func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	}
 }
 
-// notePaxos marks a whole partition for another comparison, the first time that this node sees a Paxos round on it since the current
-// comparison of all rows began. That round may have completed an earlier proposal that no node of this cluster knows of.
+// notePaxos marks a whole partition for another comparison after a Paxos round on the partition. The round may have completed an earlier
+// proposal that no node of this cluster knows of. Only the first round that this node sees during each comparison of all rows needs this
+// mark.
 func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency) {
 	if m := p.record(); compares(m) {
 		if sc := partitionScope(t, bytes.Clone(key)); p.open.isFirst(sc, m.Pass) {

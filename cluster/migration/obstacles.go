@@ -18,8 +18,8 @@ const (
 	// obstaclePause is the time between two attempts after an obstacle, which is an error that only the operator can remove. Each attempt
 	// may be a heavy read for the origin.
 	obstaclePause = 30 * time.Second
-	// hopelessAfter is how long the copy or comparison of one range of a table may fail without progress before its error is reported as
-	// an obstacle, which needs the operator.
+	// hopelessAfter is how long a node may fail to copy or compare a range of a table, without making any progress. The node then reports
+	// the error as an obstacle, which means that the operator must act.
 	hopelessAfter = 10 * time.Minute
 )
 
@@ -73,8 +73,8 @@ func (r *run) pause(ctx context.Context) {
 	}
 }
 
-// tryAgain wakes the work that is pausing after an error which needs the operator. It then waits until this node's status no longer shows
-// that error.
+// tryAgain makes this node retry at once any work that has stopped on an error which only the operator can remove. It returns when the
+// node's status no longer shows that error.
 func (r *run) tryAgain(ctx context.Context) error {
 	for was := r.working.last.Load(); isObstacle(r.working.get()) && r.working.last.Load() == was; {
 		select {

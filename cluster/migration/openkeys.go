@@ -18,14 +18,14 @@ import (
 const (
 	// inFlightTime is how long a write whose outcome is unknown may still be on its way.
 	inFlightTime = 2 * time.Second
-	// replayTime is how often the batch logs of both clusters look for batches to replay. They replay a batch that is older than twice the
-	// write timeout.
+	// replayTime is how often each of the two clusters checks its batch log. A batch in the log is replayed once it is older than twice
+	// the write timeout.
 	replayTime = 10 * time.Second
 	// restTime is the pause between two reconciliations of the same row. Without it, each write to a hot row would cause reads at the
 	// origin.
 	restTime = 200 * time.Millisecond
-	// longestRest applies to a row whose list or counter differs, and for which the operator must choose a version. The pause between two
-	// comparisons of such a row grows, up to this limit.
+	// longestRest is the longest pause between two comparisons of a disputed row. A row is disputed if its list or counter differs, so
+	// that the operator must choose a version. The pause grows with each comparison.
 	longestRest = time.Minute
 	// keyBytes is the memory that an openKey takes, apart from the values of its primary key.
 	keyBytes = 320
@@ -49,17 +49,17 @@ type reason struct {
 type openKey struct {
 	scope
 	reason
-	// number orders the keys by age: an older key has a lower number.
+	// The field number gives the order in which the keys were opened: an older key has a lower number.
 	number uint64
-	// due is the time at which the wait for in-flight writes ends. The key is not compared earlier.
+	// The field due is the time at which the wait for in-flight writes ends. The key is not compared earlier.
 	due time.Time
-	// busy is set while the row is being reconciled. again is set if a write has come since that reconciliation began, so that the row
-	// must be compared once more.
+	// The flag busy is set while the row is being reconciled. The flag "again" is set if a write has come since that reconciliation began.
+	// The row must then be compared once more.
 	busy, again bool
-	// rested is the time before which the row is not reconciled again. It is ignored while clients' writes are paused.
+	// The field rested is the earliest time for the row's next reconciliation. It is ignored while clients' writes are paused.
 	rested time.Time
-	// last is a hash of the two versions of the row, as the last reconciliation found them. same counts how often a reconciliation has
-	// found that same hash again.
+	// The field "last" is a hash of both versions of the row, taken by the latest reconciliation. The field "same" counts how many times
+	// in a row that hash has been found again.
 	last uint64
 	same int
 	err  error
@@ -71,18 +71,18 @@ type openKeys struct {
 	limit  int64
 	random func() uint64
 	wake   chan struct{}
-	// draining counts the running askDrain requests. Each waits, while clients' writes are paused, for this node to reconcile all rows
-	// that may differ.
+	// The field draining counts the askDrain requests that are running. Such a request comes while clients' writes are paused, and waits
+	// until this node has reconciled all rows that may differ.
 	draining atomic.Int32
 
 	// mu guards the fields below, and all fields of each openKey except its scope.
 	mu    sync.Mutex
 	keys  map[string]*openKey
 	bytes int64
-	// opened counts all keys that were ever opened.
+	// The field opened is the number of keys that were ever added to the set.
 	opened uint64
-	// seen holds the partitions for which this node has seen a Paxos round during one comparison of all rows. The field pass is the number
-	// of that comparison, and seenBytes is the size of the set in memory.
+	// The map seen holds the partitions on which this node has seen a Paxos round during one comparison of all rows. The field pass is the
+	// number of that comparison, and seenBytes is the size of the map in memory.
 	seen      map[string]bool
 	seenBytes int64
 	pass      uint64
@@ -141,9 +141,9 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 
 // due returns the rows that can be reconciled now, oldest first, and marks them as busy.
 //
-// Normally a row is left alone for a while after each reconciliation. That pause is skipped for all rows if the parameter held is true,
-// which means that clients' writes are paused. If chosen is true, the operator has chosen a cluster's version, and the pause is skipped
-// for the rows that were waiting for that choice.
+// Normally a row is left alone for a while after each reconciliation. The parameter held is true while clients' writes are paused, and
+// then no row is left alone. The parameter chosen is true if the operator has chosen a cluster's version. The rows that were waiting for
+// that choice are then returned without the pause.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -190,8 +190,8 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	}
 }
 
-// state returns the number of rows or row ranges that may still differ, and the time from which all of them can be compared. If one of
-// them cannot be reconciled, because of an error or because it waits for the operator's choice, state also returns that error.
+// state returns the number of rows or row ranges that may still differ, and the time from which all of them can be compared. It also
+// returns an error if one of them cannot be reconciled, because its comparison fails or because the operator must first choose a version.
 func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -19,8 +19,8 @@ import (
 // question is a request from one node of this cluster to another node about the migration.
 type question struct {
 	Ask string `json:"ask"`
-	// Version is the version of the migration record that has paused the clients' writes. It is set in the questions that are asked during
-	// that pause.
+	// Version is set in the questions that are asked while clients' writes are paused. It is the version that the migration record had
+	// when the pause began.
 	Version uint64 `json:"version,omitempty"`
 	// ID is the id of a login. For askReach, Login and Origin are the credentials and the addresses to try.
 	ID     schema.UUID       `json:"id,omitzero"`
@@ -30,7 +30,7 @@ type question struct {
 	Keyspaces []string `json:"keyspaces,omitempty"`
 }
 
-// These are the values of question.Ask. A node answers no by returning an error.
+// These are the values of question.Ask. A node that wants to answer "no" returns an error.
 const (
 	// askReach asks the node to connect to the origin and, if that works, to remember the login.
 	askReach = "reach"
@@ -44,8 +44,8 @@ const (
 	askServing = "serving"
 	// askReady asks whether a comparison pass can begin.
 	askReady = "ready"
-	// askVerified asks whether the node would be able to reconcile, right now, all rows that may still differ. Only then is it worth
-	// pausing the clients' writes.
+	// askVerified asks whether the node could reconcile its possibly differing rows right now. Pausing the clients' writes is pointless
+	// unless every node could.
 	askVerified = "verified"
 	// askQuiet is answered when the node's running writes have ended.
 	askQuiet = "quiet"
@@ -54,7 +54,7 @@ const (
 	// askClock is answered when the clocks of the cluster that is about to take over have passed all timestamps that the other cluster has
 	// used so far.
 	askClock = "clock"
-	// askSent is answered when the node's running writes have ended. The answer counts what the node has sent to the origin.
+	// askSent asks how many requests the node has sent to the origin. The node answers once its running writes have ended.
 	askSent = "sent"
 	// A node that runs an older version does not know askIdle or the questions after it.
 	//

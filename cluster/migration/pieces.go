@@ -44,8 +44,8 @@ func tablesOf(s *schema.Snapshot, keyspaces []string) (out []*schema.Table) {
 }
 
 // share is one node's part of the copy or the comparison: all migrating tables in the node's primary ranges. One table in one range is
-// called a piece. The pieces are ordered by range first, so the number of finished pieces measures the progress even if the tables differ
-// in size.
+// called a piece. The pieces are ordered by range, and then by table. So the number of finished pieces measures the progress even if the
+// tables differ in size.
 type share struct {
 	by     token.Partitioner
 	ranges token.Ranges
@@ -85,8 +85,8 @@ func (s share) done(piece int, at *request.Position) float64 {
 type progress struct {
 	mu    sync.Mutex // guards the rest
 	began time.Time
-	// done is the finished fraction of the work, from 0 to 1. first is the fraction that was already finished at the time in the field
-	// began.
+	// These fields are the finished fraction of the work, from 0 to 1. The field "done" is the current fraction, and "first" is the
+	// fraction at the moment when this node started or resumed the work.
 	first, done float64
 	rows        int64
 }

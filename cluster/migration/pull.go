@@ -39,8 +39,8 @@ func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 	return m.writeHere(ctx, ms)
 }
 
-// pulled returns the mutations that make our row equal to the origin's row. guessed is true if they include a guess at a tombstone or a
-// row marker, which CQL does not show.
+// pulled returns the mutations that make our row equal to the origin's row. CQL shows neither tombstones nor row markers, so the mutations
+// may have to guess one. The second result is true if they do.
 func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guessed bool) {
 	b := &changes{by: m.node.Partitioner()}
 	if b.begin(m.sc); m.sc.table.Counter {
@@ -87,9 +87,9 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 	return b.end(), guessed
 }
 
-// marker returns the row marker to write, so that the row exists in this cluster for as long as it does at the origin. It returns
-// NoLiveness if this cluster's marker can stay. The parameter replaced counts the cells of this cluster's row that the reconciliation
-// deletes or gives another value.
+// marker returns the row marker to write, so that the row lives as long in this cluster as at the origin. It returns NoLiveness if this
+// cluster's marker can stay. The last parameter is the number of our cells that the reconciliation deletes or overwrites with another
+// value.
 func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	marked, stored := ours != nil && ours.Liveness.IsLive(m.now), m.stored.Liveness
 	switch {

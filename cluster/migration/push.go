@@ -23,8 +23,8 @@ func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	if err := m.send(ctx, m.lacking(ours, theirs)); err != nil {
 		return err
 	}
-	// The origin has now received every cell of this cluster's row. So if the origin still lacks a cell, the cell was deleted there, and
-	// the row can be reconciled as it is before the switch.
+	// The origin has now received every cell of this cluster's row. So if the origin still lacks a cell, the cell was deleted there. The
+	// row can therefore be reconciled by the same rules as before the switch.
 	theirs, err := m.read(ctx, m.origin, cql.All)
 	if err != nil || m.equal(m.sc, ours, theirs) {
 		return err
@@ -74,8 +74,8 @@ func (m *reconciler) statement(verb planner.Verb, at, expiry int64, a ...exec.As
 	return s
 }
 
-// lacking returns the statements that give the origin what it lacks of our row: the row's deletion, its row marker, its cells and its
-// lists.
+// lacking returns the statements that bring the origin's row up to date with our row. They write whatever the origin is missing: the row's
+// deletion, its row marker, its cells and its lists.
 func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 	if !m.sc.static && !m.cover.IsLive() {
 		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))

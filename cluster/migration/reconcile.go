@@ -19,11 +19,12 @@ type reconciler struct {
 	judge
 	sc  scope
 	now int64
-	// stored is this cluster's row including its tombstones, and cover is the newest deletion that covers the whole row. readTombstones
-	// sets both.
+	// The field "stored" is this cluster's row, including its tombstones. The field "cover" is the newest deletion that covers the whole
+	// row. The method readTombstones sets both fields.
 	stored *row.Row
 	cover  row.Deletion
-	// patient postpones guesses. If it is set, the method pull returns errLookAgain instead of writing a guessed tombstone or row marker.
+	// The flag patient postpones guesses. If it is set, the method pull returns errLookAgain instead of writing a guessed tombstone or row
+	// marker.
 	patient bool
 }
 
@@ -32,8 +33,8 @@ func (r *run) judgeOf(ctx context.Context, t *schema.Table) (judge, error) {
 	return judge{unstamped, r.origin.ExactExpiry()}, err
 }
 
-// reconcileKey compares the rows that k names in both clusters, and reconciles them if they differ. It returns 0 if they need no further
-// comparison. Otherwise it returns a hash of the differing rows, which it also does when the error is errDisputed.
+// reconcileKey compares both clusters' versions of the rows under the key k, and reconciles them if they differ. It returns 0 if the rows
+// need no further comparison. Otherwise it returns a hash of the differing rows. The hash is also valid when the error is errDisputed.
 func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 	// It is safe to read the phase only once. The clusters swap roles only while no row waits for a reconciliation and no comparison of
 	// all rows is running.

@@ -37,7 +37,7 @@ func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedR
 	return &x.now, nil
 }
 
-// isFrom reports whether roles were copied from the origin c. It returns false if roles is nil.
+// isFrom reports whether the recorded copy of the roles was taken from the origin c. It returns false if there is no such record (nil).
 func isFrom(roles *metadata.CopiedRoles, c source) bool {
 	return roles != nil && slices.ContainsFunc(hostIDs(c.Nodes()), func(id schema.UUID) bool { return slices.Contains(roles.Nodes, id) })
 }
@@ -121,7 +121,7 @@ func (x *roleCopy) copyRow(ctx context.Context, m *reconciler, ours, theirs *row
 }
 
 // stampRoom helps to recognize a copied cell whose timestamp the origin did not report. Such a cell gets the timestamp origin.Unstamped,
-// and each reconciliation of the cell adds 1. stampRoom bounds the sum of those additions.
+// and each reconciliation of the cell adds 1. So any timestamp up to origin.Unstamped+stampRoom counts as copied.
 const stampRoom = 1 << 20
 
 // wasCopied reports whether a row names at least one role, and all the roles that it names were copied by an earlier call of copyRoles.

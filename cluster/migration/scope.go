@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// scope is a part of a partition: one row, the static row, or a range of rows with the static row.
+// scope is a part of a partition. It is a single row, or the static row, or a range of rows together with the static row.
 type scope struct {
 	table      *schema.Table
 	key        []byte
@@ -101,7 +101,8 @@ func (s scope) String() string {
 // cursor steps through the rows of an iterator. It treats a static row as the first row of its partition.
 type cursor struct {
 	it row.Iterator
-	// at and row are valid until the next step. row is nil at the end.
+	// The field "at" says where the current row lies, and the field "row" is the row itself, or nil at the end. Both are valid until the
+	// cursor's next step.
 	at    scope
 	token token.Token
 	row   *row.Row
@@ -132,8 +133,8 @@ func (c *cursor) step() {
 	}
 }
 
-// eachPair merges two iterators, and calls f for each row that at least one of them has. f gets a cursor that stands at the row, and the
-// row from each iterator, with nil for an iterator that lacks it.
+// eachPair merges two iterators, and calls f for each row that at least one of them has. The arguments of f are a cursor that points to
+// the row, and each iterator's version of the row. A version is nil if its iterator lacks the row.
 func eachPair(t *schema.Table, here, there row.Iterator, f func(at *cursor, ours, theirs *row.Row) error) error {
 	ours, theirs := openCursor(t, here), openCursor(t, there)
 	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {

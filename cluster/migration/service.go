@@ -44,12 +44,12 @@ type Service struct {
 	random func() uint64
 	dialer origin.Dialer
 	logins logins
-	// current is nil until the node has reached the origin and confirmed that it knows the newest phase. Until then, the field starting
-	// holds the last error.
+	// The field "current" is this node's state in the running migration. It is nil until the node has reached the origin and confirmed
+	// that it knows the newest phase. Until then, the field "starting" holds the last error.
 	current  atomic.Pointer[run]
 	starting trouble
-	// gate counts the running requests of clients. copiers counts the running reconciliations and copies, which write the origin's rows to
-	// this cluster.
+	// The first gate counts the running requests of clients. The second (copiers) counts the running reconciliations and copies, which
+	// write the origin's rows to this cluster.
 	gate, copiers gate
 }
 
@@ -60,15 +60,15 @@ type run struct {
 	originClock originClock
 	open        openKeys
 	guesses     guesses
-	// leaving records that this node has agreed to switch back to the origin. It holds the version that the migration record had at that
-	// moment, while clients' writes were paused.
+	// The field "leaving" records that this node has agreed to switch back to the origin. The node agrees while clients' writes are
+	// paused, and stores here the version of the migration record at that moment.
 	leaving atomic.Uint64
-	// retry wakes the work that is pausing after an error which needs the operator.
+	// The channel retry wakes any work that has stopped on an error which only the operator can remove.
 	retry chan struct{}
-	// verified is the number of the last comparison of all rows (Migration.Pass) that this node has finished for its ranges.
+	// The field "verified" is the number (Migration.Pass) of the latest comparison of all rows in which this node has finished its ranges.
 	verified atomic.Uint64
-	// doubts counts the events on this node that make a new comparison of all rows necessary. announced counts how many of those events
-	// are covered by a comparison that the metadata log has started since. While the two numbers differ, the node does not report its
+	// The field "doubts" counts the events on this node that make a new comparison of all rows necessary. The field "announced" counts the
+	// events for which the metadata log has since started such a comparison. While the two numbers differ, the node does not report its
 	// ranges as verified.
 	doubts, announced atomic.Uint64
 	reconciled        atomic.Int64
@@ -114,8 +114,8 @@ func (s *Service) await(ctx context.Context, holds func(*metadata.State) bool) e
 	return ctx.Err()
 }
 
-// while runs the tasks for as long as the metadata satisfy a condition, and then cancels them and waits for them. It does not return
-// earlier if the tasks finish by themselves.
+// while starts the tasks, and waits until the metadata no longer satisfy a condition. It then cancels the tasks and waits for them to end.
+// It keeps waiting for the metadata even if all tasks have finished by themselves.
 func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, tasks ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup

@@ -34,7 +34,7 @@ type node interface {
 	PendingHints() []admin.PendingHints
 }
 
-// localNode implements the interface node with the real local node.
+// localNode wraps the real local node, so that it implements the interface named node.
 type localNode struct {
 	*cluster.Backend
 	admin.HintKeeper
@@ -68,8 +68,8 @@ type source interface {
 	UnstampedColumns(ctx context.Context, t *schema.Table) (map[schema.ColumnID]bool, error)
 	ExactExpiry() bool
 	Records(ctx context.Context, statement string, values ...any) ([]schema.Record, error)
-	// WholeSchema returns the schema of the given keyspaces, or of all keyspaces if none is given. left describes the unsupported objects
-	// that it leaves out.
+	// WholeSchema returns the schema of the given keyspaces, or of all keyspaces if none is given. Unsupported objects are left out of the
+	// schema, and the second result describes them.
 	WholeSchema(ctx context.Context, keyspaces []string) (whole *schema.Snapshot, left []string, err error)
 	Nodes() []*ring.Node
 	Clients(ctx context.Context) ([]origin.Client, error)
@@ -80,7 +80,7 @@ type source interface {
 	Close()
 }
 
-// liveOrigin implements the interface source with a session to the real origin.
+// liveOrigin wraps a session with the real origin, so that it implements the interface named source.
 type liveOrigin struct{ *origin.Cluster }
 
 // WholeSchema implements source.
@@ -92,7 +92,8 @@ func (c liveOrigin) WholeSchema(ctx context.Context, keyspaces []string) (*schem
 	return schemaOf(records)
 }
 
-// schemaOf builds a schema from the rows of the origin's system_schema. The result left describes the objects that Helenus does not support.
+// schemaOf builds a schema from the rows of the origin's system_schema. The second result describes the objects that Helenus does not
+// support.
 func schemaOf(records schema.Records) (whole *schema.Snapshot, left []string, err error) {
 	if err := checkTypeNames(records); err != nil {
 		return nil, nil, err

@@ -79,7 +79,8 @@ func hostIDs(nodes []*ring.Node) []schema.UUID {
 
 func unsent(c *metadata.SnapshotCopy) []string { return slices.Sorted(maps.Values(c.Unsent)) }
 
-// askForSnapshots gives the snapshot copy in m a new snapshot tag, and lists all nodes of the origin as not yet having sent their files.
+// askForSnapshots changes the record m so that it asks for new snapshots. It picks a new snapshot tag, and notes that every node of the
+// origin still has to send its files.
 func (r *run) askForSnapshots(m *metadata.Migration) {
 	nodes := r.origin.Nodes()
 	c := &metadata.SnapshotCopy{Tag: fmt.Sprintf("helenus-%016x", r.random()), Tables: m.Snapshots.Tables, Nodes: hostIDs(nodes), Unsent: map[schema.UUID]string{}}
@@ -91,7 +92,7 @@ func (r *run) askForSnapshots(m *metadata.Migration) {
 
 var errNoSnapshots = errors.New("no snapshots are expected now: helenus migrate copy --from-snapshots names the one to take")
 
-// shipment returns a description of what one node of the origin must send. sender is that node's host id or address. It may be "" if the
+// shipment describes what one node of the origin must send. The parameter sender is that node's host id or address. It may be "" if the
 // origin has only one node.
 func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, error) {
 	state, _ := r.port.State()

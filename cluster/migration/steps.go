@@ -101,8 +101,8 @@ func (s *Service) awaitServing(ctx context.Context) (notes []string) {
 	}
 }
 
-// barTime is how long a node refuses imports and writes at the start of a migration, unless the node that starts the migration lifts the
-// ban earlier.
+// barTime is how long a node refuses imports and writes at the start of a migration. The node that starts the migration may lift this ban
+// earlier.
 const barTime = 5 * time.Minute
 
 // whileEmpty blocks writes and imports in the keyspaces on all nodes, checks that the keyspaces are empty, and runs the callback. The
@@ -146,7 +146,7 @@ func configure(m *metadata.Migration, a *admin.MigrationStep) {
 
 var errNone = errors.New("nothing is being migrated: begin with helenus migrate mirror")
 
-// moves maps each step to the phase that it leaves and the phase that it enters.
+// moves is a map that holds two phases for each step of the operator: the phase that the step leaves, and the phase that it enters.
 var moves = map[string][2]metadata.MigrationPhase{
 	"copy":   {metadata.Mirroring, metadata.Copying},
 	"verify": {metadata.Copying, metadata.Verifying},
@@ -240,7 +240,7 @@ func (s *Service) checkCopied(m *metadata.Migration) error {
 	return nil
 }
 
-// changeSides carries out the step switch, back or finish.
+// changeSides carries out one of the operator's steps "switch", "back" and "finish".
 func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase) ([]string, error) {
 	m := r.record()
 	if to == metadata.Deciding && m.Roles != nil {
@@ -258,15 +258,15 @@ func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase)
 	return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(m, to)...), err
 }
 
-// answers reports whether all nodes of the origin answer a request.
+// answers reports whether all nodes of the origin are responding.
 func answers(ctx context.Context, c source) bool {
 	_, _, err := c.Clocks(ctx)
 	return err == nil
 }
 
 // finishAlone ends the migration without the origin's help. Before the switch this may lose writes, so it is then allowed only if the
-// origin does not answer. If the copy has not ended, the parameter incomplete must also be true, which means that the operator accepts the
-// missing rows.
+// origin does not answer. If the copy has not ended, the operator must also accept that rows are missing. The last parameter is true if
+// the operator has done so.
 func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomplete bool) (notes []string, err error) {
 	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
 		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))

@@ -43,7 +43,7 @@ func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int
 	return fmt.Errorf("%w: %s. %s", errTruncated, strings.Join(lists.Map(truncated, nameOf), ", "), next)
 }
 
-// truncationsOf returns those entries of the map that belong to the given tables. The result is never nil.
+// truncationsOf returns a copy of the map with only the entries of the given tables. The result is never nil.
 func truncationsOf(tables []*schema.Table, all map[schema.UUID]int64) map[schema.UUID]int64 {
 	out := map[schema.UUID]int64{}
 	for _, t := range tables {
@@ -117,8 +117,8 @@ func (s *Service) beginCopying() bool {
 	}) == nil
 }
 
-// awaitIdle waits until no work on this node can still write rows that were read from the origin before the tables were marked as
-// Emptying.
+// awaitIdle waits until this node has stopped copying rows from the origin, and fails if SSTables are still being imported. It runs after
+// tables were marked as Emptying, so that no row which was read earlier can be written after the truncation.
 func (s *Service) awaitIdle(ctx context.Context) error {
 	if !s.copiers.awaitRequests(ctx) {
 		return errors.New("it is still copying rows")

@@ -6,9 +6,9 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Allocate returns n tokens for a new node that keep its data center balanced. rf is the expected replication factor. If there are at
-// least as many racks as replicas, it balances the node's rack, and otherwise the whole data center. Each token splits a range of the node
-// that owns the most. The first node spaces its tokens evenly.
+// Allocate returns n tokens for a new node, chosen so that the node's data center stays balanced. rf is the expected replication factor.
+// If there are at least as many racks as replicas, Allocate balances only the node's rack. Otherwise it balances the whole data center.
+// Each token splits a range of the node that currently owns the most. The first node spaces its tokens evenly.
 //
 // Deviation: with fewer racks than replicas, org.apache.cassandra.dht.tokenallocator also weighs replicated ranges.
 func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *rand.Rand) []token.Token {
@@ -31,11 +31,11 @@ func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *r
 	return a.split(n)
 }
 
-// allocation is the ring of the nodes that the new node is balanced against.
+// allocation holds the state of Allocate. Its ring contains only the nodes with which the new node must share the data evenly.
 type allocation struct {
 	topo *Topology
 	p    token.Partitioner
-	// taken holds every token that is in use in the whole cluster.
+	// The map taken holds every token that is in use in the whole cluster.
 	taken map[token.Token]bool
 	ring  []owner // sorted
 	nodes map[*Node]bool
@@ -79,8 +79,8 @@ func (a *allocation) split(n int) []token.Token {
 	return out
 }
 
-// free returns an unused token at the given fraction of the range r, and marks it as taken. If that token is in use, it tries slightly
-// smaller fractions.
+// free picks an unused token that lies the given fraction of the way through the range r, and marks the token as taken. If the token at
+// that point is in use, free tries slightly smaller fractions.
 func (a *allocation) free(r token.Range, part float64) token.Token {
 	t := a.p.At(r, part)
 	for a.taken[t] {

@@ -33,13 +33,13 @@ type Node struct {
 type Topology struct {
 	nodes []*Node
 	ring  []owner // sorted by token
-	// racks holds the number of racks in each data center, and sizes holds the number of nodes. Only nodes with tokens count.
+	// These maps count the racks and the nodes (sizes) of each data center. Only nodes with tokens count.
 	racks, sizes map[string]int
 	dcs          []string // sorted
 	size         int      // how many nodes own tokens
 
 	mu sync.Mutex // guards placed
-	// placed caches the latest results of NewPlacement by strategy, because each step of a move asks for them again.
+	// The map placed caches the latest results of NewPlacement, keyed by strategy. Each step of a move asks for the same placements again.
 	placed map[string]*Placement
 }
 

@@ -23,10 +23,10 @@ func sameNodes(a, b []*Node) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *Node) bool { return !Has(b, n.ID) })
 }
 
-// Beside returns a copy of p that is used while data move between p and the placement other. Reads use p. A write must meet its
-// consistency level in both placements, so that a read from either placement finds it.
+// Beside returns a copy of p for the time in which data move between p and a second placement, the first argument. Reads use p. A write
+// must meet its consistency level in both placements, so that a read from either placement finds the write.
 //
-// The parameter lost lists dead nodes. They will never answer again, so a write does not need their answers in the other placement.
+// The last argument lists dead nodes. They will never answer again, so the second placement does not require their answers.
 func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
 	q := *p
 	q.other, q.lost = other, lost
@@ -68,8 +68,8 @@ type Quota struct {
 	Among []*Node
 }
 
-// OtherQuotas returns the acknowledgements that a write of tok needs in the placement that Other returns. For a serial level, it returns
-// the votes that a Paxos step needs there. The result is empty unless the replicas of tok are changing.
+// OtherQuotas returns the acknowledgements that a write of tok needs from the second placement of a move (see Other). For a serial level,
+// it returns the votes that a Paxos step needs from that placement. The result is empty unless the replicas of tok are changing.
 func (p *Placement) OtherQuotas(c cql.Consistency, dc string, tok token.Token) (out []Quota) {
 	o := p.other
 	if o == nil || c == cql.Any || sameNodes(o.Replicas(tok), p.Replicas(tok)) {
@@ -135,7 +135,8 @@ type Shift struct {
 	Old, New []*Node
 }
 
-// shifted caches a result of Shifts, together with its inputs: the lowest and highest token, and the spans after the change.
+// shifted caches a result of Shifts. It also holds the inputs of that call: the ring's lowest and highest token, and the spans after the
+// change.
 type shifted struct {
 	ends  token.Range
 	after *Span

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Kind tells the replication strategies apart.
+// Kind identifies a replication strategy.
 type Kind uint8
 
 // These are the replication strategies. Source: org.apache.cassandra.locator.
@@ -101,17 +101,17 @@ func (s *Strategy) InDC(t *Topology, dc string) int {
 type Placement struct {
 	Strategy *Strategy
 	Topology *Topology
-	// Epoch is the metadata epoch of the placement, which requests carry. It is 0 where unused.
+	// Epoch is the metadata epoch for which the placement was computed. Requests carry this number. It is 0 where no epoch is needed.
 	Epoch    uint64
 	replicas [][]*Node // one list for each entry of Topology.ring, or a single list if all tokens have the same replicas
 	spans    []Span
 	// sets holds each distinct list of replicas once.
 	sets  [][]*Node
 	other *Placement
-	// lost holds dead nodes. During a move, a write must also meet its level in a second placement, but it needs no answers from these
-	// nodes there (see Beside).
+	// The field "lost" lists dead nodes. During a move, a write must also meet its consistency level in a second placement. That placement
+	// does not require answers from these nodes (see Beside).
 	lost []*Node
-	// shifted caches the latest result of the function Shifts for a change away from this placement. Copies of the placement share the
+	// This field caches the latest result of the function Shifts that had this placement as the old one. Copies of the placement share the
 	// cache.
 	shifted *atomic.Pointer[shifted]
 	// Switched lists the ranges that are moving and whose reads already use the new replicas.
@@ -121,8 +121,7 @@ type Placement struct {
 // keptPlacements is how many placements a Topology remembers.
 const keptPlacements = 16
 
-// NewPlacement computes the replicas of every range. self is the only replica if the strategy is LocalStrategy. The lists of nodes are
-// shared.
+// NewPlacement computes the replicas of every range. For LocalStrategy, the given node is the only replica. The lists of nodes are shared.
 func NewPlacement(t *Topology, s *Strategy, self *Node) *Placement {
 	if s.Kind == Local || len(t.ring) == 0 {
 		return place(t, s, self)
@@ -199,8 +198,8 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 // distinct returns the given replica lists without duplicates, in their order.
 func distinct(all [][]*Node) [][]*Node {
 	out := make([][]*Node, 0, len(all))
-	// seen maps a list's hash to the list's position in the result, counted from 1. If two different lists have the same hash, the second
-	// takes the next unused key.
+	// This map leads from a list's hash to the list's position in the result, counted from 1. If two different lists have the same hash,
+	// the second list takes the next unused key.
 	seen := make(map[uint64]int, len(all))
 	for _, r := range all {
 		var hash uint64

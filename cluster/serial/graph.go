@@ -96,7 +96,8 @@ func (g *graph) onCycle() int {
 	return -1
 }
 
-// shortestThrough returns the cycle through start that has the fewest transactions. It searches breadth first. Start must lie on a cycle.
+// shortestThrough searches breadth first for a cycle through the given transaction, which must lie on a cycle. It returns the cycle with
+// the fewest transactions.
 func (g *graph) shortestThrough(start int) []edge {
 	type arrival struct {
 		from int // a transaction

@@ -22,7 +22,7 @@ const (
 	Unknown           // applied at any time after its start, or never
 )
 
-// Read is the list that a transaction has read for a key, without the transaction's own appends.
+// Read is the list that a transaction has read for a key. The list leaves out the transaction's own appends.
 type Read struct {
 	Key  string
 	List []int64
@@ -61,7 +61,7 @@ func Check(history []Transaction) error {
 	return nil
 }
 
-// checker turns a history into a graph. The node of a transaction is its index in the history.
+// checker turns a history into a graph. Each transaction becomes a graph node, whose number is the transaction's index in the history.
 type checker struct {
 	history []Transaction
 	byKey   map[string]*list
@@ -77,11 +77,11 @@ type list struct {
 	writes  []write // in the order of the history
 	byValue map[int64]int
 	longest []int64
-	// reader is a transaction that has read the longest list.
+	// The field reader is the index of one transaction that has read the longest list.
 	reader int
 	// writers holds, for each value of the longest list, the transaction that has appended it.
 	writers []int
-	// current holds the transactions that have read the whole longest list.
+	// The field "current" lists all transactions that have read the whole longest list.
 	current []int
 }
 
@@ -89,7 +89,7 @@ type list struct {
 type write struct {
 	transaction int
 	value       int64
-	// seen says that the longest list that was read contains this append.
+	// The flag seen is set if this append appears in the longest list that any transaction has read.
 	seen bool
 }
 

@@ -12,11 +12,11 @@ import (
 	"testing"
 )
 
-// The ports are taken from first to first+count-1. That is below the ports that the system assigns by itself, which begin at 32768 on
-// Linux and at 49152 elsewhere.
+// These constants give the lowest port and the number of ports that this package uses. All of them lie below the ports that the system
+// assigns by itself, which begin at 32768 on Linux and at 49152 elsewhere.
 const first, count = 20000, 12000
 
-// Each process tries the ports in sequence, starting at the random offset origin, so it never picks a port that it has just released.
+// Each process starts at a random offset and tries the ports in sequence, so it never picks a port that it has just released.
 var (
 	origin = rand.Uint32N(count)
 	tried  atomic.Uint32

@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/storage/transfer"
 )
 
-// A frame has a kind (1 byte), the length of its payload (4 bytes), the CRC32C of kind, length and payload (4 bytes),
-// and the payload. Numbers are little-endian.
+// A frame consists of a 9-byte header and a payload. The header holds the frame's kind (1 byte), the payload's length (4 bytes) and a
+// CRC32C (4 bytes). The checksum covers the kind, the length and the payload. Numbers are little-endian.
 const (
 	frameKeepAlive byte = iota
 	frameMessage        // a message in JSON
@@ -110,7 +110,7 @@ func (l *link) keepAlive(period time.Duration) (stop func()) {
 	}
 }
 
-// write sends a frame whose payload is head and body. The body is not copied.
+// write sends a frame whose payload consists of the two given slices. The second slice is not copied.
 func (l *link) write(kind byte, head, body []byte) error {
 	b := binary.LittleEndian.AppendUint32([]byte{kind}, uint32(len(head)+len(body)))
 	b = append(binary.LittleEndian.AppendUint32(b, checksum(b, head, body)), head...)
@@ -141,7 +141,7 @@ func (l *link) sendPiece(component string, offset int64, b []byte) error {
 	return l.write(framePiece, append(head, component...), b)
 }
 
-// read returns the next frame. The payload is valid until the next call. With errChecksum it still returns the kind.
+// read returns the next frame. The payload is valid until the next call. The frame's kind is returned even if the error is errChecksum.
 func (l *link) read() (kind byte, payload []byte, err error) {
 	if l.socket != nil {
 		// An error is ignored, because the read itself fails if the socket is closed.

@@ -94,7 +94,7 @@ func (t *tracker) update(change func(*Progress)) {
 	change(&t.progress)
 }
 
-// prepared notes the files of the session and returns their size.
+// prepared records which files the session will transfer, and returns their total size.
 func (t *tracker) prepared(tables [][]transfer.Part) (bytes int64) {
 	parts := slices.Concat(tables...)
 	bytes = lists.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })

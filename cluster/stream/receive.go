@@ -31,13 +31,13 @@ type receiving struct {
 	*tracker
 	control *link
 	data    []*link
-	// turns is Service.turns, which limits how many sessions receive files at once.
+	// This channel is the semaphore Service.turns, which limits how many sessions receive files at once.
 	turns   chan struct{}
 	endTurn func()
 }
 
-// Pull copies the wanted tables and ranges from another node. When the files of a table have become live, it passes that table's position
-// in the list to the callback, so that a retry can leave the table out.
+// Pull copies the wanted tables and ranges from another node. Whenever the files of a table have become live, Pull calls the callback with
+// the table's index in the list. A retry can then leave that table out.
 func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUID, plan Plan, wants []Want, committed func(i int)) (err error) {
 	if !s.opts.Engine.HasFiles() {
 		return ErrNoFiles
@@ -154,7 +154,7 @@ func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, part
 	return group.Wait()
 }
 
-// asked is a request on a data connection.
+// asked is a request that the receiver sends on a data connection.
 type asked struct {
 	*message
 	part  transfer.Part
@@ -190,15 +190,15 @@ func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// writtenFile is a file that has arrived but is not yet durable. keep is the function that transfer.Incoming.Receive has returned to sync
-// and index it.
+// writtenFile is a file that has arrived but is not yet durable. Its function field, which comes from transfer.Incoming.Receive, syncs and
+// indexes the file.
 type writtenFile struct {
 	table int
 	keep  func(context.Context) error
 }
 
-// fetch requests and receives the queued files. It sends requests ahead, so that the sender does not wait between two files. Each file
-// takes one element from the channel named room, which limits how many files are outstanding.
+// fetch requests and receives the queued files. It sends requests ahead, so that the sender does not wait between two files. The last
+// parameter is a semaphore that limits how many files are outstanding: each file takes one element from it.
 func (r *receiving) fetch(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, written chan<- writtenFile, room <-chan struct{}) error {
 	var sent []asked
 	for len(queue)+len(sent) > 0 && ctx.Err() == nil {

@@ -30,7 +30,7 @@ type sending struct {
 	plan Plan
 	ctx  context.Context //nolint:containedctx // it ends with the session
 	stop context.CancelFunc
-	// files is a lock. It is read-locked while a file is being sent, and write-locked while the field tables is changed.
+	// This lock guards the field below. It is read-locked while a file is being sent, and write-locked while that field is changed.
 	files sync.RWMutex
 	// tables holds the files of each wanted table, or nil for a table that was dropped. The slice is non-nil exactly while the session
 	// counts towards the limit maxSending.
@@ -51,7 +51,7 @@ func (s *Service) Accept(from netip.AddrPort, rw io.ReadWriter) *Conn {
 	return &Conn{service: s, from: from, link: link{rw: rw}}
 }
 
-// Serve answers the requests on a socket until it or ctx ends, and closes it.
+// Serve answers the requests on a socket until the connection breaks or ctx ends. It then closes the socket.
 func (s *Service) Serve(ctx context.Context, from netip.AddrPort, socket net.Conn) {
 	c := s.Accept(from, socket)
 	defer c.Close()
@@ -178,7 +178,7 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 			return nil, err
 		}
 		x.tables[i], parts[i] = out, out.Parts
-		// Lost rows are checked for only now, when the session holds the files, so that the check also covers a loss from just before the
+		// Check for lost rows only now, when the session holds the files. The check then also covers a loss that happened just before the
 		// files were listed.
 		if o.Whole != nil {
 			if err := o.Whole(w); err != nil {

@@ -54,7 +54,7 @@ type Settings struct {
 	NoEntire bool
 }
 
-// Options configure a Service. All but Settings and Whole must be set.
+// Options configure a Service. Every field must be set, except Settings and the callback Whole.
 type Options struct {
 	Settings
 	Engine *storage.Engine
@@ -107,8 +107,8 @@ var ErrNoFiles = errors.New("the node has no SSTables")
 type Service struct {
 	opts   Options
 	limits [throttles]*compaction.Limiter
-	// turns and slots are semaphores. turns holds an element for each session that is receiving files, and slots holds one for each
-	// session that holds files to send.
+	// These two channels are semaphores. The first holds an element for each session that is receiving files. The second holds an element
+	// for each session that has reserved files to send.
 	turns, slots chan struct{}
 
 	mu      sync.Mutex // guards the rest

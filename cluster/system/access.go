@@ -1,10 +1,10 @@
 package system
 
-// Access holds the rows of the tables about the caches of roles and about CIDR filtering.
+// Access holds the data for the virtual tables that show the auth caches and CIDR filtering.
 type Access struct {
-	// Roles, Credentials and Networks list the roles that have an entry in the caches of roles, credentials and network permissions.
+	// These fields list the role names that have an entry in the role cache, the credentials cache and the network permissions cache.
 	Roles, Credentials, Networks []string
-	// Permissions holds the resources on which each cached role has permissions.
+	// Permissions maps each cached role to the resources on which the role has permissions.
 	Permissions map[string][]string
 	Counts      map[string]int64
 	// Latencies holds the percentiles 50, 95, 99, 99.9 and 100.

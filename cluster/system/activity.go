@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Activity supplies the tables about the node's data and what it is doing.
+// Activity supplies the rows of the tables that describe the node's data and its current work.
 type Activity interface {
 	TableFigures() []TableFigures
 	Snapshots() []admin.Snapshot

@@ -13,24 +13,24 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// catalogIterator reads a table of system_schema or system_virtual_schema. It generates the rows that describe a table or a type only when
-// the reader reaches them, and only if the read's slices include that table or type.
+// catalogIterator reads a table of system_schema or system_virtual_schema. The rows that describe one table or type are generated lazily,
+// when the reader reaches them. Tables and types outside the read's slices are skipped.
 type catalogIterator struct {
 	generated
 	read    *request.Read
 	catalog *schema.Catalog
 	schema  *schema.Snapshot
-	// ahead holds the partitions after the current one, without rows.
+	// The field "ahead" holds the partitions that follow the current one. Their rows have not been generated yet.
 	ahead []partition
 
 	// The embedded partition is the current partition. It holds the rows that have been generated but not yet read.
 	partition
 	keyspace *schema.Keyspace
 	position [][]byte // the row after which the partition is continued, or nil
-	// slices holds the read's slices that have not been started in this partition, in stored order.
+	// This field holds those slices of the read that are still to come in the current partition, in stored order.
 	slices []row.Slice
 	slice  row.Slice
-	// groups yields the remaining rows of the current slice, one described table or type at a time.
+	// The iterator "groups" yields the remaining rows of the current slice. Each group holds the rows that describe one table or type.
 	groups schema.Groups
 }
 

@@ -232,8 +232,9 @@ func Stored(t *schema.Table) bool {
 	return !t.Virtual && t.Keyspace != "system" && t.Keyspace != "system_schema"
 }
 
-// Generated reports whether reads of a table are answered by Tables instead of the storage engine. That is so for the tables that are not
-// Stored, except system.batches. The engine answers reads of that table, although clients cannot write to it.
+// Generated reports whether the type Tables answers the reads of a table, instead of the storage engine. That is so whenever the function
+// Stored returns false, except for system.batches. The engine answers reads of system.batches, although clients cannot write to that
+// table.
 func Generated(t *schema.Table) bool {
 	return !Stored(t) && (t.Keyspace != "system" || t.Name != "batches")
 }

@@ -31,12 +31,13 @@ type generated struct{}
 type iterator struct {
 	generated
 	partitions []partition
-	// at is the index of the current partition, or -1 before the first partition. next is the index of that partition's next row.
+	// The field "at" is the index of the current partition, or -1 before the first partition. The field "next" is the index of that
+	// partition's next row.
 	at, next int
 }
 
 // NewIterator answers the read r, given all rows of its table. Partitions are ordered by key for virtual tables and by token for other
-// tables, and r.After refers to that order. The iterator returns all columns, and keeps references to the values in rows.
+// tables, and r.After refers to that order. The iterator returns all columns. It does not copy the values of the given rows.
 func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator {
 	all := group(p, r.Table, rows)
 	order := func(a, b *partition) int { return comparePartitions(r.Table, a, b) }
@@ -81,7 +82,7 @@ func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator 
 	return it
 }
 
-// keysLeft returns the keys of a read without those that earlier pages have finished.
+// keysLeft returns the partition keys that a read still has to visit. It leaves out the keys that earlier pages have finished.
 func keysLeft(r *request.Read) [][]byte {
 	if r.After == nil {
 		return r.Keys
@@ -113,8 +114,8 @@ func sortRows(t *schema.Table, rows []*row.Row) {
 	slices.SortStableFunc(rows, func(a, b *row.Row) int { return row.CompareClustering(t, a.Clustering, b.Clustering) })
 }
 
-// partitionKey serializes the key of a row: the value itself, or for several columns each with a uint16 length before
-// it and a zero byte after it.
+// partitionKey serializes the partition key of a row. A key with one column is just that column's value. In a key with several columns,
+// each value has a uint16 length before it and a zero byte after it.
 func partitionKey(t *schema.Table, values Row) []byte {
 	if len(t.PartitionKey) == 1 {
 		return values[0]
@@ -179,7 +180,8 @@ func inRange(r *request.Read, p *partition) bool {
 	return !beyond(r.Table, r.Range.Start, p, 1) && !beyond(r.Table, r.Range.End, p, -1)
 }
 
-// beyond reports whether the partition p lies outside the bound b. side is 1 if b is the start of the range, and -1 if b is its end.
+// beyond reports whether the partition p lies outside the bound b. The last argument is 1 if b is the start of the range, and -1 if b is
+// the end.
 func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	if b.Open {
 		return false

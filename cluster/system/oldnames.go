@@ -11,14 +11,14 @@ var units = map[string]int64{
 	"B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "B/s": 1, "KiB/s": 1 << 10, "MiB/s": 1 << 20,
 }
 
-// oldSuffixes gives the size of the unit for each suffix that the names of settings had before Cassandra 4.1, such as _in_ms.
+// oldSuffixes maps each unit suffix of a setting's name before Cassandra 4.1, such as _in_ms, to the size of that unit.
 var oldSuffixes = map[string]int64{
 	"_in_ms": 1, "_ms": 1, "_in_secs": 1e3, "_in_bytes": 1, "_in_kb": 1 << 10, "_in_mb": 1 << 20, "_mb": 1 << 20,
 	"_mb_per_sec": 1 << 20, "_megabits_per_sec": 125_000,
 }
 
-// oldNames maps a setting to its name before Cassandra 4.1, where the two differ in more than a suffix. The value under the old name is
-// the current value divided by unit, plus offset.
+// oldNames maps a setting to its name before Cassandra 4.1, if the two names differ in more than a suffix. To get the value under the old
+// name, divide the current value by the entry's unit and add the entry's offset.
 var oldNames = map[string]struct {
 	name         string
 	unit, offset int64
@@ -37,8 +37,8 @@ var oldNames = map[string]struct {
 var oldSpelling = strings.NewReplacer(".class_name", "", ".require_", "_", ".accepted_protocols", "_protocol", ".", "_",
 	"partition_size_warn_threshold", "compaction_large_partition_warning_threshold")
 
-// putOldNames calls the callback with each name that a setting may have had before Cassandra 4.1, and with the value converted to the unit
-// of that name.
+// putOldNames calls the callback once for each name that a setting may have had before Cassandra 4.1. Each call gets the setting's value
+// in the unit that the old name used.
 func putOldNames(name, value string, put func(name, value string) bool) {
 	put(oldSpelling.Replace(name), value)
 	if base, ok := strings.CutSuffix(name, "_enabled"); ok {

@@ -19,7 +19,7 @@ func integer(n int32) []byte  { return types.AppendInt32(nil, n) }
 func long(n int64) []byte     { return types.AppendInt64(nil, n) }
 func double(f float64) []byte { return types.AppendFloat64(nil, f) }
 
-// inet returns the IP address of an address and port as a CQL inet value, or null if there is none.
+// inet returns the IP address of a as a CQL inet value, or null if a is not valid.
 func inet(a netip.AddrPort) []byte {
 	if !a.IsValid() {
 		return nil
@@ -27,7 +27,7 @@ func inet(a netip.AddrPort) []byte {
 	return a.Addr().Unmap().AsSlice()
 }
 
-// port returns the port of an address and port as a CQL value, or null if there is none.
+// port returns the port number of a as a CQL int value, or null if a is not valid.
 func port(a netip.AddrPort) []byte {
 	if !a.IsValid() {
 		return nil
