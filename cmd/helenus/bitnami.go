@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 )
 
-// This file has the variables of Bitnami's image. Source: bitnami/containers, cassandra-env.sh and libcassandra.sh.
+// This file handles the environment variables of Bitnami's image. Source: bitnami/containers, cassandra-env.sh and libcassandra.sh.
 
 // bitnamiVolume is where Bitnami's image has its data, configuration and certificates.
 const bitnamiVolume = "/bitnami/cassandra"
@@ -114,7 +114,7 @@ func (v *variables) inImage() {
 	}
 }
 
-// bitnamiOptions are the variables with options for the JVM that Bitnami's image writes into cassandra-env.sh.
+// bitnamiOptions names the environment variables that hold JVM options. Bitnami's image writes these options into cassandra-env.sh.
 var bitnamiOptions = []string{"CFG_ENV_JVM_OPTS", "CFG_ENV_JVM_EXTRA_OPTS"}
 
 // bitnamiProperties returns the Java system properties in the environment variables that bitnamiOptions lists.
@@ -137,8 +137,8 @@ func ownHost() string {
 	return "auto"
 }
 
-// startupFiles writes text, the value of CASSANDRA_STARTUP_CQL, to a temporary init file whose name sorts first. It returns the file's
-// path and a function that removes the file. If text is empty, it returns no path.
+// startupFiles writes the value of CASSANDRA_STARTUP_CQL, which the caller passes, to a temporary init file whose name sorts first. It
+// returns the file's path and a function that removes the file. If the value is empty, it returns no path.
 func startupFiles(text string) (paths []string, remove func(), err error) {
 	if text == "" {
 		return nil, func() {}, nil

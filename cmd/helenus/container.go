@@ -16,8 +16,8 @@ var containerSettings = []string{
 	"cluster_name", "num_tokens", "endpoint_snitch", "listen_address", "broadcast_address", "broadcast_rpc_address", "rpc_address",
 }
 
-// fromContainer applies the environment variables of Cassandra's container images to cfg. image is true if this program runs as the
-// image's entry point.
+// fromContainer applies the environment variables of Cassandra's container images to cfg. The second argument is true if this program runs
+// as the image's entry point.
 func fromContainer(cfg *config.Config, image bool) *variables {
 	v := &variables{cfg: cfg, read: map[string]bool{}}
 	v.official()
@@ -75,9 +75,11 @@ func (v *variables) official() {
 	}
 }
 
-// place sets *at to the node's data center or rack. The parameter flag is the value of the command-line flag --NAME, and wins if it is not
-// empty. Otherwise the value comes from the first environment variable in names that is set. As in Cassandra's images, these variables
-// work only with a snitch that reads cassandra-rackdc.properties. dir is that file's folder, or "".
+// place determines the node's data center or rack, and stores the value through the pointer. The command-line flag --NAME wins if its
+// value, the parameter flag, is not empty. Otherwise the value comes from the first of the listed environment variables that is set.
+//
+// As in Cassandra's images, these variables work only with a snitch that reads cassandra-rackdc.properties. The parameter dir is that
+// file's folder, or "".
 func (v *variables) place(at *string, dir, name, flag string, names ...string) {
 	variable, value := "", ""
 	for _, n := range names {

@@ -29,8 +29,8 @@ type curlOptions struct {
 	silent, showError, fail, insecure           bool
 }
 
-// curl stands in for the program curl in the container image. It makes one request without a body, and refuses the options that
-// curlOptions does not have.
+// curl stands in for the program curl in the container image. It makes one request without a body. It accepts only the options in
+// curlOptions.
 func curl(args []string) int {
 	var o curlOptions
 	fs := pflag.NewFlagSet("curl", pflag.ContinueOnError)

@@ -28,7 +28,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// maxDemo is the highest number of nodes in a demo. demoReplicas is the replication factor of its keyspaces, if it has that many nodes.
+// maxDemo is the highest number of nodes in a demo. demoReplicas is the replication factor of the demo's keyspaces, unless the demo has
+// fewer nodes than that.
 const (
 	maxDemo      = 9
 	demoReplicas = 3

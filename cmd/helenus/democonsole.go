@@ -59,9 +59,11 @@ func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
 	return c, nil
 }
 
-// follow chooses the node to which the console's requests go. It keeps the current node as long as that node runs and is not cut off from
-// the network, because the node holds the web page's session. Otherwise it prefers the first node that runs and is not cut off, and falls
-// back to any node that runs. The parameter leaving, which may be nil, is a node that is about to leave the ring and is never chosen.
+// follow chooses the node that receives the console's requests. The current node holds the web page's session, so follow keeps that node
+// as long as it runs and is not cut off from the network. Otherwise follow prefers the first running node that is not cut off, and falls
+// back to any running node.
+//
+// The second argument is a node that is about to leave the ring, or nil. That node is never chosen.
 func (c *demoConsole) follow(nodes []*localring.Node, leaving *localring.Node) {
 	if c == nil {
 		return

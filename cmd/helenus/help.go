@@ -33,8 +33,8 @@ var examples = map[string][]string{
 	"hash-password": {"hash-password --environment-var PASSWORD"},
 }
 
-// arrange adds the groups of verbs and the examples to the help. It also makes each command that only has subcommands refuse an unknown
-// subcommand.
+// arrange adds the groups of verbs and the examples to the help. It also makes an unknown subcommand an error, for each command that takes
+// no other arguments.
 func arrange(root *cobra.Command) {
 	cobra.EnableCommandSorting = false
 	root.InitDefaultHelpCmd()
@@ -62,7 +62,7 @@ func arrange(root *cobra.Command) {
 	}
 }
 
-// knownVerb returns an "unknown command" error if a command that only has subcommands is given an argument.
+// knownVerb checks the arguments of a command that takes only subcommands. Any remaining argument gives an "unknown command" error.
 func knownVerb(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil

@@ -18,13 +18,13 @@ import (
 // entryFlag is the flag that tells `helenus cassandra` that it was started by the container image's entry point.
 const entryFlag = "as-entry-point"
 
-// Folders of the image, and the volume of the StatefulSet in Kubernetes' tutorial.
+// These are the folders of the container image, and the volume that the StatefulSet in Kubernetes' tutorial mounts.
 const (
 	cassandraLogs  = "/var/log/cassandra"
 	tutorialVolume = "/cassandra_data"
 )
 
-// entrypoint runs a container's command. No command, only flags, or "cassandra" starts a node.
+// entrypoint runs a container's command. It starts a node if the command is empty, begins with a flag, or is "cassandra".
 func entrypoint(args []string) int {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		args = append([]string{"cassandra", "-f"}, args...)
@@ -59,7 +59,7 @@ func replaceProcess(name string, args []string) int {
 }
 
 // imageEnvironment returns the environment variables that the container's entry point sets. A variable that the user has set to "" gets no
-// default, so that the value in the configuration file applies. root is the folder under which the container's paths are looked up.
+// default, so that the value in the configuration file applies. The container's paths are looked up below the given root folder.
 func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	set := map[string]string{}
 	for name, value := range imageDefaults(root) {

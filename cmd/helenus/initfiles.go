@@ -24,17 +24,19 @@ import (
 // it stopped.
 type initFiles struct {
 	files []initFile
-	// mark is the path of the marker file, or "" if the node keeps its data in memory.
+	// The field "mark" is the path of the marker file, or "" if the node keeps its data in memory.
 	mark string
 	log  *slog.Logger
 }
 
-// initFile is one init file. name is relative to the folder of init files, and the files run in the order of their names.
+// initFile is one init file. Its name is relative to the folder of init files. The files run in the order of their names.
 type initFile struct{ name, path string }
 
 // findInitFiles returns the init files to run, and creates the marker file if the node is new. An existing node runs the files only if it
-// still has the marker. The paths in the parameter first run before the files of the init folder. Their names must also sort before the
-// names of those files, because progress is recorded by name.
+// still has the marker.
+//
+// The trailing arguments are the paths of extra files, which run before the files of the init folder. The extra files must also have names
+// that sort first, because progress is recorded by name.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ...string) (*initFiles, error) {
 	i := &initFiles{log: log}
 	for _, path := range first {
@@ -100,8 +102,9 @@ func isInitFile(path string) bool {
 	return !strings.HasPrefix(name, "._") && (strings.HasSuffix(name, ".cql") || strings.HasSuffix(name, ".cql.gz") || strings.HasSuffix(name, ".sh"))
 }
 
-// run executes the init files in the order of their names. A node that joined an existing cluster skips them, because the cluster's first
-// node ran them. The function accept is called before each shell script, because a script connects like any other client.
+// run executes the init files in the order of their names. A node that has joined an existing cluster skips the files, because the
+// cluster's first node has run them. Before each shell script, run calls the callback to make the node accept clients, because a script
+// connects like any other client.
 func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func() error) error {
 	if i == nil {
 		return nil
@@ -158,13 +161,14 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func()
 	return i.finish()
 }
 
-// progress names a file and how many of its statements have run; a shell script counts as one. All earlier files are complete.
+// progress records how far the init files have run: the name of a file, and the number of its statements that have run. A shell script
+// counts as one statement. All earlier files are complete.
 type progress struct {
 	file       string
 	statements int
 }
 
-// progress reads from the marker file how far the init files have run. begun is false if no progress has been recorded yet.
+// progress reads from the marker file how far the init files have run. The second result is false if no progress has been recorded yet.
 func (i *initFiles) progress() (p progress, begun bool, err error) {
 	if i.mark == "" {
 		return p, false, nil

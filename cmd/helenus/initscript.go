@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/textfile"
 )
 
-// runInitScript runs a shell script whose cqlsh reaches the node at address. It need not be executable, since mounted
-// files seldom are.
+// runInitScript runs a shell script. Any cqlsh that the script calls connects to the node at the given address. The script need not be
+// executable, since mounted files seldom are.
 func runInitScript(ctx context.Context, path string, address netip.AddrPort) error {
 	saved, err := os.ReadFile(path)
 	if err != nil {
@@ -55,7 +55,7 @@ func runInitScript(ctx context.Context, path string, address netip.AddrPort) err
 	return nil
 }
 
-// linkCqlsh returns a new folder in which this program has the name cqlsh.
+// linkCqlsh creates a temporary folder that holds a link named cqlsh to this program, and returns the folder.
 func linkCqlsh() (dir string, err error) {
 	program, err := os.Executable()
 	if err == nil {

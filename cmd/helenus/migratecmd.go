@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// migrateCommand moves the data of a whole Cassandra cluster into a running one.
+// migrateCommand returns `helenus migrate`, which moves the data of a whole Cassandra cluster into a running Helenus cluster.
 func migrateCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.MigrateOptions

@@ -35,8 +35,9 @@ var liveSteps = []struct{ name, short, done string }{
 	{"status", "Show the phase, the progress and the origin's clients", ""},
 }
 
-// folderNamedAsStep puts "./" before an argument of helenus migrate that is both the name of a step of a live migration and an existing
-// data directory. The argument is then read as the directory, and not as a subcommand.
+// folderNamedAsStep resolves an ambiguous argument of helenus migrate. An argument such as "copy" may name both a step of a live migration
+// and an existing data directory. folderNamedAsStep puts "./" before such an argument, so that it is read as the directory and not as a
+// subcommand.
 func folderNamedAsStep(args []string) []string {
 	args = slices.Clone(args)
 	for _, step := range liveSteps {

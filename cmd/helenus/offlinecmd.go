@@ -74,7 +74,7 @@ func offlineCommand(verb, short string, run func(context.Context, *toolRun) erro
 	return cmd
 }
 
-// with locks the node's folder, opens the table and calls run. It releases both when run returns.
+// with locks the node's folder, opens the table, and calls the callback. Afterwards it closes the table and unlocks the folder.
 func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
 	fsys := vfs.Copying{FS: ownersFS(cfg.DataDir)}
 	dir, err := fsys.Abs(cfg.DataDir)
@@ -271,8 +271,8 @@ func utilCommand() *cobra.Command {
 	return cmd
 }
 
-// expiredBlockers prints the SSTables with live data that are not newer than a fully expired one. Source:
-// org.apache.cassandra.tools.SSTableExpiredBlockers.
+// expiredBlockers prints the SSTables that keep a fully expired SSTable from being dropped. Such a blocker is not fully expired itself,
+// and its oldest timestamp is at most the expired SSTable's newest timestamp. Source: org.apache.cassandra.tools.SSTableExpiredBlockers.
 func expiredBlockers(_ context.Context, o *toolRun) error {
 	stats := make([]*sstable.Stats, len(o.chosen))
 	for i, w := range o.chosen {

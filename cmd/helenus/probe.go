@@ -23,7 +23,8 @@ func probeAddress() string {
 	return "@helenus-ready-" + container
 }
 
-// answerProbes tells each caller why the node is not ready, or "ready", until the listener is closed.
+// answerProbes starts to answer health checks, and does so until the returned listener is closed. Each answer is either "ready" or the
+// reason why the node is not ready.
 func answerProbes(ready func() error) (io.Closer, error) {
 	l, err := net.Listen("unix", probeAddress())
 	if err != nil {
@@ -98,7 +99,7 @@ func netcat(args []string) int {
 	return 0
 }
 
-// resetTime is how long the function accepts waits to see whether the node resets a new connection.
+// resetTime is how long a health check waits to see whether the node resets a new connection.
 const resetTime = 100 * time.Millisecond
 
 // accepts returns nil if the port at address accepts a connection and does not reset it. A node that is not ready resets each new

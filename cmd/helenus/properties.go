@@ -33,8 +33,8 @@ var propertySettings = map[string]string{
 // property, unless the property has the harmless value that this map gives.
 var propertyRefusals = map[string]string{"cassandra.write_survey": "false", "cassandra.replace_token": ""}
 
-// optionProperties returns the system properties in a variable with options for the JVM. Compose files often leave
-// quotes around them.
+// optionProperties returns the system properties among the JVM options in the named environment variable. It allows quotes around an
+// option, because Compose files often leave them there.
 func optionProperties(variable string) []string { return propertiesIn(os.Getenv(variable)) }
 
 func propertiesIn(options string) (out []string) {

@@ -23,8 +23,8 @@ type refusal struct{ error }
 
 func refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
 
-// checkFinalSize returns an error if the nodes that stay would have too little disk space, or be too few for a keyspace's replication.
-// Without this check, a shrink could take some nodes out of the ring and then fail at the last one.
+// checkFinalSize returns an error if the remaining nodes would have too little disk space, or would be too few for a keyspace's
+// replication factor. Without this check, a shrink could take some nodes out of the ring and then fail at the last one.
 func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	var cluster admin.Cluster
 	if err := n.call(ctx, v.through, admin.DescribeClusterVerb.Spec, admin.Nothing{}, &cluster); err != nil {
@@ -60,7 +60,8 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	return nil
 }
 
-// restartPatience limits how long awaitCalm waits for pods that are down. The limit is restartPatience times the duration numbered.calm.
+// restartPatience limits how long awaitCalm waits for pods that are down. It is a factor, which is multiplied by the duration in the field
+// numbered.calm.
 const restartPatience = 6
 
 // awaitCalm waits until a rolling restart can begin without having two replicas down at once.
@@ -94,7 +95,8 @@ func (n *numbered) awaitCalm(ctx context.Context, out io.Writer) error {
 	}
 }
 
-// downBelowUp returns the number of a pod that is down while one with a higher number is up, or -1.
+// downBelowUp looks for a pod that is down while a pod with a higher number is up. It returns the number of the pod that is down, or -1 if
+// there is none.
 func (v *ringView) downBelowUp() int {
 	above := false
 	for i := v.last; i >= 0; i-- {

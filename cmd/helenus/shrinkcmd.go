@@ -27,19 +27,19 @@ const (
 	statusTime, shrinkAgain = 5 * time.Second, 2 * time.Second
 )
 
-// numbered is a set of nodes whose host names differ only in a number, like the pods of a StatefulSet. Each node's host name is also its
-// stable_name.
+// numbered describes a set of nodes whose host names differ only in a number, like the pods of a StatefulSet. Each node's host name is
+// also its stable_name.
 type numbered struct {
 	pattern, tokenFile string
 	keep               int
-	// address returns the admin endpoint of a pod.
+	// This function returns the address of pod i's admin endpoint.
 	address func(i int) string
-	// from is the size of the ring before the change, or 0 if the caller does not know it.
+	// The field "from" is the number of nodes in the ring before the change, or 0 if the caller does not know it.
 	from int
 	// noDecommission makes the command fail instead of decommissioning a node that has data.
 	noDecommission bool
-	// calm is how long the ring must have been safe for a rolling restart before the command returns; see awaitCalm. It is 0 if the pods
-	// are not about to restart.
+	// The field "calm" is a waiting time. The command returns only after the ring has been safe for a rolling restart for this long (see
+	// awaitCalm). It is 0 if the pods are not about to restart.
 	calm      time.Duration
 	isUnknown func(ctx context.Context, host string) bool
 }
@@ -95,9 +95,10 @@ func (n *numbered) call(ctx context.Context, i int, verb *admin.Spec, arguments,
 func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	for {
 		v, err := n.look(ctx)
-		// Stop when no pod that is to be removed is a member. If the ring cannot be read, stop too if this upgrade removes no pods,
-		// because the upgrade may be what fixes the ring. It removes no pods if the former size was at most n.keep and the host name of
-		// pod n.keep is unknown. The host name alone would not prove this, because a member whose pod is missing has no address either.
+		// Stop once none of the pods to be removed is a member of the ring. If the ring cannot be read, stop only if this upgrade removes
+		// no pods, because such an upgrade may be what fixes the ring. Two facts together prove that no pods are removed: the former size
+		// was at most n.keep, and the host name of pod n.keep does not resolve. The host name alone proves nothing, because a member whose
+		// pod is missing has no address either.
 		if v.last < n.keep && (err == nil || n.from > 0 && n.from <= n.keep && n.isUnknown(ctx, n.name(n.keep))) {
 			fmt.Fprintf(out, "No pod from %s on is in the ring\n", n.name(n.keep))
 			return nil
@@ -158,16 +159,16 @@ func (n *numbered) takeOutLast(ctx context.Context, out io.Writer, v *ringView) 
 
 // ringView is the ring as one pod sees it.
 type ringView struct {
-	// through is the number of the pod that reported this view.
+	// The field "through" is the number of the pod that reported this view.
 	through int
 	members []admin.Member
 	pods    map[int]admin.Member // by number
-	// last is the highest pod number in pods, or -1.
+	// The field "last" is the highest pod number among the ring's members, or -1 if no member runs in one of the pods.
 	last int
 }
 
-// look asks each pod that stays for its view of the ring, and returns the view that contains the highest pod number. If none of these pods
-// reaches a majority of the members, look also returns an error, because the ring may then have members that the pods do not know.
+// look asks the pods that will remain for their views of the ring, and returns the view that contains the highest pod number. It also
+// returns an error if none of these pods reaches a majority of the members. The ring may then have members that the pods do not know.
 func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	best := &ringView{last: -1}
 	var doubts []error
@@ -186,8 +187,8 @@ func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	return best, errors.Join(doubts...)
 }
 
-// viewOf returns the ring as pod i sees it. It also returns a view together with an error. Such a view may be incomplete: the ring may
-// have a member with a higher pod number than the view shows.
+// viewOf returns the ring as pod i sees it. It returns a view even if there is an error. Such a view may be incomplete: the ring may have
+// a member with a higher pod number than the view shows.
 func (n *numbered) viewOf(ctx context.Context, i int) (*ringView, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTime)
 	defer cancel()

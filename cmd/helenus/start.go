@@ -132,8 +132,9 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	return cmd
 }
 
-// openLog returns a logger that writes to stderr and, unless dir is "", to system.log in dir. The function end closes the file. If end is
-// given the error that stopped the node, it first writes that error to the file.
+// openLog returns a logger that writes to stderr. Unless dir is "", the logger also writes to system.log in that folder. The second result
+// is a function that closes the file. The caller passes it the error that stopped the node, if any, and the function logs that error to
+// the file first.
 func openLog(dir string) (log *slog.Logger, end func(error)) {
 	log = slog.New(instance.NewLogHandler(os.Stderr))
 	if dir == "" {

@@ -15,8 +15,8 @@ import (
 // containerPrefix begins the environment variables of the container images of Cassandra.
 const containerPrefix = "CASSANDRA_"
 
-// variables applies the CASSANDRA_ variables to a configuration, and remembers which of them it has read. Names are
-// without the prefix. After an error it does nothing more.
+// variables applies the CASSANDRA_ environment variables to a configuration, and remembers which of them it has read. Its methods take
+// names without that prefix. After an error, no further setting is changed.
 type variables struct {
 	cfg      *config.Config
 	read     map[string]bool
@@ -24,7 +24,8 @@ type variables struct {
 	err      error
 }
 
-// get returns a variable, or the content of the file that NAME_FILE names. An empty variable counts as unset.
+// get returns the value of the environment variable CASSANDRA_NAME. If CASSANDRA_NAME_FILE is set, get returns the content of that file
+// instead. An empty variable counts as unset.
 func (v *variables) get(name string) string {
 	v.read[name], v.read[name+"_FILE"] = true, true
 	path := os.Getenv(containerPrefix + name + "_FILE")
@@ -55,8 +56,8 @@ func (v *variables) fail(name string, err error) {
 	v.err = cmp.Or(v.err, fmt.Errorf("%s%s: %w", containerPrefix, name, err))
 }
 
-// set applies value, which comes from the environment variable CASSANDRA_ + name, to a cassandra.yaml setting. It does nothing if value is
-// empty.
+// set stores the given value in a cassandra.yaml setting, and does nothing if the value is empty. The first argument names the environment
+// variable that the value came from, without the prefix CASSANDRA_.
 func (v *variables) set(name, setting, value string) {
 	if value == "" || v.err != nil {
 		return

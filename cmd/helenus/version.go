@@ -38,7 +38,7 @@ func versionLine() string {
 	return fmt.Sprintf("Helenus %s%s (Cassandra %s compatible, CQL %s, protocol v3-v5)\n", version, from, cql.ReleaseVersion, cql.LanguageVersion)
 }
 
-// pseudoVersion is what Go calls a commit without a tag: v0.0.0-20261220112545-0abfd7e14bd7.
+// pseudoVersion matches the version that Go gives to a commit without a tag, such as v0.0.0-20261220112545-0abfd7e14bd7.
 var pseudoVersion = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^v.*[-.]\d{14}-([0-9a-f]{12})(\+.*)?$`)
 })

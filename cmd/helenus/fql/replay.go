@@ -29,9 +29,10 @@ type Options struct {
 	TLS     *tls.Config
 	// Results is a folder that gets a file for each target; "" keeps no results.
 	Results string
-	// Keyspace, unless it is "", skips the requests that were sent while another keyspace was in use.
+	// Keyspace limits the replay to one keyspace: requests that were sent while another keyspace was in use are skipped. The value "" sets
+	// no limit.
 	Keyspace string
-	// DDL also replays schema changes and TRUNCATE.
+	// DDL says that schema changes and TRUNCATE are replayed too.
 	DDL bool
 }
 
@@ -43,8 +44,8 @@ func (o *Options) skips(e *audit.Entry) bool {
 	return !wanted || e.Params().PagingState != nil || o.Keyspace != "" && e.Keyspace != "" && e.Keyspace != o.Keyspace
 }
 
-// Replay sends the requests in the full query logs at paths to each target, one request after the other. It prints the requests that fail
-// or whose results differ between targets. If there were any, it returns an error at the end.
+// Replay reads the given full query logs, and sends their requests to each target, one request after the other. It prints the requests
+// that fail or whose results differ between targets. If there were any, it returns an error at the end.
 func Replay(ctx context.Context, paths []string, o Options, out io.Writer) (err error) {
 	var targets []*target
 	for _, text := range o.Targets {

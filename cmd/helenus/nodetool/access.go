@@ -18,7 +18,7 @@ const maxPasswords = 64 << 10
 
 // Access is what a client needs to be let into an admin endpoint.
 type Access struct {
-	// Password is the endpoint's token, or the password of the superuser User.
+	// Password is the endpoint's token, or the password of the superuser whom the field User names.
 	User, Password string
 	// TLS makes the client refuse an endpoint that does not speak TLS. If it is false, the client still uses TLS when the endpoint offers
 	// it.
@@ -26,8 +26,8 @@ type Access struct {
 	roots *x509.CertPool // nil means the system's certificate authorities
 }
 
-// ReadFiles reads the password from the file passwords, unless a.Password is already set. It reads the trusted certificates from the file
-// authorities, which also makes TLS required. Either name may be "".
+// ReadFiles takes the paths of two files, and skips a path that is "". The first file holds the password, and is read only if a.Password
+// is not set yet. The second file holds the trusted certificates, and giving it makes TLS required.
 func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 	if passwords != "" && a.Password == "" {
 		if a.Password, err = readPassword(passwords, a.User); err != nil {
@@ -51,7 +51,8 @@ func (a *Access) tlsConfig(address string) *tls.Config {
 	return &tls.Config{RootCAs: a.roots, InsecureSkipVerify: local && !a.TLS, MinVersion: tls.VersionTLS12}
 }
 
-// readPassword returns the only word of a file, or the word after a user's name at the start of one of its lines.
+// readPassword reads a password from a file. If the file holds a single word, that word is the password. Otherwise the password is the
+// second word of the line that begins with the user's name.
 func readPassword(file, user string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {

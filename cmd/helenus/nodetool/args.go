@@ -9,10 +9,10 @@ import (
 // option is a command-line option. Code looks it up by its first name.
 type option struct {
 	names []string
-	// value is the name of the option's value in the usage text, or "" if the option takes no value.
+	// This field is the placeholder that the usage text shows for the option's value. It is "" if the option takes no value.
 	value string
 	help  string
-	// absent says why an option of Cassandra's is refused; "" if it is supported.
+	// The field "absent" gives the reason why Helenus refuses this option of Cassandra's nodetool. It is "" if the option is supported.
 	absent string
 }
 
@@ -30,7 +30,8 @@ func (o *option) call() string {
 
 // parsed is a command line taken apart.
 type parsed struct {
-	// values maps the first name of each given option to its values. An option that takes no value has the value "".
+	// This map holds the values of each option that was given, keyed by the option's first name. An option that takes no value has the
+	// value "".
 	values map[string][]string
 	params []string
 }
@@ -46,8 +47,8 @@ func (p *parsed) value(name string) string {
 	return ""
 }
 
-// parse accepts options and parameters in any order. Everything after -- is a parameter. If two entries of options
-// share a name, the first wins.
+// parse accepts options and parameters in any order. Everything after -- is a parameter. If two of the known options share a name, the
+// earlier one wins.
 func parse(options []option, args []string) (*parsed, error) {
 	p := &parsed{values: map[string][]string{}}
 	for len(args) > 0 {

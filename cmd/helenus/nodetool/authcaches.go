@@ -32,8 +32,8 @@ func invalidateRoles(v admin.Verb[admin.Roles, admin.Nothing], cache string, opt
 	}}
 }
 
-// resourceOptions returns the options that name a resource whose cached permissions are to be invalidated. The permissions of a role are
-// cached together, so each option invalidates all of them.
+// resourceOptions returns the options with which the user names a resource to invalidate in the permissions cache. A role's permissions
+// are cached together, so any of these options invalidates all permissions of the role.
 func resourceOptions() (list []option) {
 	const help = "Invalidates all permissions of the role"
 	for name := range strings.FieldsSeq("keyspaces tables roles functions mbeans") {

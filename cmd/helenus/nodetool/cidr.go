@@ -21,7 +21,7 @@ var cidrVerbs = map[string]verb{
 	}},
 }
 
-// confirm prints line if err is nil and the output is not JSON. It returns err.
+// confirm prints the given message if err is nil and the output is not JSON. It returns err.
 func (c *call) confirm(err error, line string) error {
 	if err == nil && !c.json {
 		c.printf("%s\n", line)

@@ -34,7 +34,7 @@ type Client struct {
 // greeting holds what a client must find out about an admin endpoint before its first request.
 type greeting struct {
 	scheme string // "http" or "https"
-	// pass is a secret that proves to the endpoint that the caller is root or the node's own user. It is "" for other callers.
+	// The field "pass" is a secret. It proves to the endpoint that the caller is root or the node's own user, and is "" for other callers.
 	pass string
 }
 
@@ -85,7 +85,7 @@ func (c *Client) post(ctx context.Context, verb string, args any) ([]byte, error
 	return io.ReadAll(io.LimitReader(answer, maxAnswer))
 }
 
-// Call calls a verb and decodes its answer into result, unless that is nil.
+// Call calls a verb and decodes the answer into the last argument, unless that argument is nil.
 func (c *Client) Call(ctx context.Context, verb string, args, result any) error {
 	b, err := c.post(ctx, verb, args)
 	if err != nil || result == nil {
@@ -125,7 +125,7 @@ func (c *Client) transfer(ctx context.Context, method, path string, args any, si
 	return c.do(req)
 }
 
-// greet finds out whether the port speaks TLS, before any password or data are sent. It also fetches the pass by which the endpoint
+// greet finds out whether the port speaks TLS, before any password or data are sent. It also fetches the secret by which the endpoint
 // recognizes a local caller (see admin.FetchPass).
 func (c *Client) greet(ctx context.Context) (*greeting, error) {
 	if known := c.greeting.Load(); known != nil {

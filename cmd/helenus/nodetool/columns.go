@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// columns prints rows as columns as wide as their widest cell, one blank between them.
-// Source: org.apache.cassandra.tools.nodetool.formatter.TableBuilder.
+// columns prints rows as an aligned table. Each column is as wide as its widest cell, and one blank separates the columns. Source:
+// org.apache.cassandra.tools.nodetool.formatter.TableBuilder.
 type columns struct{ rows [][]string }
 
 func (t *columns) add(cells ...string) { t.rows = append(t.rows, cells) }
@@ -36,7 +36,7 @@ func (t *columns) print(c *call) {
 	}
 }
 
-// size prints bytes with the unit that fits and at most two decimals. Source:
+// size formats a number of bytes in a fitting unit, with at most two decimals. Source:
 // org.apache.cassandra.io.util.FileUtils.stringifyFileSize.
 func size(n int64) string {
 	units := []string{"KiB", "MiB", "GiB", "TiB"}
@@ -51,7 +51,7 @@ func size(n int64) string {
 	return strings.TrimRight(strings.TrimRight(s, "0"), ".") + " " + units[i]
 }
 
-// memory prints bytes with the unit that fits and three decimals.
+// memory formats a number of bytes in a fitting unit, with three decimals.
 func memory(n int64) string { return cql.PrettySize(float64(n), "", "GiB") }
 
 // double prints a number as Java does.
@@ -67,5 +67,5 @@ func decimals(f float64, n int) string {
 	return strconv.FormatFloat(f, 'f', n, 64)
 }
 
-// instant prints milliseconds since 1970.
+// instant formats a time in Unix milliseconds as a date and time in UTC.
 func instant(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }

@@ -46,7 +46,7 @@ type call struct {
 	out    io.Writer
 	// json and yaml are set by the option -F. The node's answer is then printed in that format instead of as nodetool's text.
 	json, yaml bool
-	// ports says that nodes are shown with their ports.
+	// The flag "ports" is set if each node's address is printed with its port.
 	ports bool
 }
 
@@ -163,7 +163,8 @@ func asksForHelp(args []string) bool {
 	return at >= 0 && !slices.Contains(args[:at], "--")
 }
 
-// ask calls a verb of the node and returns its answer. If -F asks for JSON or YAML, ask prints the answer itself and sets done.
+// ask calls a verb of the node and returns the answer. If -F asks for JSON or YAML, ask prints the answer itself, and its second result is
+// true.
 func ask[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A) (r R, done bool, err error) {
 	b, err := c.client.post(ctx, verb.Name, args)
 	if err != nil {
@@ -178,7 +179,7 @@ func ask[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A) 
 	return r, false, nil
 }
 
-// show calls a verb and prints its answer with print, unless -F asks for another format.
+// show calls a verb and passes the answer to the callback for printing. If -F asks for JSON or YAML, show prints that format instead.
 func show[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A, print func(R)) error {
 	r, done, err := ask(ctx, c, verb, args)
 	if err == nil && !done {
@@ -237,7 +238,7 @@ func plain(n *yaml.Node) {
 	}
 }
 
-// help prints how to call all verbs, or one.
+// help prints the usage of the named verb, or of all verbs if none is named.
 func help(names []string, out io.Writer) error {
 	if len(names) == 0 {
 		fmt.Fprint(out, "usage: nodetool [(-pp | --print-port)]\n"+

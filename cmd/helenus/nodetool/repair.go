@@ -101,7 +101,7 @@ func repair(ctx context.Context, c *call) error {
 // partsOfTable is the number of steps that the progress bar of a repair counts for each table.
 const partsOfTable = 1e6
 
-// tellAt prints a line of text after the given time, which is in Unix milliseconds.
+// tellAt prints a line of text with a timestamp in front. The time is given in Unix milliseconds.
 func (c *call) tellAt(at int64, text string) {
 	c.printf("[%s] %s\n", time.UnixMilli(at).Format("2006-01-02 15:04:05,000"), text)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// address prints where a node is, with its port when that was asked for.
+// address formats a node's address. It includes the port only if the user has asked for ports.
 func (c *call) address(host string, port int) string {
 	if c.ports {
 		return host + ":" + strconv.Itoa(port)

@@ -60,7 +60,7 @@ func getLevels(ctx context.Context, c *call) error {
 	return nil
 }
 
-// components maps each word that setlogginglevel accepts for a group of loggers to the loggers of that group. Source:
+// components holds the groups of loggers that setlogginglevel accepts. It maps the name of each group to the group's loggers. Source:
 // org.apache.cassandra.tools.nodetool.SetLoggingLevel.ClassGroup.
 var components = map[string][]string{
 	"bootstrap":           {"gms", "hints", "schema", "net"},

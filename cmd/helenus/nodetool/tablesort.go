@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// sortKeys returns the figures of table t by which tablestats --sort can sort, by name.
+// sortKeys returns the statistics of table t, keyed by the names that tablestats --sort accepts.
 func sortKeys(t *admin.TableStats) map[string]any {
 	m := tableJSON(t)
 	delete(m, "sstables_in_each_level")

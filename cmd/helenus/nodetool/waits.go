@@ -21,8 +21,9 @@ const (
 	compactionsEvery = 250 * time.Millisecond
 )
 
-// tellWaits polls the node while a verb runs, and prints what the cluster is waiting for, with the command that would end the wait. Each
-// wait is printed once. The verb's own output stays the same as in Cassandra. Call stop when the verb has returned.
+// tellWaits polls the node while a verb runs. It prints what the cluster is waiting for, together with the command that would end the
+// wait. Each wait is printed once. The verb's own output stays the same as in Cassandra. When the verb has ended, the caller must call the
+// returned function.
 func tellWaits(ctx context.Context, client *Client, to io.Writer) (stop func()) {
 	var told []string
 	return poll(ctx, client, waitsEvery, func(ctx context.Context, c *call) {
@@ -37,7 +38,8 @@ func tellWaits(ctx context.Context, client *Client, to io.Writer) (stop func()) 
 	})
 }
 
-// showCompactions draws a bar for the running compactions of a keyspace, or of all for "", if the output is a terminal.
+// showCompactions draws a progress bar for the running compactions of a keyspace. The name "" stands for all keyspaces. Nothing is drawn
+// unless the output is a terminal.
 func showCompactions(ctx context.Context, c *call, keyspace string) (stop func()) {
 	bar := progressbar.New(c.out, progressbar.Bytes)
 	if !bar.Shown() || c.json {
@@ -60,7 +62,7 @@ func showCompactions(ctx context.Context, c *call, keyspace string) (stop func()
 	}
 }
 
-// poll calls f at the given interval until stop is called. The *call that f receives discards its output.
+// poll calls f at the given interval, until the returned function is called. Anything that f prints through its *call is discarded.
 func poll(ctx context.Context, client *Client, every time.Duration, f func(context.Context, *call)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup

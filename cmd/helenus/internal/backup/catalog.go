@@ -41,7 +41,7 @@ func List(ctx context.Context, s Store) ([]*Manifest, error) {
 	return all, errors.Join(errs...)
 }
 
-// Find returns a complete backup by its name; the newest one if the name is "".
+// Find returns the complete backup with the given name. If the name is "", it returns the newest complete backup.
 func Find(ctx context.Context, s Store, name string) (*Manifest, error) {
 	if name != "" {
 		m, err := load(ctx, s, name)
@@ -145,7 +145,8 @@ func Remove(ctx context.Context, s Store, name string) (freed int64, err error) 
 	return freed, nil
 }
 
-// parallel calls f for each i from 0 to n-1, with at most jobs calls at a time. It starts no further calls after an error.
+// parallel calls f for each i from 0 to n-1. The parameter jobs limits how many calls run at a time. No further calls start after an
+// error.
 func parallel(ctx context.Context, jobs, n int, f func(ctx context.Context, i int) error) error {
 	g, inner := errgroup.WithContext(ctx)
 	g.SetLimit(max(jobs, 1))

@@ -35,9 +35,9 @@ const (
 	agreeTime = 15 * time.Second
 )
 
-// Connect finds all nodes of a cluster, starting from at least one admin address of the form HOST or HOST:PORT. A node that is not in
-// addresses is expected at its internode address, on the same admin port as addresses[0]. skipDown leaves out the nodes that the node at
-// addresses[0] sees as down.
+// Connect finds all nodes of a cluster. The caller gives at least one admin address, of the form HOST or HOST:PORT. Every other node is
+// expected at its internode address, on the same admin port as the first given address. If skipDown is set, Connect leaves out the nodes
+// that the first node sees as down.
 func Connect(ctx context.Context, addresses []string, access nodetool.Access, skipDown bool) (*Cluster, error) {
 	c := &Cluster{}
 	for _, a := range addresses {
@@ -127,10 +127,10 @@ func (c *Cluster) each(f func(i int, n *node) error) error {
 	return errors.Join(errs...)
 }
 
-// shape maps the name of each keyspace to a hash of the keyspace's schema and of the token ranges of all nodes.
+// shape holds a hash for each keyspace, by name. The hash covers the keyspace's schema and the token ranges of all nodes.
 type shape map[string][sha256.Size]byte
 
-// same reports whether the named keyspaces are equal in s and other. If keyspaces is empty, it compares all keyspaces.
+// same reports whether two shapes have equal hashes for the named keyspaces. If no keyspace is named, it compares all of them.
 func (s shape) same(other shape, keyspaces []string) bool {
 	if len(keyspaces) == 0 {
 		return maps.Equal(s, other)

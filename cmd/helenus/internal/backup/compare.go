@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// compareAhead is how far in the future the rows are compared. Data that expire within this time are left out of the comparison,
-	// because a node whose clock is ahead may already have turned them into tombstones.
+	// compareAhead shifts the comparison into the future: data that expire within this time are left out. A node whose clock is ahead may
+	// already have turned such data into tombstones.
 	compareAhead = time.Minute
 	readAhead    = 64 << 10 // bytes for each SSTable
 )
@@ -79,8 +79,8 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 	return total, differences, nil
 }
 
-// tally merges the SSTables of table t and counts the rows. It returns the count for the whole table. It also adds to of[i] the count for
-// the partitions in the token ranges shares[i].
+// tally merges the SSTables of table t, and returns the row count of the whole table. It also counts the rows in each of the given sets of
+// token ranges, and adds the count for shares[i] to of[i].
 func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
 	var sources []row.Source
 	for i := range r.manifest.SSTables {

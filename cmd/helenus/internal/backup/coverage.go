@@ -14,12 +14,12 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 )
 
-// ownedSpans returns the token ranges of which the Cassandra node n is a replica. Rows that n has outside these ranges are leftovers of a
-// change of the ring, and may have been deleted since.
+// ownedSpans returns the token ranges of which the Cassandra node n is a replica. Any rows that n has outside these ranges are left over
+// from a change of the ring, and clients may have deleted them since.
 //
-// The ring is rebuilt from the nodes whose data folders the operator has given. A peer without a given folder counts only if all of those
-// nodes know it, because one node's list of peers may have stale entries. Leaving a peer out is safe: the ranges of n only become larger,
-// so no row is lost.
+// The ring is rebuilt from the nodes whose data folders the operator has given. Any other peer is included only if all of those nodes know
+// it, because one node's list of peers may have stale entries. Leaving a peer out is safe: the ranges of n only become larger, so no row
+// is lost.
 func ownedSpans(from *foreign.Cluster, n *foreign.Node, replication map[string]string) []admin.Span {
 	strategy, err := ring.ParseStrategy(replication)
 	if err != nil || n.Self == nil {

@@ -25,15 +25,15 @@ type delivery struct {
 	*restorer
 	table  *schema.Table
 	source *SSTable
-	// number is the SSTable's id on the receivers. It is the same in every attempt.
+	// The field "number" is the id that the SSTable gets on the receiving nodes. It is the same in every attempt.
 	number string
 	moved  transfer
 
-	// dir is a temporary folder for the SSTables that are written for single receivers. It also holds the original SSTable if that was
-	// downloaded from a backup store.
+	// dir is a temporary folder. It holds the new SSTables into which each receiver's partitions are cut. It also holds the original
+	// SSTable, if the original was downloaded from a backup store.
 	dir    string
 	reader *sstable.Reader
-	// owned holds the token ranges of the node that wrote the SSTable.
+	// The field "owned" holds the token ranges of the node that wrote the SSTable.
 	owned spans
 }
 
@@ -49,7 +49,7 @@ type ledger struct {
 	names []string
 }
 
-// within reports whether the sorted list staged contains every file name in the ledger.
+// within reports whether every file name in the ledger appears in the given list, which must be sorted.
 func (l *ledger) within(staged []string) bool {
 	return lists.All(l.names, func(name string) bool {
 		_, found := slices.BinarySearch(staged, name)
@@ -159,7 +159,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 	return d.send(ctx, to, dir, desc)
 }
 
-// cut writes to w the partitions of the SSTable that lie in the token ranges share, including their tombstones and expiry times.
+// cut writes to w those partitions of the SSTable that lie in the given token ranges. Tombstones and expiry times are kept.
 func (d *delivery) cut(ctx context.Context, w *sstable.Writer, share spans) error {
 	projection, err := d.reader.Project(d.table)
 	for i := 0; i < len(share) && err == nil; i++ {

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// holdTime is how long a node protects a backup's snapshot from being cleared after the backup last asked it to.
+// holdTime is how long a node protects a backup's snapshot from being cleared. The time starts again with each request of the backup.
 const holdTime = time.Minute
 
 // hold asks the nodes not to clear the snapshot of a backup, and keeps renewing that request until release is called. It is safe to call

@@ -48,8 +48,8 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	return list, nil
 }
 
-// add records in the manifest the SSTables that the node host has for the given tables. Keyspace and table names are taken from the schema
-// and not from the folders. On a disk that ignores case, a folder may still be spelt like a keyspace that was dropped.
+// add records in the manifest the SSTables that one node has for the given tables. Keyspace and table names are taken from the schema and
+// not from the folders. On a disk that ignores case, a folder may still be spelt like a keyspace that was dropped.
 func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.Table) {
 	byID := map[schema.UUID]*schema.Table{}
 	for _, t := range tables {
@@ -59,8 +59,8 @@ func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.T
 	for _, x := range list.SSTables {
 		if t := byID[x.TableID]; t != nil {
 			x.Keyspace, x.Table = t.Keyspace, t.Name
-			// Backups share the SSTables whose fingerprints, which identify the content, are equal. If an SSTable has no fingerprint, use
-			// the backup's id instead, so that no other backup shares the SSTable.
+			// A fingerprint identifies the content of an SSTable, and backups share SSTables with equal fingerprints. If an SSTable has no
+			// fingerprint, use the backup's id instead, so that no other backup shares the SSTable.
 			x.Fingerprint = cmp.Or(x.Fingerprint, m.ID)
 			m.SSTables = append(m.SSTables, SSTable{SSTable: x, Host: host})
 		}

@@ -108,7 +108,7 @@ func (s *SSTable) size() (n int64) {
 	return n
 }
 
-// Size returns the bytes of all SSTables, including those that other backups share.
+// Size returns the total size of the backup's SSTables in bytes. SSTables that are shared with other backups count too.
 func (m *Manifest) Size() (n int64) {
 	for i := range m.SSTables {
 		n += m.SSTables[i].size()
@@ -121,7 +121,8 @@ func (m *Manifest) tag() string { return "backup-" + m.Name + "-" + m.ID }
 
 func (m *Manifest) key(file string) string { return path.Join(backupsFolder, m.Name, file) }
 
-// check returns an error if a name in the manifest could lead out of its folder.
+// check returns an error if a name in the manifest is unsafe as part of a path, because the path could then lead outside the intended
+// folder.
 func (m *Manifest) check() error {
 	for _, s := range m.SSTables {
 		_, _, err := sstable.ParseFile(s.file(sstable.CompData))

@@ -67,9 +67,12 @@ func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o Restor
 	return m, putJSON(ctx, s, restoreKey(id), record)
 }
 
-// isOneHistory reports whether the backups in all, which are sorted oldest first, form a single line of descent. Each backup must come
-// from the same cluster as the previous backup, or from a cluster that was restored from the cluster of an earlier backup. The last backup
-// is then the newest state of the data. If a cluster goes on making backups beside its restored copy, there are two histories.
+// isOneHistory reports whether the given backups, which must be sorted oldest first, form a single line of descent. If they do, the last
+// backup is the newest state of the data.
+//
+// Each backup must come from the same cluster as the backup before it, with one exception. It may come from a new cluster that was
+// restored from a backup of one of the earlier clusters. If a cluster goes on making backups beside its restored copy, there are two
+// histories.
 func isOneHistory(ctx context.Context, s Store, all []*Manifest) (bool, error) {
 	var seen []schema.UUID
 	for _, m := range all {

@@ -12,8 +12,8 @@ import (
 // still copies those rows, because they may be all that is left if the source cluster is lost. But the backup is marked as partial, so
 // that nobody takes it for the complete keyspace.
 
-// notePartial adds to m.Partial the keyspaces of the backup that any node is migrating, unless that node has passed the switch of the live
-// migration.
+// notePartial marks in m.Partial the keyspaces that the backup may hold only in part. A keyspace is marked if some node is migrating it
+// and has not yet passed the switch of the live migration.
 func (m *Manifest) notePartial(c *Cluster) {
 	for _, n := range c.nodes {
 		if !n.Switched {
@@ -41,7 +41,8 @@ func (m *Manifest) warnOfPartial(r *Report, keyspaces []string) {
 	}
 }
 
-// checkWhole returns an error if the backup may lack rows of a keyspace and the operator has not named the keyspaces to restore.
+// checkWhole returns an error if the backup may lack rows of a keyspace. There is no error if the operator has explicitly named the
+// keyspaces to restore.
 func (m *Manifest) checkWhole(named []string) error {
 	if len(m.Partial) == 0 || len(named) > 0 {
 		return nil

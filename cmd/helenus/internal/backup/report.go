@@ -54,7 +54,7 @@ func (r *Report) advance(bytes int64) {
 type transfer struct {
 	report     *Report
 	size, told int64
-	// passes is how many times each byte of the SSTable is transferred.
+	// The field "passes" says how many times each byte of the SSTable is transferred.
 	passes int64
 }
 
@@ -66,7 +66,7 @@ func (t *transfer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// end records that the SSTable is done. copied is false if the destination already had it.
+// end records that the SSTable is done. The argument is true if the SSTable was copied, and false if the destination already had it.
 func (t *transfer) end(copied bool) {
 	r := t.report
 	r.advance(t.size - t.told)

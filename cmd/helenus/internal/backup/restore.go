@@ -35,18 +35,18 @@ type restorer struct {
 	RestoreOptions
 	cluster *Cluster
 	store   Store // nil if all SSTables are on this machine
-	// occupied is the advice in the error message for a target table that already has data.
+	// The field "occupied" holds advice for the operator. The advice goes into the error message if a target table already has data.
 	occupied    string
 	readOnly    bool // nothing will be brought into the cluster
 	manifest    *Manifest
 	partitioner token.Partitioner
-	// saved is the schema of the backup, and current is the cluster's schema.
+	// These fields are the schema of the backup (saved) and the schema of the cluster (current).
 	saved, current *schema.Snapshot
 	// tables lists the tables to restore, as the backup's schema defines them.
 	tables []*schema.Table
 }
 
-// Restore brings a backup into a running cluster. After an error, the same call continues where this one ended.
+// Restore loads a backup into a running cluster. After an error, calling Restore again with the same arguments continues where it stopped.
 func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOptions) error {
 	r := &restorer{RestoreOptions: o, cluster: c, store: s, manifest: m, occupied: "truncate or drop it, or give --merge"}
 	if err := m.checkWhole(o.Keyspaces); err != nil {
@@ -171,7 +171,7 @@ func (r *restorer) step(ctx context.Context, t *schema.Table, step string) ([]ad
 	})
 }
 
-// restoreTable sends each node the rows of the SSTables that lie in the node's token ranges, and then makes the node import them.
+// restoreTable restores one table. Each node is sent the rows that lie in its token ranges, and is then told to import them.
 func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables []*SSTable) error {
 	shares, err := r.cluster.spansOf(t.Keyspace)
 	if err != nil || !coverRing(shares) {

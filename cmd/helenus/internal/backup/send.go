@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Send restores the snapshot of one Cassandra node into the cluster that is the target of a live migration. It then calls sent, which
-// reports whether the snapshots of all Cassandra nodes have now been sent. After an error, calling Send again continues where it stopped.
+// Send restores the snapshot of one Cassandra node into the target cluster of a live migration. It then calls the callback, which reports
+// whether all Cassandra nodes have now sent their snapshots. After an error, calling Send again continues where it stopped.
 func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node, o RestoreOptions, sent func() (last bool, err error)) (err error) {
 	m := &Manifest{ID: x.Job, Partitioner: c.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{x.Host: x.Spans}}
 	r := &restorer{RestoreOptions: o, cluster: c, manifest: m}

@@ -17,7 +17,8 @@ import (
 
 // Store holds objects under slash-separated keys. It is safe for concurrent use.
 type Store interface {
-	// Put durably stores size bytes from r under key. The object is stored either completely or not at all.
+	// Put reads the given number of bytes from r, and stores them durably under the key. The object is stored either completely or not at
+	// all.
 	Put(ctx context.Context, key string, size int64, r io.Reader) error
 	// Get opens an object. The error for a missing one wraps fs.ErrNotExist.
 	Get(ctx context.Context, key string) (io.ReadCloser, error)
@@ -96,8 +97,8 @@ func (d directory) List(_ context.Context, folder string) (map[string]int64, err
 	return sizes, d.addSizes(sizes, folder)
 }
 
-// addSizes adds the size of each file below folder to sizes. It skips files that are deleted meanwhile. It does not use fs.WalkDir, which
-// on Windows refuses names that look like devices.
+// addSizes walks the given folder, and enters the size of each file in the map. It skips files that are deleted meanwhile. It does not use
+// fs.WalkDir, which on Windows refuses names that look like devices.
 func (d directory) addSizes(sizes map[string]int64, folder string) error {
 	entries, err := os.ReadDir(d.path(folder))
 	if errors.Is(err, fs.ErrNotExist) {

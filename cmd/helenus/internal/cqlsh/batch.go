@@ -29,7 +29,7 @@ type Batch struct {
 	stdout, stderr io.Writer
 }
 
-// NewBatch returns a Batch that reaches its server by connect.
+// NewBatch returns a Batch that uses the given function to connect to its server.
 func NewBatch(ctx context.Context, connect func(context.Context) (net.Conn, error), stdout, stderr io.Writer) (*Batch, error) {
 	session, err := remote.Open(ctx, remote.Target{Host: "127.0.0.1", Port: "9042", Connect: connect, RequestTimeout: time.Hour}, "")
 	if err != nil {
@@ -50,9 +50,10 @@ type StatementError struct {
 
 func (e *StatementError) Error() string { return fmt.Sprintf("%s:%d: %s", e.Path, e.Line, e.Text) }
 
-// Run runs a file, which may be compressed as *.gz. done is the number of statements that an earlier call has already run. Run skips them,
-// except for statements such as USE that set up the session. After each new statement it calls ran with the number of statements so far.
-// The keyspace in use carries over to the next file.
+// Run runs a file, which may be compressed as *.gz. The keyspace in use carries over to the next file.
+//
+// The parameter done is the number of statements that an earlier call has already run. Run skips those statements, unless they set up the
+// session, as USE does. After each new statement, Run passes the number of statements so far to the callback.
 func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count int) error) error {
 	if err := checkScript(ctx, path); err != nil {
 		return err

@@ -22,7 +22,7 @@ type copyCall struct {
 	direction       string // "from" or "to"
 	file            string // "" for STDIN and STDOUT
 	options         map[string]string
-	// names lists the names of the options in the order in which they were written.
+	// This field lists the names of the options, in the order in which they were written.
 	names []string
 }
 

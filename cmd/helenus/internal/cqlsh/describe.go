@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// describedKind checks the arguments of DESCRIBE. kind is the keyword if the statement asks for a list, such as TABLES, or for CLUSTER.
-// Otherwise it is "".
+// describedKind checks the arguments of DESCRIBE, and reports whether they are valid. If the statement asks for CLUSTER or for a list such
+// as TABLES, the first result is that keyword. Otherwise the first result is "".
 func describedKind(c call) (kind string, ok bool) {
 	ok = true
 	switch kind = c.OneOf("KEYSPACES", "TABLES", "COLUMNFAMILIES", "TYPES", "FUNCTIONS", "AGGREGATES", "CLUSTER"); {
@@ -69,7 +69,7 @@ func (sh *shell) describe(ctx context.Context, c call) error {
 	return nil
 }
 
-// column returns a column's value for each row, "" if the result has no such column.
+// column returns the named column's value in each row. All values are "" if the result has no such column.
 func column(res client.Result, name string) []string {
 	values := make([]string, len(res.Rows))
 	if at := slices.Index(res.Columns, name); at >= 0 {

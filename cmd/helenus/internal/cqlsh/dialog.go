@@ -22,7 +22,7 @@ type dialog struct {
 	// intercept, if not nil, is called with each line that begins a statement. It returns true if it has handled the line, and the shell
 	// then ignores the line.
 	intercept func(ctx context.Context, line string) bool
-	// words are completed at the beginning of a line, besides the shell's own commands.
+	// The field "words" lists what Tab offers at the beginning of a line, in addition to the shell's own commands.
 	words []string
 	// endsOnInterrupt says that Ctrl-C at the prompt ends the dialog.
 	endsOnInterrupt bool
@@ -46,7 +46,7 @@ func (sh *shell) converse(ctx context.Context, stdin io.Reader, stdout io.Writer
 	return d.run(ctx)
 }
 
-// place returns name for a prompt, followed by a colon and the keyspace in use, if there is one.
+// place returns the location that the prompt shows. That is the given name, followed by a colon and the current keyspace if one is in use.
 func (sh *shell) place(name string) string {
 	if keyspace := sh.session.Keyspace(); keyspace != "" {
 		return name + ":" + keyspace

@@ -24,7 +24,7 @@ type Embedded struct {
 	Name string
 	// Command is called with each line that begins a statement, and returns true if it has handled the line. Ctrl-C cancels ctx.
 	Command func(ctx context.Context, line string) bool
-	// Words are the program's commands in upper case, for completion.
+	// Words lists the program's own commands in upper case, so that Tab can complete them.
 	Words []string
 }
 

@@ -14,7 +14,7 @@ import (
 
 // input is where a shell's lines come from.
 type input struct {
-	// name is the file in error messages; line is the number of lines read.
+	// The field "name" is the file name that error messages show. The field "line" is the number of lines that have been read.
 	name string
 	line int
 	// read returns the next line including its line ending, or io.EOF. The prompt is ignored if the input is a script.

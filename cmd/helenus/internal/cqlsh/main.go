@@ -51,7 +51,7 @@ func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	return 0
 }
 
-// run connects to the server and runs the input. failed reports whether a statement of a script has failed.
+// run connects to the server and runs the input. The first result is true if a statement of a script has failed.
 func (o *options) run(ctx context.Context, stdin io.Reader, stdout, stderr io.Writer) (failed bool, err error) {
 	name, source := "<stdin>", stdin
 	if o.file != "" {
@@ -85,7 +85,7 @@ func (o *options) run(ctx context.Context, stdin io.Reader, stdout, stderr io.Wr
 	return sh.failed, sh.out.flush()
 }
 
-// openFile opens a file that is not a folder. The error is worded as Python's.
+// openFile opens a file, and fails if the path is a folder. Its errors have the same wording as Python's.
 func openFile(path string, flags int) (*os.File, error) {
 	f, err := os.OpenFile(path, flags, 0o666)
 	if info, _ := os.Stat(path); err == nil && info != nil && info.IsDir() {

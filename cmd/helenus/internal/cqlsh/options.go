@@ -29,12 +29,12 @@ type usageError struct{ error }
 type settings struct {
 	format    display.Format
 	traceWait time.Duration
-	// fieldLimit bounds a field of a CSV file, in bytes.
+	// fieldLimit is the maximum size of a field in a CSV file, in bytes.
 	fieldLimit int
 	rc         *rcFile
 	// folder is the folder against which relative paths are resolved. "" means the working directory.
 	folder string
-	// check, unless nil, can refuse a file before it is sourced.
+	// The function "check" is called before SOURCE runs a file, and may refuse the file. It may be nil.
 	check func(ctx context.Context, path string) error
 }
 
@@ -42,7 +42,7 @@ func defaultSettings() settings {
 	return settings{format: display.Default(), traceWait: 10 * time.Second, fieldLimit: 16 << 20, rc: &rcFile{}}
 }
 
-// options are the command line, the environment and cqlshrc, in that order of precedence.
+// options holds the values from the command line, the environment and cqlshrc. The sources take precedence in that order.
 type options struct {
 	settings
 	target                  remote.Target

@@ -11,8 +11,8 @@ import (
 type output struct {
 	*bufio.Writer // standard output
 	stderr        io.Writer
-	// capture is the file that receives the results of queries while CAPTURE is on, and captured is its buffer. Both are nil while CAPTURE
-	// is off.
+	// While CAPTURE is on, these fields are the file that receives the results of queries, and that file's buffer. Both are nil while
+	// CAPTURE is off.
 	capture  *os.File
 	captured *bufio.Writer
 }

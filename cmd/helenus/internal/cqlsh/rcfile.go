@@ -93,7 +93,8 @@ func (rc *rcFile) invalid(section, key string) error {
 	return fmt.Errorf("%s: %s is not a valid value of %s in [%s]", rc.path, display.Quote(rc.get(section, key)), key, section)
 }
 
-// rcNumber stores the value of key in *n, if the cqlshrc file has that key. The value is capped at the parameter most.
+// rcNumber reads a number from the cqlshrc file into *n, if the file has the given key. The last argument is an upper limit, to which a
+// larger number is reduced.
 func rcNumber[N int | float64](rc *rcFile, section, key string, n *N, most float64) error {
 	if text := rc.get(section, key); text != "" {
 		x, err := strconv.ParseFloat(text, 64)

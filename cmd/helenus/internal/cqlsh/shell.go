@@ -23,12 +23,12 @@ type shell struct {
 	in      *input
 	out     *output
 	pending script.Splitter
-	// prompts is true for an interactive shell. Results then pause after each page, and errors have no line numbers.
+	// The flag "prompts" is true for an interactive shell. Results then pause after each page, and errors have no line numbers.
 	prompts bool
 	// depth is the number of SOURCE commands that enclose this shell.
 	depth int
-	// around, unless nil, is called to run each statement instead of the shell's own code. The shell stops at the first error that around
-	// returns.
+	// The hook "around" may be nil. If it is set, the shell calls the hook for each statement instead of running the statement itself. The
+	// shell stops at the hook's first error.
 	around func(*shell, context.Context, script.Statement) error
 
 	level, serial           cql.Consistency
@@ -144,7 +144,7 @@ func (sh *shell) execute(ctx context.Context, st script.Statement) error {
 	return err
 }
 
-// report prints err, unless it is nil. Like cqlsh, it gives the number of the line that follows the last line read.
+// report prints err, unless it is nil. As in cqlsh, the line number in the message is one higher than the number of the last line read.
 func (sh *shell) report(err error) {
 	if err == nil {
 		return

@@ -142,8 +142,8 @@ func (t *target) current(s *session, w clause, name string) ([]byte, error) {
 	return res.Rows[0][0], nil
 }
 
-// list returns a step that appends those elements in cells that the cluster's list does not have yet. It must compare values, because CQL
-// cannot write a list element under its original cell path.
+// list returns a step that appends the given list elements, unless the cluster's list already has them. The step must compare values,
+// because CQL cannot write a list element under its original cell path.
 func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 	cells = slices.DeleteFunc(slices.Clone(cells), func(c row.Cell) bool { return !c.IsLive(now) })
 	for i := range cells {
@@ -174,7 +174,7 @@ func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 	}
 }
 
-// counterRow raises each counter of a live row in the cluster to its value in the SSTable. r may be nil.
+// counterRow returns the steps that make the cluster's counters equal to the counters of the live row r from the SSTable. r may be nil.
 func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
 	for i := 0; r != nil && i < len(r.Cells); i++ {
 		w, name, lacks := t.where(key, r.Clustering), t.names[r.Cells[i].Column], row.CounterTotal(r.Cells[i].Value)

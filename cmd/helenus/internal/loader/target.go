@@ -18,7 +18,7 @@ type target struct {
 	table *schema.Table
 	name  string
 	keys  []string // the primary key
-	// names maps a column's id to its quoted name. Columns that are not loaded have no entry.
+	// This map gives the quoted name of each column, by the column's id. Columns that are not loaded have no entry.
 	names map[schema.ColumnID]string
 }
 
@@ -80,12 +80,12 @@ func (c clause) with(term string, value []byte) clause {
 
 func (c clause) asWhere() string { return " WHERE " + strings.Join(c.terms, " AND ") }
 
-// where returns the WHERE clause for the rows of the partition key whose first clustering values equal prefix.
+// where returns a WHERE clause that selects rows of one partition: the rows whose clustering key begins with the given values.
 func (t *target) where(key []byte, prefix [][]byte) clause {
 	return t.rowsOf(key, request.Prefix(t.table, prefix))
 }
 
-// rowsOf returns the WHERE clause for the rows of the partition key that satisfy the given relations.
+// rowsOf returns a WHERE clause that selects rows of one partition: the rows that satisfy the given relations.
 func (t *target) rowsOf(key []byte, relations []request.Filter) (w clause) {
 	for i := range t.table.PartitionKey {
 		w = w.with(t.keys[i]+" = ?", request.KeyComponent(t.table, key, i))

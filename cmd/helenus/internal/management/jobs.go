@@ -40,7 +40,8 @@ type jobs struct {
 	all []*job
 }
 
-// begin runs work in the background. If a job with the same description still runs, it returns that one instead.
+// begin starts a job that runs the callback in the background. If a job with the same description is still running, begin returns that job
+// instead.
 func (js *jobs) begin(what string, work func() error) (*job, error) {
 	js.mu.Lock()
 	defer js.mu.Unlock()

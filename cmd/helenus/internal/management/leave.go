@@ -14,9 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// After its decommission call has succeeded, cass-operator deletes the node's volume as soon as the node is missing from a list of
-// endpoints. The operator treats a failed request for that list as an empty list, and no node can guarantee that such requests succeed.
-// Two rules keep the data safe.
+// Once the decommission call has succeeded, cass-operator keeps asking for the list of endpoints. It deletes the node's volume as soon as
+// the node is missing from that list. The operator treats a failed request as an empty list, and no node can guarantee that such requests
+// succeed. Two rules keep the data safe.
 //
 // First, the decommission call succeeds only when the node has left the ring. Until then the call fails, and the operator repeats it.
 //
@@ -25,7 +25,7 @@ import (
 // leaveWait is how long a decommission call waits for the node to leave. It is shorter than the operator's timeout of one minute.
 const leaveWait = 50 * time.Second
 
-// departure is the node's progress in leaving the ring after the operator has ordered it to.
+// departure says how far the node has come in leaving the ring on the operator's order.
 type departure int
 
 const (

@@ -28,8 +28,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// These constants limit the management API's connections, the size of a request's header and body in bytes, and the time that a request
-// may take to arrive.
+// These constants are the limits of the management API: the number of connections, the sizes of a request's header and body in bytes, and
+// the time that a request may take to arrive.
 const (
 	maxConnections = 128
 	maxHead        = 16 << 10
@@ -52,14 +52,14 @@ type Node interface {
 // Options configure a Server. All must be set.
 type Options struct {
 	// StartMark is the path of a file that records the operator's order to start the node. The file lasts as long as the pod. The operator
-	// gives that order only once for each pod, so a container that restarts after a crash reads it from this file.
+	// gives the order only once for each pod. So a container that restarts after a crash finds the order in this file.
 	StartMark string
 	// LeaveMark is the path of a file on the node's volume. The file exists once the operator has asked the node to leave the ring.
 	LeaveMark string
 	Log       *slog.Logger
 }
 
-// Server answers the operator, also before the node has started and after it has left.
+// Server answers the operator's requests. It does so even before the node has started, and after the node has left the ring.
 type Server struct {
 	opts   Options
 	http   *http.Server
@@ -70,7 +70,8 @@ type Server struct {
 	// node is the running node, or nil.
 	node    Node
 	started bool
-	// leaving is true if the file Options.LeaveMark exists. gone is true if the node could not start because it has left the ring.
+	// The flag "leaving" is true if the file Options.LeaveMark exists. The flag "gone" is true if the node could not start because it has
+	// left the ring.
 	leaving, gone bool
 }
 
@@ -205,8 +206,8 @@ func (s *Server) readiness(http.ResponseWriter, *http.Request) error {
 	return n.Ready()
 }
 
-// ifRunning returns an HTTP handler that calls verb on the node. If no node runs here, or the node has left the ring, the handler succeeds
-// without doing anything.
+// ifRunning returns an HTTP handler that runs the given nodetool verb on the node. If no node runs here, or the node has left the ring,
+// the handler succeeds without doing anything.
 func (s *Server) ifRunning(verb *admin.Spec) func(http.ResponseWriter, *http.Request) error {
 	return func(_ http.ResponseWriter, r *http.Request) error {
 		if n, _ := s.running(); n != nil && s.departure() != left {

@@ -32,8 +32,8 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 	return v, err
 }
 
-// items parses body, the text between the brackets of a compound value. If inNumbers is true, a comma between two digits is part of a
-// number and not a separator.
+// items parses the text between the brackets of a compound value. If inNumbers is true, a comma between two digits is part of a number and
+// not a separator.
 func (c converter) items(t *types.Type, body string, inNumbers bool) (v []byte, err error) {
 	items, err := c.split(body, ",", inNumbers)
 	if err != nil {
@@ -145,7 +145,7 @@ func (c converter) split(s, separator string, inNumbers bool) (parts []string, e
 	}
 	betweenDigits := func(i int) bool { return i > 0 && i+1 < len(s) && isDigit(s[i-1]) && isDigit(s[i+1]) }
 	from, depth, inQuotes := 0, 0, false
-	// inWord is true if the open quote began inside a word, as in it's, and so may be just an apostrophe.
+	// inWord is true if the opening quote stands inside a word, as in the word "it's". Such a quote may be just an apostrophe.
 	inWord := false
 	for i := range len(s) {
 		switch {

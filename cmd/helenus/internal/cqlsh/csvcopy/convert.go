@@ -14,7 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// converter parses the values that its display.Format prints. It returns an error for ambiguous text.
+// converter parses values from the text that COPY TO would print for them with the same display.Format. It returns an error for ambiguous
+// text.
 type converter struct {
 	*display.Format
 	// inCompound says that the value is an element of a collection, vector, tuple or UDT. A point is then always accepted as the decimal
@@ -94,7 +95,7 @@ func (c converter) append(dst []byte, t *types.Type, s string) (_ []byte, err er
 	return append(dst, v...), err
 }
 
-// The dates and times of day that cqlsh reads.
+// These patterns match the dates and times of day that cqlsh accepts.
 var (
 	looseDate = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^\+?(\d{4})-(\d\d?)-([ \d]?\d)$`)
@@ -104,7 +105,8 @@ var (
 	})
 )
 
-// appendUUID reads 32 hex digits. As in Python, hyphens may be anywhere, and braces or the prefix of a URN around them.
+// appendUUID parses a UUID of 32 hex digits. As in Python, hyphens may stand anywhere, and the text may have braces or the prefix of a
+// URN.
 func appendUUID(dst []byte, t *types.Type, s string) ([]byte, error) {
 	digits := strings.ReplaceAll(strings.Trim(strings.TrimPrefix(strings.TrimPrefix(s, "urn:"), "uuid:"), "{}"), "-", "")
 	out, err := hex.AppendDecode(dst, []byte(digits))

@@ -7,11 +7,13 @@ import (
 	"strings"
 )
 
-// dialect is the syntax of a CSV file. Package encoding/csv cannot be used, because it supports neither an escape character nor a
-// different quote character. delimiter, quote and escape are one character each. escape equals quote if quotes are escaped by doubling.
+// dialect describes the syntax of a CSV file by three characters: the delimiter, the quote and the escape character. If quotes are escaped
+// by doubling, the last two are equal. Package encoding/csv cannot be used, because it supports neither an escape character nor a
+// different quote character.
 type dialect struct {
 	delimiter, quote, escape string
-	// special is true for the first byte of the delimiter, the quote, the escape character and each line ending.
+	// This table marks the bytes that need special handling: the first bytes of the delimiter, the quote, the escape character and each
+	// line ending.
 	special *[256]bool
 }
 
@@ -45,7 +47,7 @@ func (d *dialect) protect(dst []byte, from int) []byte {
 	return append(dst[:from], field...)
 }
 
-// appendRow appends one CSV row of n fields, and a line ending. It calls the function field to append the text of each field.
+// appendRow appends one CSV row of n fields, and a line ending. The callback appends the text of each field.
 func (d *dialect) appendRow(dst []byte, n int, field func(dst []byte, i int) []byte) []byte {
 	start := len(dst)
 	for i := range n {
@@ -65,9 +67,10 @@ type record struct {
 	line   int
 	raw    string // with its line end
 	fields []string
-	// swallowed is the number of following lines that an unclosed quote has made part of this record. Each of them may have been a row.
+	// The field "swallowed" counts the extra lines that became part of this record because a quote was not closed. Each of those lines may
+	// have been a row.
 	swallowed int
-	// problem says why the fields cannot be trusted, or is nil.
+	// This error says why the fields cannot be trusted. It is nil for a good record.
 	problem error
 }
 
@@ -77,7 +80,7 @@ type recordReader struct {
 	next  func() (string, error)
 	line  int // the number of lines read
 	limit int
-	// spaced says that a space after a delimiter is part of the delimiter, and not of the next field.
+	// The flag "spaced" says that a space after a delimiter belongs to the delimiter, and not to the next field.
 	spaced bool
 	spare  []string // memory for the fields of many records
 }
@@ -183,8 +186,8 @@ func (r *recordReader) readQuoted(rest string) (record, error) {
 	}
 }
 
-// escapeAdvice returns a hint for the error message about a bad row, if the row's text raw contains the escape character. The file
-// probably does not use that character for escaping.
+// escapeAdvice returns a hint for the error message about a bad row, whose text is the argument. There is a hint only if that text
+// contains the escape character. The file then probably does not use that character for escaping.
 func (d *dialect) escapeAdvice(raw string) string {
 	if d.escape == d.quote || !strings.Contains(raw, d.escape) {
 		return ""

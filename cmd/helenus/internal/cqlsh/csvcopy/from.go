@@ -22,7 +22,7 @@ type chunk struct {
 	records []record
 	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
 	timestamp int64
-	// The writer goroutine sets written, the number of rows that it wrote, and bad, the rows that failed.
+	// The writer goroutine sets these two fields: the number of rows that it has written, and the rows that have failed.
 	written int
 	bad     []badRow
 }
@@ -35,7 +35,7 @@ type load struct {
 	rejects    rejects
 	todo, done chan *chunk
 	underWay   int
-	// read counts the rows of all files, and sent counts the rows that were not skipped.
+	// The field "read" counts the rows of all files. The field "sent" counts the rows that were not skipped.
 	read, sent, written, sources int
 }
 

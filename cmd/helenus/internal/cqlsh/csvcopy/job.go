@@ -33,7 +33,7 @@ type Job struct {
 	TimeFormat string
 	FieldLimit int
 
-	// Stdin returns the next line of STDIN with its end, or io.EOF.
+	// Stdin returns the next line of STDIN, including its line ending, or io.EOF.
 	Stdin          func() (string, error)
 	Stdout, Stderr io.Writer
 	// Report is called with each error that does not end the job.
@@ -45,9 +45,9 @@ type plan struct {
 	*Job
 	options
 	schema []remote.Column
-	// columns names the columns of the CSV file, in the file's order.
+	// This field lists the column names of the CSV file, in the file's order.
 	columns []string
-	// messages receives the status messages. It is Stdout, unless the rows are written to Stdout.
+	// This writer receives the status messages. It is normally Stdout, but the messages are discarded if the rows go to Stdout.
 	messages io.Writer
 	began    time.Time
 }

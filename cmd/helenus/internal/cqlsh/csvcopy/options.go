@@ -56,7 +56,7 @@ type options struct {
 	parseErrors, sendErrors int
 }
 
-// given holds the COPY options that have not been parsed yet, and the first error in parsing one.
+// given is a parser for the options that the user has given to COPY. It holds the options that are not parsed yet, and the first error.
 type given struct {
 	values map[string]string
 	err    error

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/remote"
 )
 
-// badRow is a row that was not written. attempts is the number of times that the row was sent, and is 0 if the row could not be parsed.
+// badRow is a row that was not written. It records how many times the row was sent, which is 0 if the row could not be parsed.
 type badRow struct {
 	*record
 	err      error
@@ -28,7 +28,8 @@ func (b badRow) message() string {
 	return fmt.Sprintf("%s - %s,  given up after %d attempts", name, text, b.attempts)
 }
 
-// rejects reports bad rows and writes them unchanged to ERRFILE, so that the user can correct and load them.
+// rejects collects the rejected rows. It reports each bad row and writes the row unchanged to ERRFILE, so that the user can correct the
+// rows and load them again.
 type rejects struct {
 	*plan
 	unread, unsent int

@@ -59,7 +59,7 @@ func (p *plan) fileSource(f *os.File) *source {
 	return p.newSource(f.Name(), script.NewLines(r).Next)
 }
 
-// topRows is the number of rows at the top of a file in which the header is searched.
+// topRows limits the search for the header to this many rows at the top of a file.
 const topRows = 10
 
 // next returns the next row of data, or io.EOF.

@@ -11,11 +11,11 @@ import (
 // statement is the prepared statement with which COPY FROM writes one row.
 type statement struct {
 	text string
-	// listed has the columns in the order of the COPY job. markers has the same columns in the order of the statement's bind markers,
-	// where the key columns come last.
+	// These two fields hold the same columns in different orders. The first has the order of the COPY job. The second has the order of the
+	// statement's bind markers, where the key columns come last.
 	listed  []string
 	markers []remote.Column
-	// counts is true if the statement increments counters. appends is true if the statement sets a list that is not frozen.
+	// The first flag is true if the statement increments counters. The second is true if the statement sets a list that is not frozen.
 	counts, appends bool
 }
 

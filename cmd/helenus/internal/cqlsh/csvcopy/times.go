@@ -22,7 +22,7 @@ import (
 // fields.
 type timeFormat struct {
 	pattern *regexp.Regexp // nil if the format is malformed
-	// directives holds the strptime directive letter for each capturing group of pattern.
+	// This field holds one strptime directive letter for each capturing group of the regular expression.
 	directives []byte
 }
 
@@ -53,7 +53,7 @@ func timeFormatOf(text string) *timeFormat {
 	return f
 }
 
-// translate returns the pattern of a format, and notes its directives.
+// translate converts a strptime format to a regular expression, and records the format's directives in f.
 func (f *timeFormat) translate(format string) (pattern string) {
 	for format != "" {
 		literal, rest, _ := strings.Cut(format, "%")
@@ -79,7 +79,7 @@ var (
 	errNoSuchDay = errors.New("the month has no such day")
 )
 
-// parse parses s as a time. matches reports whether s has the format. If s has the format but is not a valid time, such as 30 February,
+// parse parses s as a time. The second result reports whether s fits the format. If s fits but is not a valid time, such as 30 February,
 // parse returns an error.
 func (f *timeFormat) parse(s string) (t time.Time, matches bool, err error) {
 	var found []string

@@ -19,7 +19,7 @@ import (
 // maxReaders bounds the connections of COPY TO.
 const maxReaders = 32
 
-// page holds rows formatted as CSV. ends[i] is the offset in text at which row i ends.
+// page holds the CSV text of several rows. Row i ends at the byte offset ends[i].
 type page struct {
 	text []byte
 	ends []int
@@ -72,7 +72,8 @@ func (j *Job) To(ctx context.Context) error {
 	return err
 }
 
-// readTable reads the table and sends its rows to pages. It splits a large table into token ranges, and reads them in parallel.
+// readTable reads the table, and sends its rows page by page to the channel. It splits a large table into token ranges, and reads the
+// ranges in parallel.
 func (p *plan) readTable(ctx context.Context, pages chan<- page) error {
 	whole := &reader{plan: p, text: p.selection(p.begin, p.end)}
 	defer whole.close()

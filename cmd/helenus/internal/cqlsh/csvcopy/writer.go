@@ -42,7 +42,7 @@ type row struct {
 	index  int
 	values []wire.Value
 	size   int
-	// partition and key are hashes of the partition key and the primary key.
+	// These fields are hashes of the row's partition key and of its whole primary key.
 	partition, key uint64
 }
 
@@ -165,8 +165,8 @@ func (w *writer) request(rows []row, timestamp int64) client.Request {
 	return client.Request{Op: wire.OpBatch, Body: w.bodies[from:]}
 }
 
-// group splits rows into batches of one partition each, because for different partitions single writes are cheaper for the server than a
-// batch. All rows of a batch share one timestamp, so a batch never contains the same primary key twice.
+// group splits rows into batches. Each batch stays within one partition, because a batch across partitions costs the server more than
+// single writes do. All rows of a batch share one timestamp, so a batch never contains the same primary key twice.
 func (w *writer) group(rows []row) (batches [][]row) {
 	from, size := 0, 0
 	for i, r := range rows {
