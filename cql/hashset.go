@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// HashSetOrder returns the distinct names in the order of a Java HashSet, in which Cassandra's messages list them.
+// HashSetOrder removes duplicate names, and orders the rest as a Java HashSet would. Cassandra's messages list names in that order.
 func HashSetOrder(names []string) (set []string) {
 	hashes := make(map[string]uint32, len(names))
 	for _, name := range names {

@@ -23,7 +23,7 @@ const (
 // DescribeKind is the kind of a DESCRIBE.
 type DescribeKind uint8
 
-// The kinds of DESCRIBE. DescribeGeneric is DESCRIBE name.
+// These are the kinds of DESCRIBE. DescribeGeneric is the form in which only an object's name follows the keyword.
 const (
 	DescribeKeyspaces DescribeKind = iota
 	DescribeTables

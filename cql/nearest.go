@@ -1,7 +1,7 @@
 package cql
 
-// Nearest returns the entry of names with the smallest edit distance to name. It returns "" if every entry needs more than three edits, or
-// more edits than half the length of name.
+// Nearest returns the candidate with the smallest edit distance to the given name. A candidate counts only if it needs at most three
+// edits, and at most half as many edits as the name has bytes. If no candidate counts, the result is "".
 func Nearest(name string, names []string) string {
 	best, least := "", min(3, len(name)/2)
 	for _, n := range names {
@@ -12,7 +12,7 @@ func Nearest(name string, names []string) string {
 	return best
 }
 
-// EditDistance returns the edit distance of a and b, or limit if it is not below that.
+// EditDistance returns the edit distance of a and b, capped at the given limit.
 func EditDistance(a, b string, limit int) int {
 	if len(a)-len(b) >= limit || len(b)-len(a) >= limit {
 		return limit

@@ -35,8 +35,8 @@ type timed struct {
 
 type timedKey struct{}
 
-// WithDeadline returns a context whose Err returns the error late once the time end has passed. Waits for replicas also last until end,
-// regardless of the node's Timeouts.
+// WithDeadline returns a context that expires at the given time. From then on, the context's Err method returns the given error. Waits for
+// replicas also last until that time, regardless of the node's Timeouts.
 func WithDeadline(ctx context.Context, end time.Time, late error) context.Context {
 	return &timed{ctx, end, late}
 }

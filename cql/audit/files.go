@@ -26,7 +26,7 @@ type Env struct {
 	Archive func(ctx context.Context, command, path string) error
 }
 
-// The name of a log file consists of a prefix for the kind of log, and the time at which the file was created.
+// The name of a log file has two parts: a prefix that shows the kind of log, and the file's creation time.
 const (
 	auditPrefix = "audit-"
 	queryPrefix = "queries-"
@@ -36,7 +36,7 @@ const (
 // archiveRetry is the time between two attempts to archive a file.
 const archiveRetry = 5 * time.Minute
 
-// files writes a log to a series of files. Write and Close must be called from a single goroutine.
+// files is a writer that spreads a log over a series of files. Write and Close must be called from a single goroutine.
 type files struct {
 	env                       Env
 	o                         Options
@@ -48,7 +48,8 @@ type files struct {
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
 
-	// mu is held while the field file is replaced, and while the goroutine that archives old files reads that field.
+	// mu guards the pointer to the open file. It is held while the pointer is replaced, and while the goroutine that archives old files
+	// reads the pointer.
 	mu   sync.Mutex
 	file *os.File
 }
@@ -82,8 +83,8 @@ func (f *files) create() error {
 	}
 }
 
-// Write appends whole records to the log. If the current file is due to roll, Write closes it first, even if records is empty. After an
-// error the next records go to a new file, so that no record follows a partial one.
+// Write appends whole records to the log. If the current file is due to roll, Write closes it first, even if there is nothing to append.
+// After an error the next records go to a new file, so that no record follows a partial one.
 func (f *files) Write(records []byte) (int, error) {
 	cycle := cycles[f.o["roll_cycle"]]
 	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) {
@@ -145,7 +146,7 @@ func list(dir, prefix string) (paths []string, err error) {
 	return paths, err
 }
 
-// keep archives or removes finished files until ctx ends.
+// keep does the housekeeping of the log: it archives or removes finished files, until ctx ends.
 func (f *files) keep(ctx context.Context) {
 	attempts := map[string]int64{}
 	for {

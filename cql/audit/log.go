@@ -30,7 +30,8 @@ const (
 // Event is something that a client did. Operation must not contain a password.
 type Event struct{ Type, Category, Batch, Keyspace, Scope, Operation string }
 
-// Failed returns the event for a request that ended with the error err. reason is the part of the error's text that is safe to log.
+// Failed returns the event for a request that ended with the error err. The second argument is the part of the error's text that is safe
+// to log.
 func (e Event) Failed(err error, reason string) Event {
 	e.Type, e.Category, e.Operation = "REQUEST_FAILURE", Error, e.Operation+"; "+reason
 	if x, ok := errors.AsType[*cql.Error](err); ok {
@@ -51,7 +52,7 @@ type Log struct {
 	json, off                    bool
 	keyspaces, categories, users filter
 
-	// millis is the timestamp of the latest record, and digits caches its decimal text. The queue's mutex guards both.
+	// These fields cache the timestamp of the latest record, as a number and as decimal text. The queue's mutex guards both.
 	millis int64
 	digits []byte
 }
@@ -83,7 +84,7 @@ func Open(o Options, env Env) (l *Log, err error) {
 	return l, nil
 }
 
-// Covers reports whether the log's keyspace filter lets the events of keyspace pass.
+// Covers reports whether the log's keyspace filter admits the events of the given keyspace.
 func (l *Log) Covers(keyspace string) bool { return l.keyspaces.passes(keyspace) }
 
 // Part is one encoded half of an audit record: either the client or the event. It can be cached and used again with the same Log.

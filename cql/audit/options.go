@@ -43,7 +43,8 @@ func Defaults(names []string) Options {
 
 var cycles = map[string]time.Duration{"MINUTELY": time.Minute, "HOURLY": time.Hour, "DAILY": 24 * time.Hour}
 
-// With returns the options with one changed, or an error if its name or value is invalid.
+// With returns a copy of the options in which the named option has the given value. It returns an error if the name or the value is
+// invalid.
 func (o Options) With(name, value string) (Options, error) {
 	if _, ok := o[name]; !ok {
 		return nil, errors.New("unknown option")

@@ -2,8 +2,9 @@ package auth
 
 import "crypto/x509"
 
-// CertificateLogin returns the role of a client by the SPIFFE id in its certificate, which TLS must have verified.
-// lookup returns the role of an identity, or "". Source: org.apache.cassandra.auth.MutualTlsAuthenticator.
+// CertificateLogin finds a client's role from the SPIFFE id in the client's certificate. TLS must already have verified the certificate.
+// The callback returns the role that an identity maps to, or the name "" if there is none. Source:
+// org.apache.cassandra.auth.MutualTlsAuthenticator.
 func CertificateLogin(chain []*x509.Certificate, lookup func(identity string) (name string, r Role, err error)) (string, error) {
 	if len(chain) == 0 {
 		return "", credentials("No certificate present on connection")

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Resource is an object for which permissions are granted, by its name in system_auth.role_permissions, such as
+// Resource is an object on which permissions are granted. Its value is the object's name in system_auth.role_permissions, such as
 // "data/ks/table" or "roles/name". A permission on a resource also applies to all resources below it. Source:
 // org.apache.cassandra.auth.DataResource, RoleResource, FunctionResource, JMXResource.
 type Resource string
@@ -40,7 +40,7 @@ func Function(ks, name string, args []*types.Type) Resource {
 	return FunctionsIn(ks) + Resource("/"+name+"["+strings.Join(lists.Map(args, (*types.Type).JavaName), "^")+"]")
 }
 
-// Function returns the name and the types of the arguments; ok is false if r is not a function.
+// Function returns the name and the argument types of the function that r stands for. The last result is false if r is not a function.
 func (r Resource) Function() (name string, args []*types.Type, ok bool) {
 	kind, _, name := r.split()
 	name, list, ok := strings.Cut(strings.TrimSuffix(name, "]"), "[")
@@ -65,7 +65,7 @@ func (r Resource) split() (kind Resource, keyspace, name string) {
 	return kind, keyspace, name
 }
 
-// IsData reports whether r is a keyspace, a table, or all of them.
+// IsData reports whether r is a data resource: one keyspace, one table, all keyspaces, or all tables of a keyspace.
 func (r Resource) IsData() bool {
 	kind, _, _ := r.split()
 	return kind == AllKeyspaces

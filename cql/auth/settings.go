@@ -8,9 +8,10 @@ import (
 
 // CachePolicy says how long roles, permissions or credentials are cached.
 type CachePolicy struct {
-	// Validity is the age at which an entry is not used any more; 0 disables the cache.
+	// Validity is how long a cache entry may be used. The value 0 disables the cache.
 	Validity time.Duration
-	// UpdateInterval is the age from which using an entry reloads it in the background; 0 means Validity.
+	// UpdateInterval is the age at which an entry becomes due for a reload. The next use of the entry then reloads it in the background.
+	// The value 0 means the same as Validity.
 	UpdateInterval time.Duration
 	MaxEntries     int
 	// ActiveUpdate also reloads the entries that nobody uses.

@@ -19,7 +19,7 @@ import (
 // BurstReport is the result of Burst.
 type BurstReport struct {
 	// Answered covers the successful requests, and Refused covers the requests that got an Overloaded error. Failed covers all other
-	// errors, and the results that took longer than the constant inTime.
+	// errors, and also the results that came too late (see the constant inTime).
 	Answered Outcome `json:"answered"`
 	Refused  Outcome `json:"refused"`
 	Failed   Outcome `json:"failed"`

@@ -108,8 +108,8 @@ type load struct {
 	nodes       []string // Options.Addr, and the other nodes of its cluster
 	failovers   atomic.Int64
 	write, read []byte // prepared ids
-	// started counts the operations that have been handed to workers. In an open loop, the count determines when the next operation is
-	// due.
+	// The field "started" counts the operations that have been handed to workers. In an open loop, the count determines when the next
+	// operation is due.
 	started      atomic.Int64
 	ops, errs    atomic.Int64
 	filled, rows atomic.Int64
@@ -203,7 +203,7 @@ func (l *load) prepare(s *stream) (write, read []byte, err error) {
 // fillBatch returns how many rows fit into a batch that Cassandra does not warn about.
 func fillBatch(valueBytes int) int64 { return int64(min(max(4096/(valueBytes+64), 1), 10)) }
 
-// fill writes every row once, step rows per request.
+// fill writes every row once. The last argument is the number of rows in each request.
 func (l *load) fill(ctx context.Context, step int64) error {
 	var next atomic.Int64
 	next.Store(int64(l.o.From))
@@ -310,8 +310,8 @@ func (w *worker) closed(ctx context.Context, s *stream, h *hdrhistogram.Histogra
 	return nil
 }
 
-// open runs an open loop: each request is due at a fixed time after start, according to the rate. Its latency counts from that time, even
-// if the request had to wait for a free worker.
+// open runs an open loop: the rate fixes the time at which each request is due, counted from the given start time. A request's latency is
+// measured from its due time, even if the request had to wait for a free worker.
 func (w *worker) open(ctx context.Context, s *stream, h *hdrhistogram.Histogram, start time.Time) error {
 	for {
 		n := w.l.started.Add(1) - 1

@@ -33,7 +33,7 @@ func appendBigint(dst []byte, n int64) []byte {
 	return binary.BigEndian.AppendUint64(wire.AppendInt(dst, 8), uint64(n))
 }
 
-// partition returns the partition key of row n. Its clustering key is n.
+// partition returns the partition key of row n. The clustering key of that row is n itself.
 func (w *worker) partition(n int64) int64 {
 	if w.l.o.Width == 1 {
 		return n
@@ -56,7 +56,7 @@ func (w *worker) insert(n int64) (wire.Opcode, []byte) {
 	return wire.OpExecute, w.body
 }
 
-// insertRows inserts count rows, as an unlogged batch if they are several.
+// insertRows builds the request that inserts a run of consecutive rows. Several rows go into one unlogged batch.
 func (w *worker) insertRows(first, count int64) (wire.Opcode, []byte) {
 	if count == 1 {
 		return w.insert(first)
@@ -133,7 +133,7 @@ func (w *worker) send(s *stream) reply {
 	return s.do(w.next())
 }
 
-// one runs one operation of the workload. If its connection is lost, the operation goes to another node.
+// one runs a single operation of the workload. If the connection is lost, the operation goes to another node.
 func (w *worker) one(ctx context.Context, s *stream) error {
 	s = cmp.Or(w.moved, s)
 	r := w.send(s)

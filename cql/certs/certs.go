@@ -22,8 +22,8 @@ import (
 type Options struct {
 	// Block is the name of the settings block, for error messages.
 	Block string
-	// Keystore contains the node's certificate chain and private key, Truststore the root certificates that peers'
-	// certificates must lead to. Each is the path of a file, or PEM text. Changed files are reloaded.
+	// Keystore contains the node's certificate chain and private key. Truststore contains the root certificates against which peers are
+	// verified. Each value is either the path of a file or PEM text. Changed files are reloaded.
 	Keystore, Truststore string
 	// OutboundKeystore is a separate Keystore for connections that this node opens; "" means the same one.
 	OutboundKeystore string

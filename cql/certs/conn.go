@@ -9,8 +9,8 @@ import (
 // ClientHello is the first byte of a TLS connection.
 const ClientHello = 0x16
 
-// Conn returns the encrypted side of an accepted connection. first holds the bytes already read from it. The first Read
-// or Write performs the handshake.
+// Conn wraps an accepted connection in TLS. The second argument holds the bytes that were already read from the connection. The handshake
+// happens in the first Read or Write.
 func (t *Store) Conn(nc net.Conn, first []byte) *tls.Conn {
 	if len(first) > 0 {
 		nc = &prefixed{nc, first}

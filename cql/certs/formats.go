@@ -21,8 +21,8 @@ const (
 	magicPKCS12 = "\x30"
 )
 
-// toPEM converts a store to PEM text without a password. withKey selects the private key and its chain, instead of the
-// trusted certificates. name is the file, for errors.
+// toPEM converts a store to PEM text that needs no password. If withKey is set, it extracts the private key and its chain, and otherwise
+// the trusted certificates. The first argument is the file's name for error messages.
 func toPEM(name string, data []byte, password string, withKey bool) (text []byte, err error) {
 	defer func() {
 		// The keystore libraries do not check all lengths, and can panic on a damaged file.
@@ -84,8 +84,8 @@ func fromPKCS12(data []byte, password string, withKey bool) (text []byte, err er
 	return text, nil
 }
 
-// ownerOf returns the certificate in list that belongs to the private key, or the first certificate if none does. The position in the list
-// proves nothing, because keytool writes certificates in the order of their import.
+// ownerOf returns the certificate that belongs to the private key, or the first certificate if none does. A certificate's position in the
+// list proves nothing, because keytool writes certificates in the order of their import.
 func ownerOf(key any, list []*x509.Certificate) *x509.Certificate {
 	signer, ok := key.(crypto.Signer)
 	return list[max(0, slices.IndexFunc(list, func(c *x509.Certificate) bool {

@@ -40,8 +40,8 @@ func (p jksPassword) signs(store []byte) bool {
 	return bytes.Equal(p.digest([]byte("Mighty Aphrodite"), store[:end]), store[end:])
 }
 
-// key finds the private key with the given alias in store, and decrypts it. In the key's entry, a tag, the alias, a time and a length come
-// before the encrypted key.
+// key searches the store for the private key with the given alias, and decrypts it. The key's entry begins with a tag, the alias, a time
+// and a length, and the encrypted key follows.
 func (p jksPassword) key(store []byte, alias string) ([]byte, error) {
 	_, entry, _ := bytes.Cut(store, append(binary.BigEndian.AppendUint16([]byte{0, 0, 0, 1}, uint16(len(alias))), alias...))
 	var info struct {

@@ -15,8 +15,8 @@ const pemBegin = "-----BEGIN "
 
 var errNoPEM = errors.New("it has no certificate or key in PEM")
 
-// tidyPEM returns the blocks of a PEM text, however it was saved, indented or put together from several files. A
-// damaged block is an error, where the standard library would pass over it.
+// tidyPEM extracts the blocks of a PEM text. The text may be saved in another encoding, indented, or concatenated from several files. A
+// damaged block is an error, although the standard library would skip it.
 func tidyPEM(data []byte) (blocks []byte, err error) {
 	text, err := textfile.Decode(data)
 	if err != nil || !bytes.Contains(text, []byte(pemBegin)) {

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// FromSecret returns TLS options with which the nodes that know secret trust each other, and nobody else. Each node derives the same key
-// from the secret and signs the same certificate. Anybody who connects learns the public key and can test guesses against it, so the
-// secret must be random.
+// FromSecret returns TLS options under which the nodes that know the given secret trust each other, and nobody else. Each node derives the
+// same key from the secret and signs the same certificate. Anybody who connects learns the public key and can test guesses against it, so
+// the secret must be random.
 func FromSecret(secret string) (Options, error) {
 	seed, err := hkdf.Key(sha256.New, []byte(secret), nil, "helenus internode key 1", ed25519.SeedSize)
 	if err != nil {

@@ -102,7 +102,7 @@ func (c *Conn) Query(text string) (Result, error) {
 	return c.Do(wire.OpQuery, q.Append(nil, c.version))
 }
 
-// Do sends a message and reads the answer. The warnings of the result are also set after an error from the server.
+// Do sends a message and reads the answer. Even if the server answers with an error, the result holds the server's warnings.
 func (c *Conn) Do(op wire.Opcode, body []byte) (Result, error) {
 	return c.Send(Request{Op: op, Body: body})
 }
@@ -130,8 +130,8 @@ func (c *Conn) Send(r Request) (Result, error) {
 	return decode(e)
 }
 
-// SendAll sends up to 32,768 requests without waiting between them. For each response, it calls the function answered with the request's
-// index and with the server's error, or nil. The calls come in the order in which the server responds.
+// SendAll sends up to 32,768 requests without waiting between them. It calls the callback for each response, in the order in which the
+// server responds. The callback gets the request's index, and the server's error or nil.
 func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) (err error) {
 	for i, r := range requests {
 		c.queue(r, int16(i))

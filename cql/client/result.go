@@ -12,7 +12,7 @@ type Result struct {
 	Warnings []string
 	// TraceID is nil unless the request was traced.
 	TraceID []byte
-	// Columns holds the names of the columns, and Metadata their tables and types. Both are nil without rows.
+	// Columns holds the names of the columns, and Metadata holds their tables and types. Both are nil unless the answer is a result set.
 	Columns  []string
 	Metadata *wire.Metadata
 	// Rows holds the encoded values, nil for null.

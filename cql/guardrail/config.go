@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// level says what happens when a statement violates a setting: a warning, a failure, or that the offending property is ignored.
+// level says what happens when a statement violates a setting. The client gets a warning, or the statement fails, or the offending
+// property is ignored.
 type level uint8
 
 const (
@@ -20,7 +21,7 @@ const (
 
 // value is the value of one setting.
 type value struct {
-	// on says that the setting can cause a violation.
+	// The flag "on" is true if the setting is active, so that a statement can violate it.
 	on    bool
 	n     int64 // a count, bytes or microseconds
 	text  string
@@ -69,7 +70,7 @@ func listSettings() (all []Setting) {
 	return all
 }
 
-// Find returns the setting with a name.
+// Find returns the setting that has the given name.
 func Find(name string) (s Setting, ok bool) {
 	for _, s := range Settings {
 		if s.Name == name {
@@ -160,7 +161,8 @@ func (c *Config) On(r Rule) bool { return c.values[r][warn].on || c.values[r][fa
 // DiskSize returns data_disk_usage_max_disk_size in bytes, or 0.
 func (c *Config) DiskSize() int64 { return c.values[DiskUsage][capacity].n }
 
-// Check returns an error if guardrail settings contradict each other, or contradict defaultRF, the value of default_keyspace_rf.
+// Check returns an error if guardrail settings contradict each other or the setting default_keyspace_rf. The argument is the value of that
+// setting.
 func (c *Config) Check(defaultRF int) error {
 	for r := range CreateIndex {
 		w, f := c.values[r][warn], c.values[r][fail]

@@ -90,7 +90,7 @@ func (g *Guard) Exceeds(r Rule, n int64) bool {
 	return v[warn].on && n > v[warn].n || v[fail].on && n > v[fail].n
 }
 
-// Limit compares n with the thresholds of r. what names the object in the message.
+// Limit compares n with the thresholds of the guardrail r. The last argument names the checked object in the warning or error.
 func (g *Guard) Limit(r Rule, n int64, what string) error {
 	if !g.On(r) {
 		return nil
@@ -124,11 +124,11 @@ func (g *Guard) limit(r Rule, n int64, what string) error {
 	return nil
 }
 
-// Use checks that the feature which the guardrail r can disable is enabled.
+// Use is called when a request uses the feature that the guardrail r controls. It returns an error if the guardrail forbids the feature.
 func (g *Guard) Use(r Rule) error { return g.UseAs(r, rules[r].text) }
 
-// UseAs checks that the feature which the guardrail r can disable is enabled. The parameter feature is the feature's name in the warning
-// or error.
+// UseAs is called when a request uses the feature that the guardrail r controls. It returns an error if the guardrail forbids the feature.
+// The second argument is the name of the feature in the warning or error.
 func (g *Guard) UseAs(r Rule, feature string) error {
 	switch {
 	case !g.On(r):

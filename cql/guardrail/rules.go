@@ -71,12 +71,13 @@ const (
 // rule describes a guardrail.
 type rule struct {
 	kind kind
-	// stem is the common prefix of the names of the rule's settings. name is the rule's name in messages, if that differs from stem.
+	// The names of all of the rule's settings begin with the stem. The second field is what messages call the rule, and is set only if
+	// that differs from the stem.
 	stem, name string
-	// help describes what the rule applies to. The text is printed in the manual.
+	// The help text describes what the rule applies to. It is printed in the manual.
 	help string
-	// text is the message for a violation. In the message of a threshold, the placeholders $what, $value, $limit and $level are replaced.
-	// failText, if set, is used instead of text when the failure threshold is exceeded.
+	// The field "text" is the message for a violation. If failText is set, it is used instead when the failure threshold is exceeded. In
+	// the message of a threshold, the placeholders $what, $value, $limit and $level are replaced.
 	text, failText string
 	reason         string
 }

@@ -7,7 +7,8 @@ package invariant
 
 import "fmt"
 
-// Check panics unless holds is true. Passing args allocates memory, so a hot path should test the condition itself before it calls Check.
+// Check panics if the condition is false. Passing the format's arguments allocates memory, so a hot path should test the condition itself
+// before it calls Check.
 func Check(holds bool, format string, args ...any) {
 	if !holds {
 		panic("invariant violated: " + fmt.Sprintf(format, args...))

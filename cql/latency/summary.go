@@ -20,7 +20,7 @@ type Summary struct {
 	recent    counts
 }
 
-// counts holds the counts of consecutive buckets: of[i] is the count of bucket first+i.
+// counts holds the counts of a run of consecutive buckets. Element i of its slice belongs to the bucket with the index first+i.
 type counts struct {
 	first int
 	of    []int64
@@ -58,9 +58,9 @@ func (h *Histogram) mark() mark {
 	return m
 }
 
-// Summary summarises the histogram. If the histogram holds only a sample of the events, pass the number of all events in events; Sum is
-// then an estimate for all of them. Otherwise pass 0. Count and Sum never decrease between calls. If Summary is called at least once a
-// minute, the recent values cover the last one to three minutes.
+// Summary summarises the histogram. If the histogram holds only a sample of the events, the last argument must be the total number of
+// events, and Sum is then an estimate for all of them. Otherwise that argument must be 0. Count and Sum never decrease between calls. If
+// Summary is called at least once a minute, the recent values cover the last one to three minutes.
 func (h *Histogram) Summary(now time.Time, events int64) Summary {
 	if h.min.Load() == 0 {
 		return Summary{Count: events}
@@ -91,7 +91,8 @@ func (h *Histogram) Summary(now time.Time, events int64) Summary {
 	return s
 }
 
-// Quantile returns the upper bound of the bucket with the quantile q of the recent values; 0 if there are none.
+// Quantile returns the quantile q of the recent values, rounded up to the upper bound of its bucket. It returns 0 if there are no recent
+// values.
 func (s *Summary) Quantile(q float64) float64 {
 	left := max(int64(math.Ceil(q*float64(s.Recent))), 1)
 	for i, n := range s.recent.of {

@@ -29,7 +29,7 @@ type entry[K, V comparable] struct {
 }
 
 const (
-	// A branch chooses one of fan children by the next levelBits of the hash.
+	// Each branch uses the next levelBits bits of the hash to choose one of its children. The constant fan is the number of children.
 	levelBits = 5
 	fan       = 1 << levelBits
 	// maxLeaf is the number of entries above which a leaf is split into a branch. A leaf is not split once all bits of the hash are used
@@ -54,7 +54,7 @@ func (m Map[K, V]) At(key K) (value V) {
 // Has reports whether m has a key.
 func (m Map[K, V]) Has(key K) bool { return m.root.find(maphash.Comparable(seed, key), 0, key) != nil }
 
-// With returns m with a key set to a value.
+// With returns a copy of m in which the key has the given value.
 func (m Map[K, V]) With(key K, value V) Map[K, V] {
 	e := entry[K, V]{maphash.Comparable(seed, key), key, value}
 	if m.root.find(e.hash, 0, key) == nil {
@@ -64,7 +64,7 @@ func (m Map[K, V]) With(key K, value V) Map[K, V] {
 	return m
 }
 
-// Without returns m without a key.
+// Without returns a copy of m that lacks the given key.
 func (m Map[K, V]) Without(key K) Map[K, V] {
 	if e := m.root.find(maphash.Comparable(seed, key), 0, key); e != nil {
 		return Map[K, V]{m.root.without(e, 0), m.len - 1}
@@ -87,8 +87,8 @@ func (m Map[K, V]) Values() iter.Seq[V] {
 	return func(yield func(V) bool) { m.root.each(func(e *entry[K, V]) bool { return yield(e.value) }) }
 }
 
-// Diff yields the old and the new value of each key in which m differs from old. The zero value stands for a missing
-// key. It skips what the two maps share.
+// Diff compares m with an older map. For each key whose value differs, it yields the old and the new value. The zero value stands for a
+// missing key. The parts that the two maps share are skipped.
 func (m Map[K, V]) Diff(old Map[K, V]) iter.Seq2[V, V] {
 	return func(yield func(was, is V) bool) { diff(old.root, m.root, 0, yield) }
 }

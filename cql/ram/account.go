@@ -15,8 +15,8 @@ const (
 	// allowance is the number of bytes that a request may use without taking them from the pool, so that small requests work when the pool
 	// is empty.
 	allowance = 32 << 10
-	// step and slack, both in bytes, keep a Tab from charging its account too often. A Tab charges in multiples of step, and only when it
-	// uses slack bytes more than it has already charged.
+	// These two sizes, in bytes, keep a Tab from charging its account too often. A Tab charges nothing until its use exceeds its earlier
+	// charges by the slack. It then charges a multiple of the step.
 	step, slack = 8 << 10, 4 << 10
 	// largeShare says which requests are large: a request that usually needs more than 1/largeShare of the pool reserves its memory before
 	// it begins.
@@ -41,10 +41,10 @@ type Ledger struct {
 	pool *Pool
 	// number identifies the account that is currently open.
 	number uint64
-	// used is the number of bytes that are charged. held is the number of bytes taken from the pool. wanted is the highest total that was
-	// refused because the pool was busy.
+	// All three fields are in bytes. The field "used" is the total that is charged, and "held" is the total taken from the pool. The field
+	// "wanted" is the highest total that was refused because the pool was busy.
 	used, held, wanted int64
-	// peak is the highest value that the field used has had.
+	// The field "peak" is the highest total that has been charged.
 	peak    int64
 	refusal error
 	beside  Account
@@ -100,8 +100,8 @@ func (a Account) Close() {
 	}
 }
 
-// Beside returns a second account for optional work, such as reading ahead. A refused charge on the second account does not count as a
-// refusal of a. The second account is closed together with a.
+// Beside returns a second account for optional work, such as reading ahead. If a charge on the second account is refused, the first
+// account is not affected. The second account is closed together with the first.
 func (a Account) Beside() Account {
 	if !a.lock() {
 		return a
@@ -180,10 +180,10 @@ func (a Account) Peak() int {
 // Overloaded.
 //
 // Await tries to get all the memory that the request is likely to need. Requests that start again with too little memory would make each
-// other fail once more, and possibly none would ever finish. The estimate is the parameter usual, which is the Peak of a similar request.
-// If usual is less than the total that was refused, the estimate is four times that total, but at most half of the pool.
+// other fail once more, and possibly none would ever finish. The parameter "usual" gives that estimate, which is the Peak of a similar
+// request. If this request was refused at a higher total, Await instead asks for four times that total, but at most half of the pool.
 //
-// If the queue of waiting requests makes no progress, Await accepts a smaller amount. That amount is the parameter least, or one and a
+// If the queue of waiting requests makes no progress, Await accepts a smaller amount. That amount is the parameter "least", or one and a
 // half times the refused total, whichever is more.
 func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time) error {
 	if !a.lock() {
@@ -205,10 +205,12 @@ func (a Account) Await(ctx context.Context, least, usual int, deadline time.Time
 	return nil
 }
 
-// Queue reserves usual bytes for a request that is about to begin, and waits for them if necessary. It does so only if usual is a large
-// share of the pool, or if other requests are waiting. Without the reservation, the request would take memory bit by bit, and might be
-// refused after most of its work. A request that already holds memory does not wait. A request that gets nothing goes on anyway, because
-// it may need less than usual.
+// Queue reserves memory for a request that is about to begin, and waits for the memory if necessary. The parameter "usual" is the number
+// of bytes that such a request normally needs. Without the reservation, the request would take memory bit by bit, and might be refused
+// after most of its work.
+//
+// Queue reserves only if the amount is a large share of the pool, or if other requests are waiting. A request that already holds memory
+// does not wait. A request that gets nothing goes on anyway, because it may need less than expected.
 func (a Account) Queue(ctx context.Context, usual int, deadline time.Time) {
 	if usual <= allowance || !a.lock() {
 		return

@@ -27,7 +27,7 @@ type Pool struct {
 
 	mu    sync.Mutex // guards the rest, and the bytes of the waiters
 	queue []*waiter  // oldest first
-	// grants counts the waiters that have been given their memory.
+	// The field "grants" counts the waiters that have been given their memory.
 	grants uint64
 }
 
@@ -83,8 +83,9 @@ func (p *Pool) serve() {
 	})
 }
 
-// await waits until ample bytes are free, and takes them. If no waiter gets any memory for stallTime, or for half of the time until the
-// deadline, it asks for only least bytes. It returns the number of bytes taken, or 0 if ctx ended or the deadline passed first.
+// await waits for memory and takes it. At first it asks for the larger amount, the parameter "ample". It falls back to the smaller amount
+// if no waiter gets any memory for stallTime, or for half of the time until the deadline. It returns the number of bytes taken, or 0 if
+// ctx ended or the deadline passed first.
 func (p *Pool) await(ctx context.Context, least, ample int64, deadline time.Time) int64 {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

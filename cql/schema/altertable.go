@@ -67,7 +67,8 @@ func AlterTable(s *Snapshot, env *Env, d TableAlter) (Result, error) {
 	return r, err
 }
 
-// alteration is a running ALTER TABLE. t is a copy of old that is being edited.
+// alteration holds the state of a running ALTER TABLE. The field "old" is the table before the statement, and t is the copy that is being
+// edited.
 type alteration struct {
 	s       *Snapshot
 	env     *Env
@@ -76,7 +77,7 @@ type alteration struct {
 	changed bool
 }
 
-// replace puts c in the place of the column with its id.
+// replace stores the column c in the table, instead of the column that has the same id.
 func (a *alteration) replace(c *Column) {
 	a.changed = a.t.edit(func(old *Column) *Column {
 		if old.ID == c.ID {
@@ -166,8 +167,8 @@ func (a *alteration) addColumn(d ColumnDef, typ *types.Type) error {
 	return nil
 }
 
-// checkReadd returns an error if the new column c cannot be added in place of the dropped column was, which had the same name. The new
-// column must be able to read the old column's cells.
+// checkReadd returns an error if the new column c cannot take the place of a dropped column with the same name, which is the second
+// argument. The new column must be able to read the dropped column's cells.
 func checkReadd(c, was *Column) error {
 	kinds := map[ColumnKind]string{Static: "STATIC", Regular: "REGULAR"}
 	switch {
@@ -183,7 +184,7 @@ func checkReadd(c, was *Column) error {
 	return nil
 }
 
-// canRead reports whether type t can read values of type was. Source:
+// canRead reports whether the first type can read values of the second type. Source:
 // org.apache.cassandra.db.marshal.AbstractType.isSerializationCompatibleWith.
 func canRead(t, was *types.Type) bool {
 	if t.Equal(was) {
@@ -211,8 +212,8 @@ func canRead(t, was *types.Type) bool {
 	return false
 }
 
-// sortsAlike reports whether type t can read values of type was, and also sorts them in the same order. Set elements and map keys need
-// both.
+// sortsAlike reports whether the first type can read values of the second type, and also sorts them in the same order. Set elements and
+// map keys need both.
 func sortsAlike(t, was *types.Type) bool {
 	switch {
 	case t.Equal(was):
@@ -225,7 +226,7 @@ func sortsAlike(t, was *types.Type) bool {
 	return false
 }
 
-// allOf reports whether ok is true for each pair of elements at the same index in both lists.
+// allOf pairs the elements of two lists by index, and reports whether the callback accepts every pair.
 func allOf(a, b []*types.Type, ok func(a, b *types.Type) bool) bool {
 	for i := range min(len(a), len(b)) {
 		if !ok(a[i], b[i]) {

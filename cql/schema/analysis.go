@@ -15,18 +15,18 @@ import (
 // Analysis turns a text into the terms by which an index finds it. Each field enables one step, and the steps run in the order of the
 // fields.
 type Analysis struct {
-	// words splits the text at word boundaries. delimiter, unless empty, splits the text at that character.
+	// If the flag "words" is set, the text is split at word boundaries. If a delimiter is given, the text is split at that character.
 	words     bool
 	delimiter string
 
 	lower, upper bool
-	// stop holds the stop words, which are not indexed. It may be nil.
+	// This field holds the stop words, which are not indexed. It may be nil.
 	stop             *lexicon.StopWords
 	stemmer          string // a language
 	normalize, ascii bool
 }
 
-// Splits reports whether a text can have several terms. a may be nil, as in Terms.
+// Splits reports whether the analysis can turn one text into several terms. The receiver may be nil, as it may for Terms.
 func (a *Analysis) Splits() bool { return a != nil && (a.words || a.delimiter != "") }
 
 // String returns a text that identifies the analysis. Index files store this text, and an index is rebuilt when it changes. So if you
@@ -48,7 +48,7 @@ func (a *Analysis) String() string {
 	return s
 }
 
-// Terms calls yield with each term of a text, until it returns false.
+// Terms returns an iterator over the terms of a text.
 func (a *Analysis) Terms(v []byte) func(yield func([]byte) bool) {
 	return func(yield func([]byte) bool) {
 		switch {

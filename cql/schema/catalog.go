@@ -52,8 +52,8 @@ type Groups struct {
 	rows       func(i int) [][][]byte
 }
 
-// Next removes one group from the sequence and returns its rows. It takes the last group if the parameter last is true, and otherwise the
-// first. A group may have no rows. ok is false if no group is left.
+// Next removes one group from the sequence and returns the group's rows. It takes the last group if the argument is true, and otherwise
+// the first. A group may have no rows. The second result is false if no group is left.
 func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	switch {
 	case g.start >= g.end:
@@ -66,8 +66,8 @@ func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	return g.rows(g.start - 1), true
 }
 
-// Groups returns a keyspace's rows, sorted by their keys as text. The result contains at least the rows whose first clustering value is in
-// [from, to]. A nil bound is open.
+// Groups returns a keyspace's rows, sorted by their keys as text. The two pointers are inclusive bounds on the first clustering value, and
+// nil means no bound. The result contains all rows within the bounds, and may contain more.
 func (c *Catalog) Groups(k *Keyspace, from, to *string) Groups {
 	one := from != nil && to != nil && *from == *to
 	switch {
@@ -92,7 +92,8 @@ func (c *Catalog) Groups(k *Keyspace, from, to *string) Groups {
 	return Groups{}
 }
 
-// between takes n groups that are sorted by name, and returns the groups whose names are in [from, to].
+// between takes n groups that are sorted by name, and returns the groups whose names lie within the two bounds. The bounds are inclusive,
+// and nil means no bound.
 func between(n int, from, to *string, name func(int) string, rows func(int) [][][]byte) Groups {
 	return Groups{
 		sort.Search(n, func(i int) bool { return from == nil || name(i) >= *from }),

@@ -13,7 +13,7 @@ import (
 type Check struct {
 	// Rule says what the constraint tests, such as the value itself or its length.
 	Rule Rule
-	// Op is =, !=, <, <=, > or >=, and Term the constant as written. Both are empty for RuleJSON and RuleNotNull.
+	// Op is one of =, !=, <, <=, > and >=. Term is the constant as it was written. Both are empty for RuleJSON and RuleNotNull.
 	Op, Term string
 }
 
@@ -190,7 +190,8 @@ func setChecks(c *Column, checks []Check) error {
 	return validateChecks(c)
 }
 
-// checks executes ALTER c CHECK and DROP CHECK. It does not validate the values that are already stored.
+// checks executes the forms of ALTER TABLE that set or drop a column's constraints (CHECK and DROP CHECK). It does not validate the values
+// that are already stored.
 func (a *alteration) checks() error {
 	c := a.old.Visible(a.d.Column)
 	if c == nil {

@@ -291,7 +291,8 @@ func appendOptions(dst []byte, o *Options) []byte {
 	return appendOptBool(appendOptBool(dst, o.AllowAutoSnapshot), o.IncrementalBackups)
 }
 
-// decoder reads fields from b. After the first error, bad is set and all fields are zero.
+// decoder reads the fields of an encoded change from a byte slice. After the first error, the flag "bad" is set and every further read
+// returns a zero value.
 type decoder struct {
 	b         []byte
 	maxDepth  int
@@ -361,7 +362,7 @@ func (d *decoder) id() ColumnID {
 	return ColumnID(v)
 }
 
-// count reads the number of elements that follow, each at least one byte long.
+// count reads the length of a list that follows. Each element of the list must take at least one byte.
 func (d *decoder) count() int {
 	n := d.uvarint()
 	if n > uint64(len(d.b)) {
@@ -555,8 +556,8 @@ func (d *decoder) tables() []*Table {
 	return all
 }
 
-// place appends the decoded column c to the list of t for the column's kind. It marks the input as invalid if c.Position does not fit: a
-// primary key column must have its index in that list, and any other column must have -1.
+// place adds the decoded column c to the table t, which has one list for each kind of column. It marks the input as invalid if c.Position
+// is wrong. The position of a primary key column must be the column's index in its list. The position of any other column must be -1.
 func (d *decoder) place(t *Table, c *Column) {
 	lists := [...]*[]*Column{&t.PartitionKey, &t.Clustering, &t.Static, &t.Regular}
 	list := lists[c.Kind]

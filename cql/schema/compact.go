@@ -37,7 +37,7 @@ func (t *Table) Hidden(c *Column) bool {
 	return t.Compact.IsDense() && c.Kind == Regular && c.Type.Kind == types.Empty
 }
 
-// Visible returns the column that statements mean by a name, or nil.
+// Visible returns the column that has the given name, or nil if the column is missing or hidden from statements.
 func (t *Table) Visible(name string) *Column {
 	if c := t.ByName[name]; c != nil && !t.Hidden(c) {
 		return c
@@ -119,8 +119,8 @@ func (b *tableBuilder) makeCompact() {
 	}
 }
 
-// hiddenColumn returns a new column whose name is stem followed by a number. It uses the first number from n on that gives a name that the
-// statement has not declared. For the number 0, the name is stem alone.
+// hiddenColumn returns a new column. Its name is the given stem followed by a number, except that the number 0 is left out. Starting at n,
+// hiddenColumn takes the first number that gives a name which the statement has not declared.
 func (b *tableBuilder) hiddenColumn(stem string, n int, kind ColumnKind, typ *types.Type) *Column {
 	c := &Column{Keyspace: b.t.Keyspace, Table: b.t.Name, Name: stem, ID: b.t.NextColumn, Kind: kind, Position: -1, Type: typ, DroppedAt: math.MinInt64}
 	if b.t.NextColumn++; kind == Clustering {

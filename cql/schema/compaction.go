@@ -135,7 +135,7 @@ type suboptions struct {
 	err error
 }
 
-// refuseIf returns the formatted error message if bad is true, and otherwise "".
+// refuseIf returns the formatted error message if the condition is true, and otherwise "".
 func refuseIf(bad bool, format string, args ...any) string {
 	if !bad {
 		return ""
@@ -162,8 +162,9 @@ func (c *suboptions) int(name string, check func(int64) string) {
 	c.fail(check(n))
 }
 
-// double validates the floating-point option called name, if it is given. If the value is not a number, the error message is unparsable,
-// with its first letter x replaced by the value. Otherwise check gets the number and its text, and returns an error message or "".
+// double validates the named floating-point option, if the option is given. The second argument is the error message for a value that is
+// not a number. The first letter x in that message is replaced by the value. For a number, the callback gets the number and its text, and
+// returns an error message or "".
 func (c *suboptions) double(name, unparsable string, check func(float64, string) string) {
 	v, ok := c.m[name]
 	if !ok {
@@ -288,7 +289,8 @@ func (c *suboptions) unified() {
 	}
 }
 
-// humanBytes parses sizes such as "100 MiB". why is the error, or "". Source: FBUtilities.parseHumanReadable.
+// humanBytes parses sizes such as "100 MiB". The second result is an error message, or "" on success. Source:
+// FBUtilities.parseHumanReadable.
 func humanBytes(s string) (n float64, why string) {
 	number, ok := strings.CutSuffix(s, "B")
 	if !ok {

@@ -12,7 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// CopyDef is CREATE TABLE Keyspace.Name LIKE FromKeyspace.From.
+// CopyDef is a CREATE TABLE ... LIKE statement. The fields Keyspace and Name give the new table, and the fields FromKeyspace and From give
+// the source table.
 type CopyDef struct {
 	Keyspace, Name, FromKeyspace, From string
 	IfNotExists, Indexes               bool
@@ -75,7 +76,8 @@ func CopyTable(s *Snapshot, env *Env, d CopyDef) (Result, error) {
 	return done(&PutTable{t}, event("CREATED", "TABLE", d.Keyspace, d.Name))
 }
 
-// copyColumns returns a new table in k with the columns and options of from. The copy has no dropped columns, indexes, views or notes.
+// copyColumns returns a new table in the keyspace k, with the same columns and options as the source table. The copy has no dropped
+// columns, indexes, views or notes.
 func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 	used := map[string]bool{}
 	t := from.clone()
@@ -142,7 +144,8 @@ func (k *Keyspace) differentType(t *types.Type) string {
 	return t.Name
 }
 
-// copyIndexes gives t the indexes of from, under names that are free in its keyspace.
+// copyIndexes copies the indexes of the source table to the new table t. Each copy gets a name that is still free in the new table's
+// keyspace.
 func copyIndexes(s *Snapshot, from, t *Table) {
 	for _, x := range from.Indexes {
 		n, base := *x, x.Name

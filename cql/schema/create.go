@@ -29,7 +29,7 @@ func names(columns []*Column) string {
 // fullName prints keyspace.name.
 func fullName(ks, name string) string { return types.QuoteIdent(ks) + "." + types.QuoteIdent(name) }
 
-// virtual returns the description of a virtual keyspace or table, which contains the statement in a comment.
+// virtual returns what DESCRIBE prints for a virtual keyspace or table: a CQL comment that contains the statement.
 func virtual(what, name, statement string) string {
 	return "/*\nWarning: " + what + " " + name + " is a virtual " + strings.ToLower(what) +
 		" and cannot be recreated with CQL.\nStructure, for reference:\nVIRTUAL " + statement + "\n*/"
@@ -81,7 +81,7 @@ func createIndex(t *Table, x *Index) string {
 	return s + ";"
 }
 
-// createTable prints CREATE TABLE. With internals set, it includes the id and the dropped columns. Source:
+// createTable prints CREATE TABLE. For DESCRIBE ... WITH INTERNALS, it includes the id and the dropped columns. Source:
 // org.apache.cassandra.schema.TableMetadata.appendCqlTo.
 func createTable(t *Table, internals bool) string {
 	name := fullName(t.Keyspace, t.Name)
@@ -146,7 +146,7 @@ func (t *Table) keyToPrint() string {
 	return "(" + key + ")"
 }
 
-// createView prints CREATE MATERIALIZED VIEW. base is nil only in schemas built by tests. Source:
+// createView prints CREATE MATERIALIZED VIEW. The base table is nil only in schemas that tests have built. Source:
 // org.apache.cassandra.schema.ViewMetadata.toCqlString.
 func createView(t, base *Table, internals bool) string {
 	columns := names(t.AllColumns())
@@ -161,8 +161,9 @@ func createView(t, base *Table, internals bool) string {
 		strings.Join(t.propertiesToPrint(internals), "\n    AND ") + ";"
 }
 
-// columnsToPrint returns the columns in the order of CREATE TABLE: primary key, static, regular; within the last two,
-// simple columns come first. With internals set, all dropped columns follow with their old types.
+// columnsToPrint returns the columns in the order of CREATE TABLE: the primary key, then the static columns, then the regular columns.
+// Within the last two groups, simple columns come before multi-cell columns. For DESCRIBE ... WITH INTERNALS, all dropped columns follow
+// with their old types.
 func (t *Table) columnsToPrint(internals bool) []*Column {
 	all := append(slices.Clone(t.PartitionKey), t.Clustering...)
 	for _, part := range [][]*Column{t.Static, t.Regular} {

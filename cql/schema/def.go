@@ -32,7 +32,8 @@ type TypeRef struct {
 	Class    string
 }
 
-// Property is an entry of a WITH clause. A word or constant is in Value, without quotes. A map is in Keys and Values.
+// Property is an entry of a WITH clause. If the entry's value is a word or a constant, the field Value holds it without quotes. If the
+// value is a map, the fields Keys and Values hold it.
 type Property struct {
 	Name         string
 	Value        string
@@ -40,7 +41,8 @@ type Property struct {
 	Keys, Values []string // of a map, in the given order
 }
 
-// KeyspaceDef is CREATE or ALTER KEYSPACE. If means IF NOT EXISTS or IF EXISTS.
+// KeyspaceDef is a CREATE KEYSPACE or ALTER KEYSPACE statement. The field named If is true if the statement has IF NOT EXISTS or IF
+// EXISTS.
 type KeyspaceDef struct {
 	Name string
 	If   bool
@@ -95,7 +97,7 @@ const (
 	AlterChecks
 )
 
-// Rename is an entry of RENAME: From TO To.
+// Rename is one entry of a RENAME clause. It holds the old name (From) and the new name (To).
 type Rename struct{ From, To string }
 
 // TableAlter is ALTER TABLE. IfExists is the IF EXISTS before the table's name. ColumnIf is the IF [NOT] EXISTS after ADD, DROP or another
@@ -150,7 +152,7 @@ type IndexDef struct {
 	Options         map[string]string // from WITH OPTIONS
 }
 
-// DropDef is DROP KEYSPACE (with an empty Name), TABLE, TYPE or INDEX.
+// DropDef is a statement that drops a keyspace, table, type or index. For a keyspace, the field Name is empty.
 type DropDef struct {
 	Keyspace, Name string
 	IfExists       bool

@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// DescribeDef is a DESCRIBE statement. Full means FULL SCHEMA, Only means ONLY KEYSPACE, and Internals means WITH INTERNALS. Keyspace and
-// Name hold the name of the described object as it is written. If that object is a keyspace, its name can be in either field. Current is
-// the session's keyspace, or "".
+// DescribeDef is a DESCRIBE statement. The flags Full, Only and Internals stand for the keywords FULL SCHEMA, ONLY KEYSPACE and WITH
+// INTERNALS. The fields Keyspace and Name hold the name of the described object as it is written. If that object is a keyspace, its name
+// can be in either field. The field Current is the session's keyspace, or "".
 type DescribeDef struct {
 	Kind                  cql.DescribeKind
 	Full, Only, Internals bool
@@ -97,7 +97,7 @@ func (w *describer) row(k *Keyspace, kind, name string, create func() string) {
 	w.rows = append(w.rows, Description{types.QuoteIdent(k.Name), kind, types.QuoteIdent(name), create})
 }
 
-// named describes a keyspace, or the current one if name is empty.
+// named describes the keyspace that has the given name. An empty name means the session's current keyspace.
 func (w *describer) named(name string) ([]Description, error) {
 	name = cmp.Or(name, w.d.Current)
 	if name == "" {
@@ -111,8 +111,8 @@ func (w *describer) named(name string) ([]Description, error) {
 	return w.rows, nil
 }
 
-// listing lists the tables, types, functions or aggregates of the current keyspace, or of all keyspaces if there is
-// none.
+// listing lists the tables, types, functions or aggregates of the session's current keyspace. If no keyspace is in use, it lists them for
+// all keyspaces.
 func (w *describer) listing() ([]Description, error) {
 	keyspaces := w.s.sortedKeyspaces()
 	if w.d.Current != "" {
@@ -263,7 +263,7 @@ func ignoringCase(names []string) []string {
 	return names
 }
 
-// typesInOrder returns the user types ordered by name, but each after those that it uses.
+// typesInOrder returns the user types in the order of their names, except that each type comes after the types that it uses.
 func (k *Keyspace) typesInOrder() []*UserType {
 	var order []*UserType
 	seen := make(map[string]bool)

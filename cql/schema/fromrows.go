@@ -30,9 +30,11 @@ func RecordKeys() map[string][]string {
 }
 
 // FromRecords converts the rows of Cassandra's system_schema to changes that recreate the schema, except for the system keyspaces. Each
-// keyspace, type and table comes after the objects that it depends on, and tables keep their ids. The result views holds the statements
-// that recreate the materialized views, which contain no data of their own. The result left has one line for each object that Helenus does
-// not support. FunctionsFromRecords handles the functions. Source: org.apache.cassandra.schema.SchemaKeyspace.fetchNonSystemKeyspaces.
+// keyspace, type and table comes after the objects that it depends on, and tables keep their ids.
+//
+// The second result holds the statements that recreate the materialized views, which contain no data of their own. The third result has
+// one line for each object that Helenus does not support. FunctionsFromRecords handles the functions. Source:
+// org.apache.cassandra.schema.SchemaKeyspace.fetchNonSystemKeyspaces.
 func FromRecords(r Records) (changes []Change, views, left []string, err error) {
 	f := &fromRecords{r: r}
 	for _, k := range r["keyspaces"] {
@@ -125,7 +127,7 @@ func (r Record) mapped(name string) (map[string]string, error) {
 // fromRecords holds the state of FromRecords.
 type fromRecords struct {
 	r Records
-	// names lists the keyspaces to convert.
+	// This field lists the names of the keyspaces to convert.
 	names   []string
 	udts    map[[2]string]*UserType
 	changes []Change

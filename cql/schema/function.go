@@ -25,7 +25,7 @@ type Function struct {
 	compiled *compiled
 }
 
-// Aggregate names the scalar functions of an aggregate. FinalFunc may be empty, and Initial nil.
+// Aggregate names the scalar functions that make up an aggregate. The field FinalFunc may be empty, and the field Initial may be nil.
 type Aggregate struct {
 	StateFunc, FinalFunc string
 	StateType            *types.Type
@@ -37,8 +37,8 @@ type compiled struct {
 	value any
 }
 
-// Compiled returns the cached result of compile for f, which must belong to a snapshot. compile is called only once, until the function or
-// a user type of its keyspace changes.
+// Compiled returns the compiled body of f, which must belong to a snapshot. The callback does the compiling, and its result is cached
+// until the function or a user type of its keyspace changes.
 func (f *Function) Compiled(compile func() any) any {
 	f.compiled.once.Do(func() { f.compiled.value = compile() })
 	return f.compiled.value
@@ -110,12 +110,12 @@ func unfrozen(name string) string {
 	return name
 }
 
-// takes reports whether f has the given types of arguments, frozen or not. Source: AbstractFunction.typesMatch.
+// takes reports whether f has the given argument types. It ignores whether a type is frozen. Source: AbstractFunction.typesMatch.
 func (f *Function) takes(args []*types.Type) bool {
 	return slices.EqualFunc(f.Args, args, func(a, b *types.Type) bool { return a.Freeze().String() == b.Freeze().String() })
 }
 
-// Overloads returns the functions and aggregates with a name. k may be nil.
+// Overloads returns all functions and aggregates that have the given name. k may be nil.
 func (k *Keyspace) Overloads(name string) (all []*Function) {
 	if k == nil {
 		return nil

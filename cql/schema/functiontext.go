@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// functionText is a function or aggregate with its types and values as CQL, as a row of system_schema has them.
+// functionText is a function or aggregate in the form that a row of system_schema has: its types and values are CQL text.
 type functionText struct {
 	keyspace, name                           string
 	args, argNames                           []string
@@ -44,8 +44,8 @@ func createFunction(f *Function) string {
 	return t.statement("")
 }
 
-// statement returns the CREATE FUNCTION or CREATE AGGREGATE statement. The text condition, such as "IF NOT EXISTS ", is put before the
-// name. Source: UDFunction.toCqlString, UDAggregate.toCqlString.
+// statement returns the CREATE FUNCTION or CREATE AGGREGATE statement. The argument is a text such as "IF NOT EXISTS ", which is put
+// before the name. Source: UDFunction.toCqlString, UDAggregate.toCqlString.
 func (t *functionText) statement(condition string) string {
 	name := condition + types.QuoteIdent(t.keyspace) + "." + types.QuoteIdent(t.name)
 	if t.stateFunc != "" {
@@ -114,7 +114,8 @@ func aggregateRows(k *Keyspace) (rows [][][]byte) {
 	return rows
 }
 
-// functions adds a row for each entry of all that has the given kind, function or aggregate. It reports whether there was any such entry.
+// functions adds a row for each of the given functions that has the wanted kind, "function" or "aggregate". It reports whether it added
+// any row.
 func (w *describer) functions(k *Keyspace, kind string, all []*Function) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(f *Function) bool { return f.kind() != kind })
 	slices.SortStableFunc(all, func(a, b *Function) int {

@@ -142,7 +142,7 @@ func checkCustom(t *Table, x *Index, d *IndexDef, e *Env) error {
 	return attach(t, x, d, e)
 }
 
-// checkTarget returns the column of a target, and which part of it is indexed.
+// checkTarget returns the column that an index target names, and the part of that column which is indexed.
 func checkTarget(t *Table, d TargetDef) (*Column, IndexTarget, error) {
 	c := t.Visible(d.Column)
 	if c == nil {

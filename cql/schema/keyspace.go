@@ -23,8 +23,8 @@ func done(c Change, e Event, warnings ...string) (Result, error) {
 	return Result{Change: c, Answer: e, Events: []Event{e}, Warnings: warnings}, nil
 }
 
-// CheckModifiable returns an error for changes of system keyspaces. verb is "CREATE", "ALTER" or "DROP"; resource is
-// the object in the error message, such as "<table system_auth.roles>". Source:
+// CheckModifiable returns an error if a statement would change a system keyspace. The last two arguments go into the error message. They
+// are the statement's verb ("CREATE", "ALTER" or "DROP") and its object, such as "<table system_auth.roles>". Source:
 // org.apache.cassandra.service.ClientState.
 func CheckModifiable(keyspace, verb, resource string) error {
 	switch lower := strings.ToLower(keyspace); {

@@ -10,12 +10,12 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Mask is the function whose result a role without UNMASK sees instead of a column's value. It is immutable. Source:
-// org.apache.cassandra.cql3.functions.masking.ColumnMask.
+// Mask is the masking function of a column. A role without the UNMASK permission sees the function's result instead of the column's value.
+// A Mask is immutable. Source: org.apache.cassandra.cql3.functions.masking.ColumnMask.
 type Mask struct {
 	// Keyspace is "system" for a native function.
 	Keyspace, Name string
-	// Types and Values describe the arguments after the column's value.
+	// The function's first argument is the column's value. These two fields describe the remaining arguments.
 	Types  []*types.Type
 	Values [][]byte
 	// Secret is the key that encrypts paging states. A paging state holds the primary key of a row, and so could reveal a masked value. No
@@ -79,8 +79,8 @@ func (t *Table) Masked() (masked []*Column) {
 	return masked
 }
 
-// tablesMaskedBy returns the names of the tables that have a mask whose function has the same name as f. As in Cassandra, only the names
-// are compared, so the mask may use another overload.
+// tablesMaskedBy returns the names of the tables that use the function f in a mask. As in Cassandra, functions are compared only by name,
+// so the mask may use another overload.
 func (k *Keyspace) tablesMaskedBy(f *Function) []string {
 	return slices.DeleteFunc(k.TableNames(), func(name string) bool {
 		t := k.Tables.At(name)
@@ -88,7 +88,7 @@ func (k *Keyspace) tablesMaskedBy(f *Function) []string {
 	})
 }
 
-// mask executes ALTER c MASKED WITH and DROP MASKED.
+// mask executes the forms of ALTER TABLE that set or drop a column's mask (MASKED WITH and DROP MASKED).
 func (a *alteration) mask() (err error) {
 	c := a.old.ByName[a.d.Column]
 	if c == nil {

@@ -37,8 +37,8 @@ type Subject struct {
 	Field uint32
 }
 
-// NoteDef is COMMENT ON or SECURITY LABEL ON. On is KEYSPACE, TABLE, COLUMN, TYPE or FIELD. Name is the table or type,
-// Part its column or field. Text is nil for NULL.
+// NoteDef is a COMMENT ON or SECURITY LABEL ON statement. The field On holds the keyword KEYSPACE, TABLE, COLUMN, TYPE or FIELD. The field
+// Name gives the table or type, and Part gives the column or field within it. The field Text is nil if the statement says NULL.
 type NoteDef struct {
 	Kind                     NoteKind
 	On, Keyspace, Name, Part string
@@ -129,7 +129,7 @@ func (c *PutNote) Event() Event {
 	return event("UPDATED", "TYPE", c.Keyspace, c.Of.Type)
 }
 
-// withNote returns a copy of notes in which the given key has the note n. If n is empty, the key is removed.
+// withNote returns a copy of the map in which the given key has the note n. If n is empty, the key is removed.
 func withNote[K comparable](notes map[K]Note, of K, n Note) map[K]Note {
 	notes = copyOf(notes)
 	if notes[of] = n; n == (Note{}) {
@@ -199,8 +199,8 @@ func (k *Keyspace) describeType(u *UserType) string {
 	return s
 }
 
-// NoteTables holds the definitions of system_views.schema_comments and system_views.schema_security_labels, indexed by NoteKind. They are
-// not part of any Snapshot, because they exist only if cql_dialect is 6.0.
+// NoteTables holds the definitions of system_views.schema_comments and system_views.schema_security_labels, indexed by NoteKind. The two
+// tables are not part of any Snapshot, because they exist only if cql_dialect is 6.0.
 var NoteTables = [...]*Table{noteTable("comment"), noteTable("security_label")}
 
 func noteTable(what string) *Table {

@@ -25,8 +25,8 @@ func newProperties(list []Property) (properties, error) {
 	return p, nil
 }
 
-// allow returns an error if p has a property that is not in list. The string list holds the allowed names, each with a space before and
-// after it.
+// allow returns an error if p has a property that is not allowed. The argument holds the allowed names, each with a space before and after
+// it.
 func (p properties) allow(list string) error {
 	for _, name := range sortedKeys(p) {
 		if !listed(list, name) {
@@ -36,10 +36,10 @@ func (p properties) allow(list string) error {
 	return nil
 }
 
-// has reports whether name was given.
+// has reports whether the clause has the named property.
 func (p properties) has(name string) bool { _, ok := p[name]; return ok }
 
-// text returns a simple value; ok is false if name was not given.
+// text returns the named property's value, which must not be a map. The second result is false if the property is missing.
 func (p properties) text(name string) (v string, ok bool, err error) {
 	e, ok := p[name]
 	if ok && e.IsMap {
@@ -48,7 +48,7 @@ func (p properties) text(name string) (v string, ok bool, err error) {
 	return e.Value, ok, nil
 }
 
-// mapOf returns a map value, nil if name was not given. Of duplicate keys the last one wins.
+// mapOf returns the named property as a map, or nil if the property is missing. If a key occurs twice, the last one wins.
 func (p properties) mapOf(name string) (map[string]string, error) {
 	e, ok := p[name]
 	if !ok {
@@ -64,7 +64,7 @@ func (p properties) mapOf(name string) (map[string]string, error) {
 	return m, nil
 }
 
-// bool returns a boolean value, nil if name was not given.
+// bool returns the named property as a boolean, or nil if the property is missing.
 func (p properties) bool(name string) (*bool, error) {
 	v, ok, err := p.text(name)
 	if !ok || err != nil {
@@ -82,7 +82,7 @@ func (p properties) bool(name string) (*bool, error) {
 	return &b, nil
 }
 
-// int stores a 32-bit value in dst if name was given.
+// int stores the named property in dst as a 32-bit integer. It does nothing if the property is missing.
 func (p properties) int(name string, dst *int32) error {
 	v, ok, err := p.text(name)
 	if !ok || err != nil {
@@ -96,7 +96,7 @@ func (p properties) int(name string, dst *int32) error {
 	return nil
 }
 
-// double stores a floating point value in dst if name was given.
+// double stores the named property in dst as a floating-point number. It does nothing if the property is missing.
 func (p properties) double(name string, dst *float64) error {
 	v, ok, err := p.text(name)
 	if !ok || err != nil {

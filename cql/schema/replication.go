@@ -71,9 +71,9 @@ func checkLocalStrategy(m map[string]string) error {
 	return nil
 }
 
-// replication returns the stored form of a replication map, with the full class name, defaults and data centers. old is
-// the map before an ALTER, else nil. Source: KeyspaceParams, ReplicationParams.fromMapWithDefaults,
-// AbstractReplicationStrategy.
+// replication returns a replication map in the form in which it is stored: with the full class name, and with defaults and data centers
+// filled in. For ALTER KEYSPACE, the last argument is the keyspace's previous map. Otherwise it is nil. Source: KeyspaceParams,
+// ReplicationParams.fromMapWithDefaults, AbstractReplicationStrategy.
 func replication(env *Env, keyspace string, given, old map[string]string) (map[string]string, []string, error) {
 	if len(given) == 0 {
 		return nil, nil, cql.Serverf(
@@ -116,9 +116,9 @@ func replication(env *Env, keyspace string, given, old map[string]string) (map[s
 
 func (e *Env) defaultFactor() string { return strconv.Itoa(max(e.DefaultKeyspaceRF, 1)) }
 
-// expandNetwork sets the factor of every data center: the given one, else the keyspace's old one, else
-// replication_factor. Like Cassandra, it silently ignores an invalid replication_factor. Source:
-// NetworkTopologyStrategy.prepareOptions.
+// expandNetwork sets the replication factor of every data center. It prefers the factor that the statement gives for the data center, then
+// the keyspace's old factor there, and then the option replication_factor. Like Cassandra, it silently ignores an invalid
+// replication_factor. Source: NetworkTopologyStrategy.prepareOptions.
 func expandNetwork(env *Env, m, old map[string]string) {
 	all, given := m[factorOption]
 	delete(m, factorOption)

@@ -49,8 +49,8 @@ type Column struct {
 	Type     *types.Type
 	// Desc says that a clustering column is stored in descending order.
 	Desc bool
-	// DroppedAt is the time, in microseconds, when the column was last dropped before it was added again. Cells with
-	// timestamps up to it are hidden. It is math.MinInt64 if the column was never dropped.
+	// DroppedAt matters for a column that was dropped and then added again. It is the time of the latest drop, in microseconds, and cells
+	// with timestamps up to that time are hidden. It is math.MinInt64 if the column was never dropped.
 	DroppedAt int64
 	// Mask is nil unless the column is masked. Checks are its constraints.
 	Mask   *Mask
@@ -72,7 +72,7 @@ func (c *Column) Compare(a, b []byte) int {
 // DroppedColumn describes a dropped column. Source: org.apache.cassandra.schema.DroppedColumn.
 type DroppedColumn struct {
 	Column *Column
-	// At is the drop time in microseconds. Cells with timestamps up to it are gone for good.
+	// The field At is the time of the drop, in microseconds. Cells with timestamps up to that time are gone for good.
 	At int64
 }
 
@@ -180,7 +180,7 @@ func (t *Table) AllColumns() []*Column {
 // HasStatics reports whether t has static columns.
 func (t *Table) HasStatics() bool { return len(t.Static) > 0 }
 
-// Index returns the index with a name, or nil.
+// Index returns the index that has the given name, or nil.
 func (t *Table) Index(name string) *Index {
 	return lists.Find(t.Indexes, func(x *Index) bool { return x.Name == name })
 }
@@ -203,8 +203,8 @@ type Keyspace struct {
 	// Virtual says that all tables of the keyspace are virtual.
 	Virtual bool
 
-	// sorted caches the tables in the order of their names, and is replaced when Tables changes. rest gets a new pointer value when
-	// anything other than the tables changes, so that comparing pointers detects such a change. Apply sets both fields.
+	// Apply sets these two fields. The first caches the tables in the order of their names, and is replaced when Tables changes. The
+	// second (rest) is a new pointer whenever anything other than the tables changes, so that comparing pointers detects such a change.
 	sorted *lazy[[]*Table]
 	rest   *byte
 }

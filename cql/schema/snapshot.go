@@ -48,8 +48,8 @@ func Apply(s *Snapshot, c Change) (*Snapshot, error) {
 	return Restore(s, []Change{c}, s.Epoch+1)
 }
 
-// Changes returns the changes that create s from the schema of a new node, for Restore. They leave out the server's own
-// keyspaces, except for changes of their replication.
+// Changes returns the changes that turn the schema of a new node into s. The function Restore applies them. The server's own keyspaces are
+// left out, except for changes of their replication.
 func (s *Snapshot) Changes() []Change {
 	var all []Change
 	for _, name := range s.KeyspaceNames() {
@@ -74,7 +74,7 @@ func (s *Snapshot) ChangesOf(keyspace string) []Change {
 	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
-// Restore applies changes to base, the schema of a new node, and returns the result with the given epoch.
+// Restore applies the changes to the first argument, which is the schema of a new node. The resulting snapshot has the given epoch.
 func Restore(base *Snapshot, changes []Change, epoch uint64) (*Snapshot, error) {
 	s := base.successor(epoch)
 	for _, c := range changes {
@@ -176,7 +176,7 @@ func (s *Snapshot) put(k *Keyspace, tables ...*Table) {
 	}
 }
 
-// replace puts t into k and returns the table that had its name, or nil.
+// replace puts the table t into the keyspace k. It returns the previous table of that name, or nil.
 func (s *Snapshot) replace(k *Keyspace, t *Table) *Table {
 	old := k.Tables.At(t.Name)
 	if old != nil {
@@ -287,8 +287,8 @@ func (t *Table) withUDT(u *UserType) *Table {
 	return n
 }
 
-// replaceUDT returns t with all types named like u replaced by u, frozen where they were frozen. It returns t itself if
-// there are none.
+// replaceUDT returns a copy of t that uses u, the new version of a user type, wherever t has the old version. Frozen uses stay frozen. If
+// t does not contain the user type, t itself is returned.
 func replaceUDT(t *types.Type, u *UserType) *types.Type {
 	if t.Kind == types.UDT && t.Keyspace == u.Keyspace && t.Name == u.Name {
 		if t.Frozen {
@@ -313,8 +313,8 @@ func replaceUDT(t *types.Type, u *UserType) *types.Type {
 	return &n
 }
 
-// nameLess orders columns as in SELECT *: by the first eight bytes as a signed number, so names that start with a byte
-// from 0x80 up come first, then by the remaining bytes. Source: org.apache.cassandra.cql3.ColumnIdentifier.compareTo.
+// nameLess orders column names as SELECT * does. It first compares the first eight bytes as a signed number, and then the remaining bytes.
+// So names that start with a byte of 0x80 or more come first. Source: org.apache.cassandra.cql3.ColumnIdentifier.compareTo.
 func nameLess(a, b string) bool {
 	if x, y := namePrefix(a), namePrefix(b); x != y {
 		return x < y

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// SnapshotCQL prints the statements that recreate a table with its id, dropped columns and indexes, and the user types
-// that it needs. A snapshot stores them as schema.cql. Source: org.apache.cassandra.db.SchemaCQLHelper.
+// SnapshotCQL prints the statements that recreate a table, including its id, dropped columns and indexes. It also prints the user types
+// that the table needs. A snapshot stores these statements as schema.cql. Source: org.apache.cassandra.db.SchemaCQLHelper.
 func SnapshotCQL(k *Keyspace, t *Table) string {
 	var b strings.Builder
 	used := map[string]bool{}
@@ -47,7 +47,7 @@ func SnapshotCQL(k *Keyspace, t *Table) string {
 	return b.String()
 }
 
-// usedTypes adds the names of the user types in t to used.
+// usedTypes finds the user types within t, and adds their names to the given set.
 func usedTypes(t *types.Type, used map[string]bool) {
 	if t.Kind == types.UDT {
 		used[t.Name] = true

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// maxStored is the size, in bytes, that the encoded schema may reach through a change of a user type. The limit is needed because the
+// maxStored limits the size of the encoded schema, in bytes. The limit is checked when a user type changes. It is needed because the
 // metadata log stores the whole schema in one record.
 const maxStored = 32 << 20
 

@@ -95,7 +95,7 @@ func (s *Snapshot) MaskedTables() iter.Seq[*Table] {
 	return s.byTrait.At(trait{kind: hasMasks}).Values()
 }
 
-// IndexTable returns the table with an index of the given name, or nil.
+// IndexTable returns the table to which the named index belongs, or nil.
 func (s *Snapshot) IndexTable(keyspace, index string) *Table {
 	if tables := s.having(trait{hasIndex, keyspace, index}); len(tables) > 0 {
 		return tables[0]

@@ -28,8 +28,8 @@ func (m TransactionalMode) String() string { return modeNames[m] }
 // Transactions says how a table takes part in transactions. The zero value means that it does not.
 type Transactions struct {
 	Mode TransactionalMode
-	// Changing is set by an ALTER TABLE that turns transactions on or off. It stays set until the cluster has made the table ready for
-	// Mode. During that time, From is the previous mode.
+	// The flag Changing is set by an ALTER TABLE that turns transactions on or off. It stays set until the cluster has made the table
+	// ready for the new mode. During that time, the field From holds the previous mode.
 	Changing bool
 	From     TransactionalMode
 }
@@ -74,8 +74,8 @@ func (x Transactions) toward(mode TransactionalMode) Transactions {
 	return x
 }
 
-// FinishModeChange ends the change of a table to mode. It does nothing if the table is gone, is not changing, or is
-// changing to another mode by now.
+// FinishModeChange completes a table's change to the given transactional mode. It does nothing if the table is gone, is not changing, or
+// is changing to another mode by now.
 func FinishModeChange(s *Snapshot, id UUID, mode TransactionalMode) (Result, error) {
 	old := s.ByID.At(id)
 	if old == nil || !old.Options.Transactions.Changing || old.Options.Transactions.Mode != mode {

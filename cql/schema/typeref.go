@@ -65,7 +65,8 @@ func ResolveType(s *Snapshot, keyspace string, ref *TypeRef) (*types.Type, error
 	return t, err
 }
 
-// countNodes subtracts the number of types in t from left. It stops as soon as the result is negative.
+// countNodes subtracts the number of types within t from the given budget, and returns what remains. It stops counting as soon as the
+// result is negative.
 func countNodes(t *types.Type, left int) int {
 	left--
 	for _, e := range t.Elems {
@@ -77,7 +78,7 @@ func countNodes(t *types.Type, left int) int {
 	return left
 }
 
-// resolveType resolves ref. frozen says that it is inside frozen<>.
+// resolveType resolves a type reference. The parameter frozen is true if the reference stands inside frozen<>.
 func resolveType(udts map[string]*UserType, keyspace string, ref *TypeRef, frozen bool, depth int) (*types.Type, error) {
 	if depth > maxTypeDepth {
 		return nil, cql.Invalidf("Types may not be nested more than %d deep", maxTypeDepth)
@@ -126,7 +127,7 @@ func resolveType(udts map[string]*UserType, keyspace string, ref *TypeRef, froze
 	return t, nil
 }
 
-// resolveCollection resolves a list, set or map. sub resolves one of its parameters.
+// resolveCollection resolves a list, set or map. The callback resolves one of the collection's type parameters.
 func resolveCollection(ref *TypeRef, frozen bool, sub func(int, bool) (*types.Type, error)) (*types.Type, error) {
 	isMap, isSet := ref.is("map"), ref.is("set")
 	for i, p := range ref.Params {

@@ -62,8 +62,8 @@ func checkField(ref *TypeRef) error {
 	return nil
 }
 
-// AlterType executes ALTER TYPE. Apply also updates the tables that use the type, and each has its own event. Source:
-// org.apache.cassandra.cql3.statements.schema.AlterTypeStatement.
+// AlterType executes ALTER TYPE. When the change is applied, the tables that use the type are updated too, so each of those tables gets
+// its own event. Source: org.apache.cassandra.cql3.statements.schema.AlterTypeStatement.
 func AlterType(s *Snapshot, d TypeAlterDef) (Result, error) {
 	if err := CheckModifiable(d.Keyspace, "ALTER", allTablesResource(d.Keyspace)); err != nil {
 		return Result{}, err

@@ -12,11 +12,11 @@ import (
 // and a change has to hash only the elements that it touches.
 type digest struct {
 	sum [2]uint64
-	// bytes is the length of the elements' encodings.
+	// This field is the total size of the encoded elements, in bytes.
 	bytes int
 }
 
-// add adds the hash of an encoded schema element to the digest if sign is 1, and subtracts it if sign is -1.
+// add adds the hash of an encoded schema element to the digest, or subtracts the hash. The first argument is 1 to add and -1 to subtract.
 func (d *digest) add(sign int, encoded []byte) {
 	h := md5.Sum(encoded)
 	d.sum[0] += uint64(sign) * binary.BigEndian.Uint64(h[:])
@@ -24,7 +24,8 @@ func (d *digest) add(sign int, encoded []byte) {
 	d.bytes += sign * len(encoded)
 }
 
-// updateVersion sets the version of s, which was made from old.
+// updateVersion computes the version of s. The argument is the snapshot from which s was derived, so only the differences have to be
+// hashed.
 func (s *Snapshot) updateVersion(old *Snapshot) {
 	var buf []byte
 	add := func(sign int, k *Keyspace, c Change) {
@@ -55,7 +56,7 @@ func (s *Snapshot) updateVersion(old *Snapshot) {
 	s.Version = nameUUID(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, s.digest.sum[0]), s.digest.sum[1]))
 }
 
-// agreed reports whether k is the same on all nodes.
+// agreed reports whether the keyspace k belongs to the part of the schema on which all nodes must agree.
 func (k *Keyspace) agreed() bool { return !k.Virtual && !isLocalSystem(k.Name) }
 
 // restChanges returns the changes that create the keyspace k with its types, functions and notes, but without its tables. k may be nil.

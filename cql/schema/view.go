@@ -16,11 +16,11 @@ import (
 type View struct {
 	Base     UUID
 	BaseName string
-	// All says that the view has all columns of its base table, including those added later.
+	// The flag All is set if the view selects all columns of its base table, including columns that are added later.
 	All bool
 	// Strict is true if the view's primary key has a column that is not in the base table's primary key. A view row then exists only as
-	// long as the base row has the matching value in that column. The view row's marker records whether it does, so a view row without a
-	// live marker is dead even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
+	// long as the base row has the matching value in that column. The view row's marker is live exactly while the values match. So a view
+	// row without a live marker is dead, even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
 	Strict bool
 	Where  []ViewTerm
 }
@@ -301,7 +301,8 @@ func (b *viewBuilder) where() error {
 	return nil
 }
 
-// link updates the Views of a table in k, after a change of that table or of one of its views.
+// link refreshes a base table's list of views (Table.Views) in the keyspace k. The second argument is the table that has changed, which is
+// either the base table or one of its views.
 func (s *Snapshot) link(k *Keyspace, changed *Table) {
 	id := changed.ID
 	if changed.View != nil {
@@ -399,7 +400,7 @@ func (a *alteration) alterViews() (changed []*Table) {
 	return changed
 }
 
-// column returns the column with an id, or nil. Unlike ByID, it works before Finish has been called.
+// column returns the column that has the given id, or nil. Unlike the map Table.ByID, it works before Table.Finish has been called.
 func (t *Table) column(id ColumnID) *Column {
 	return lists.Find(t.AllColumns(), func(c *Column) bool { return c.ID == id })
 }

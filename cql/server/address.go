@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// address holds the state that all connections of one client address share. Server.mu guards conns.
+// address holds the state that all connections from one client address share. Server.mu guards the count of connections.
 type address struct {
 	conns int
 	slots chan struct{}             // one for each connection in its handshake
 	heard atomic.Pointer[time.Time] // last time when data arrived on a connection that is about to be closed
 }
 
-// enter waits for a handshake slot. It returns false if done is closed first.
+// enter waits for a handshake slot. It returns false if the given channel is closed first.
 func (a *address) enter(done <-chan struct{}) bool {
 	select {
 	case a.slots <- struct{}{}:

@@ -15,17 +15,18 @@ import (
 // THROW_ON_OVERLOAD, the connection therefore reads all requests that have arrived. These requests are called a backlog. The connection
 // serves the backlog for a limited time, and refuses the requests that are left.
 const (
-	// backlogBytes is the number of bytes that one read must return to start a backlog. A client with few requests in flight stays below
-	// it, and so is never refused.
+	// backlogBytes is the threshold for a backlog: one read from the socket must return at least this many bytes. A client with few
+	// requests in flight stays below the threshold, and so is never refused.
 	backlogBytes = 4 << 10
 	maxBacklog   = 8 << 20
 	readingTime  = 5 * time.Millisecond
-	// patience is how long the requests of a backlog are served before the rest are refused. If any connection has refused requests within
-	// the last pressedTime, a new backlog is served only for pressedPatience.
+	// patience is how long a connection serves a backlog before it refuses the remaining requests. Under pressure, the shorter time
+	// pressedPatience applies instead. The server counts as under pressure for pressedTime after any connection has refused requests.
 	patience        = 30 * time.Millisecond
 	pressedPatience = 10 * time.Millisecond
 	pressedTime     = 100 * time.Millisecond
-	// leastServed is the number of requests of each backlog that are served however late it is, so that every client makes progress.
+	// leastServed is the minimum number of requests that are served from each backlog, even if its time is up. So every client makes
+	// progress.
 	leastServed = 16
 )
 

@@ -16,8 +16,8 @@ type budget struct {
 	ch chan struct{} // closed when bytes are returned; nil while nobody waits
 }
 
-// draft allows one holder at a time to exceed an exhausted budget. This prevents a deadlock when many connections each
-// hold a part of the budget and wait for more.
+// draft is the permission to exceed an exhausted budget, which only one holder can have at a time. It prevents a deadlock when many
+// connections each hold a part of the budget and wait for more.
 type draft chan struct{}
 
 func newDraft() draft {
@@ -36,8 +36,8 @@ func (d draft) take() bool {
 	}
 }
 
-// give returns the permission to exceed the budget. Call it before returning the bytes to the budget, because returning the bytes wakes
-// the goroutines that wait for this permission.
+// give hands back the permission to exceed the budget. Call it before handing back the bytes, because handing back the bytes wakes the
+// goroutines that wait for this permission.
 func (d draft) give() { d <- struct{}{} }
 
 // take counts n bytes, even beyond the limit.
@@ -54,7 +54,7 @@ func (b *budget) tryTake(n int64) bool {
 	return false
 }
 
-// give returns n bytes.
+// give hands n bytes back to the budget.
 func (b *budget) give(n int64) {
 	b.used.Add(-n)
 	if b.waiting.Load() > 0 {
@@ -70,8 +70,9 @@ func (b *budget) give(n int64) {
 // over reports whether the limit is reached.
 func (b *budget) over() bool { return b.used.Load() >= b.limit }
 
-// wait returns true as soon as ok does, and false if done is closed. It calls ok again whenever bytes are returned, and
-// when poke, which may be nil, receives a value.
+// wait blocks until the callback returns true, and then returns true. It runs the callback again whenever bytes come back to the budget,
+// and whenever the first channel receives a value. That channel may be nil. If the second channel is closed, wait gives up and returns
+// false.
 func (b *budget) wait(ok func() bool, poke, done <-chan struct{}) bool {
 	b.waiting.Add(1)
 	defer b.waiting.Add(-1)

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// chunk is memory that a connection reads into. The connection holds one reference. Each request that another goroutine
-// handles, and whose body is in the chunk, holds another. While there are such requests, the connection does not
+// chunk is a reference-counted buffer that a connection reads into. The connection holds one reference. A request that moves to another
+// goroutine holds a further reference, if the request's body is in the chunk. While there are such requests, the connection does not
 // overwrite what it has read, and takes a new chunk when this one is full.
 type chunk struct {
 	b     []byte

@@ -39,7 +39,7 @@ type Conn struct {
 	remote netip.AddrPort
 	ctx    context.Context
 	cancel context.CancelFunc
-	// born is when the connection was accepted, according to the coarse clock Server.now.
+	// The field "born" is the time at which the connection was accepted, according to the coarse clock Server.now.
 	born  int64
 	group *address
 
@@ -52,23 +52,23 @@ type Conn struct {
 	served   atomic.Uint64 // number of requests
 	ending   atomic.Bool   // close when the client is idle, or already closed
 
-	// These coarse times are for the janitor, the goroutine that checks the timeouts of all connections. inFrame is when an incomplete
-	// message began to arrive. inWrite is when a blocked write began. parked is when a read began to wait while holding large buffers.
-	// Each is 0 if there is nothing to check.
+	// These coarse times are for the janitor, the goroutine that checks the timeouts of all connections. The first (inFrame) is when an
+	// incomplete message began to arrive. The second (inWrite) is when a blocked write began. The third (parked) is when a read began to
+	// wait while the connection held large buffers. Each is 0 if there is nothing to check.
 	inFrame, inWrite, parked atomic.Int64
-	// active is when the janitor, which checks the timeouts, last saw activity on the connection. activeServed is the number of requests
-	// at that time. Only the janitor uses these fields.
+	// Only the janitor, the goroutine that checks the timeouts, uses these two fields. They hold the time at which it last saw activity on
+	// the connection, and the number of requests that had been served by then.
 	active       int64
 	activeServed uint64
 
-	// flying is the number of this connection's requests that other goroutines are handling, and flyingBytes is their total size. When the
-	// connection ends, it waits for these requests on the WaitGroup async.
+	// These two fields count the connection's requests that other goroutines are handling, and the total size of those requests. When the
+	// connection ends, it waits for the requests on the WaitGroup c.async.
 	flying, flyingBytes atomic.Int64
 	queued              atomic.Int64 // bytes in queue or being written from it
 	waiting             atomic.Bool
 	gated               atomic.Bool // requests are waiting at gate
-	// room wakes the connection's goroutine while that goroutine waits because of a limit (the field waiting is then true). It receives a
-	// value when the running requests or the queued answers have become fewer.
+	// The channel "room" wakes the connection's goroutine when that goroutine is blocked by a limit, which c.waiting indicates. The
+	// channel receives a value when the running requests or the queued answers have become fewer.
 	room    chan struct{}
 	async   sync.WaitGroup
 	watches watches
@@ -82,9 +82,9 @@ type Conn struct {
 	dec     wire.Decoder
 	in      *chunk
 	r, w    int // in.b[r:w] was read but not processed yet
-	// arrived is the time of the latest read from the socket.
+	// The field "arrived" is the time of the latest read from the socket.
 	arrived time.Time
-	// previous is the number of bytes that the previous message took up in the input buffer.
+	// This field is the number of bytes that the previous message took up in the input buffer.
 	previous  int
 	backlog   backlog
 	mark      int64
@@ -98,13 +98,14 @@ type Conn struct {
 	faults    int  // consecutive protocol errors
 	authFails int
 	parting   time.Time // start of the graceful end of the connection
-	// last is true during a shutdown once all connections that are not registered for events have been closed.
+	// The flag "last" is used during a shutdown. It becomes true when the only connections that are still open are registered for events.
+	// Those connections are closed last.
 	last bool
 
 	wmu   sync.Mutex // held while writing to the socket; taken before mu
 	iov   net.Buffers
 	spare []*wire.Output // guarded by wmu
-	// writing is the number of bytes of the current write that count against Limits.Memory. It is guarded by wmu.
+	// This field is the part of the write in progress that counts against Limits.Memory, in bytes. It is guarded by wmu.
 	writing int64
 
 	mu          sync.Mutex // guards the fields below
@@ -113,7 +114,7 @@ type Conn struct {
 	queue       []*wire.Output // data to be written
 	open        bool           // the last element of queue accepts more data
 	queueBytes  int            // size of queue
-	// unread is the number of bytes in queue that count against Limits.Memory.
+	// This field is the part of the queued data that counts against Limits.Memory, in bytes.
 	unread     int64
 	eventBytes int           // size of the events in queue
 	flushing   bool          // a goroutine is writing the queue

@@ -44,8 +44,8 @@ func (c *Conn) startup(e *wire.Envelope) bool {
 	c.srv.history.connected(e.Version, c.remote.Addr())
 	c.identity.Store(&identity{options: s.Options})
 	c.dec.SetReady(e.Version, s.Compression)
-	// All messages after this answer are compressed and, in v5, sent in segments. In v3 and v4 the answer itself is
-	// already compressed.
+	// All messages after this answer are compressed, and in v5 they are also sent in segments. In v3 and v4 the answer itself is already
+	// compressed.
 	if e.Version < cql.V5 {
 		c.switchOutput(false, s.Compression)
 	}

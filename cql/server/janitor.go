@@ -13,7 +13,8 @@ var noDeadline time.Time
 // now returns the server's coarse time in nanoseconds, accurate to one tick and never 0.
 func (s *Server) now() int64 { return s.coarse.Load() }
 
-// janitor advances the coarse time and checks every connection once per tick, until the last one has ended.
+// janitor runs once per tick: it advances the coarse time and checks the timeouts of every connection. It returns when the server has
+// stopped and the last connection has ended.
 func (s *Server) janitor() {
 	start := time.Now()
 	ticker := time.NewTicker(s.limits.tick())
@@ -32,7 +33,8 @@ func (s *Server) janitor() {
 	}
 }
 
-// check closes a connection that has exceeded a timeout, and wakes one that holds memory unnecessarily.
+// check closes the connection if it has exceeded a timeout. If the connection is idle but holds memory that it does not need, check wakes
+// it so that it frees the memory.
 func (c *Conn) check(now int64) {
 	l := &c.srv.limits
 	late := func(since int64, limit time.Duration) bool { return since != 0 && now-since > int64(limit) }
@@ -49,8 +51,8 @@ func (c *Conn) check(now int64) {
 	c.watches.check(now)
 }
 
-// logFault logs a protocol error for which a connection is closed, at most once a minute, because anybody can cause it.
-// Errors that correct clients cause too are only logged at debug level.
+// logFault logs a protocol error that closes a connection. It logs at most one such error a minute, because anybody can cause them. Some
+// errors also happen with correct clients, and those are logged only at debug level.
 func (s *Server) logFault(c *Conn, f *wire.Fault) {
 	if f.Usual {
 		s.log.Debug("client uses an unsupported protocol version", slog.String("client", c.remote.String()),

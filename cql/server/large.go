@@ -1,8 +1,8 @@
 package server
 
-// largeMemory is the size, in bytes, from which the buffer for an incoming message counts against the server's budget for large messages.
-// Smaller buffers need no budget, because the number of connections limits their total. Large messages have their own budget so that
-// connections with incomplete large messages cannot block the connections with small ones.
+// largeMemory is the size in bytes above which the buffer for an incoming message counts as large. Such a buffer is charged to the
+// server's budget for large messages. Smaller buffers need no budget, because the number of connections limits their total. Large messages
+// have their own budget, so that connections with incomplete large messages cannot block the connections with small ones.
 const largeMemory = frameStep
 
 // holding is the memory for large messages that a connection holds. It belongs to the connection's goroutine.
@@ -38,8 +38,8 @@ func (c *Conn) trim() {
 	c.hold(c.held.chunk, int64(n))
 }
 
-// hold sets how many bytes the connection's read buffer and decoder count against the budget for large messages. If the budget is
-// exhausted, hold waits, and the socket is not read meanwhile.
+// hold sets how much a connection takes from the budget for large messages. The arguments are the bytes for its read buffer and for its
+// decoder. If the budget is exhausted, hold waits, and the socket is not read meanwhile.
 func (c *Conn) hold(chunk, decoder int64) bool {
 	h, b := &c.held, &c.srv.large
 	more := chunk + decoder - h.charged

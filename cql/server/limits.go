@@ -42,11 +42,12 @@ type Limits struct {
 	HandshakeTimeout time.Duration
 	// FrameTimeout is the maximum time for receiving each 64 KiB of a message. Default 30 s.
 	FrameTimeout time.Duration
-	// WriteTimeout is how long a client may not read its answers. Default 30 s.
+	// WriteTimeout is how long the server waits for a client that has stopped reading its answers. Default 30 s.
 	WriteTimeout time.Duration
-	// IdleTimeout closes a connection without messages and running requests. Default never.
+	// IdleTimeout is how long a connection may go without messages and running requests before it is closed. Default no limit.
 	IdleTimeout time.Duration
-	// RequestsPerSecond limits all connections together, with bursts of as many requests. Default no limit.
+	// RequestsPerSecond limits the request rate of all connections together. A burst may hold one second's worth of requests. Default no
+	// limit.
 	RequestsPerSecond int
 	// ThrowOnOverload is the value of THROW_ON_OVERLOAD for clients that do not set it.
 	ThrowOnOverload bool

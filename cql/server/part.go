@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// How to close connections when the server stops. The protocol has no message for this. Requests that a client sends
-// before it notices the closed connection are lost, and many drivers do not retry a request that may have been
-// executed. So the server closes a connection at a moment when the client is silent.
+// These constants control how connections are closed when the server stops. The protocol has no message that announces this. Requests that
+// a client sends before it notices the closed connection are lost, and many drivers do not retry a request that may have been executed. So
+// the server closes a connection at a moment when the client is silent.
 //
-// Drivers that lose the connection on which they receive events close all their connections to the server. So
-// connections that are registered for events are closed last.
+// A driver receives events on one of its connections. If it loses that one, it closes all its connections to the server. So connections
+// that are registered for events are closed last.
 const (
-	// restTime is how long a connection must have been silent, without unanswered requests.
+	// restTime is how long a connection must have been silent before it is closed. It must also have no unanswered requests.
 	restTime = 2 * time.Millisecond
 	// silenceTime is how long all connections from the client's address must have been silent before one of them is closed. The other
 	// connections matter because a client that gets an answer on one connection may send its next request on another. Once a connection
@@ -28,7 +28,7 @@ const (
 // past is a deadline that interrupts a read at once.
 var past = time.Unix(1, 0)
 
-// drain makes the connection end after it has answered all received requests and its client is silent.
+// drain tells the connection to end gracefully. The connection closes once it has answered all received requests and its client is silent.
 func (c *Conn) drain() {
 	c.ending.Store(true)
 	c.speak()

@@ -16,8 +16,8 @@ var (
 // while the bytes are copied.
 const mostRead = 256 << 10
 
-// fill writes the buffered answers and then reads at least one byte. Of the data read before, only in.b[r:w] is
-// preserved.
+// fill writes the buffered answers and then reads at least one byte. Of the data that were read before, it preserves only the part that is
+// not processed yet.
 func (c *Conn) fill() error {
 	c.backlog = backlog{}
 	if !c.flush() {
@@ -50,8 +50,8 @@ func (c *Conn) fill() error {
 	}
 }
 
-// shrink releases memory that an idle connection does not need, including its Request, because the handler's data in it
-// may refer to a chunk.
+// shrink releases memory that an idle connection does not need. It also releases the connection's Request, because the data that the
+// handler keeps in the Request may refer to a read buffer.
 func (c *Conn) shrink() {
 	if c.r == c.w && !c.in.shared() && len(c.in.b) > 1<<minChunkBits {
 		c.in.release()

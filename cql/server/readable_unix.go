@@ -14,7 +14,7 @@ func readable(c net.Conn) (ok bool) {
 		return readable(c.NetConn())
 	case syscall.Conn:
 		if raw, err := c.SyscallConn(); err == nil {
-			// Control fails for a closed socket, and ok then stays false.
+			// Control fails for a closed socket. The result then stays false.
 			_ = raw.Control(func(fd uintptr) {
 				var one [1]byte
 				n, _, _ := syscall.Recvfrom(int(fd), one[:], syscall.MSG_PEEK) // Go's sockets never block

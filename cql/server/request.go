@@ -39,25 +39,27 @@ type Request struct {
 	ledger   *ram.Ledger
 	account  ram.Account
 	detached bool
-	// moved is true if Request.Go runs the request on another goroutine. That goroutine recycles the Request afterwards.
+	// The flag "moved" is true if Request.Go runs the request on another goroutine. That goroutine recycles the Request afterwards.
 	moved   bool
 	watched *watched
 	done    bool
-	// stalling and relieved track a handover of the connection to a new goroutine. A shift is the period in which one goroutine serves the
-	// connection. stalling is the current shift while a handover is allowed, from MayStall until resume. If resume finds that a handover
-	// has happened, it sets relieved to that shift. The request then counts as detached, but keeps running on the old goroutine.
+	// These two fields track a handover of the connection to a new goroutine. A shift is the period in which one goroutine serves the
+	// connection. While a handover is allowed, from MayStall until the method resume, r.stalling points to the current shift. If a
+	// handover did happen, resume stores that shift in r.relieved. The request then counts as detached, but keeps running on the old
+	// goroutine.
 	stalling, relieved *shift
-	// mixed is true if the buffer out was the connection's own buffer before a new goroutine took over the connection. The buffer then
-	// begins with the answers to earlier requests, which the new goroutine sends from a copy. This request's answer begins at the offset
-	// bodyStart.
+	// The flag "mixed" is true if r.out holds more than this request's answer. That happens if r.out was the connection's own buffer when
+	// a new goroutine took over the connection. The buffer then begins with the answers to earlier requests, which the new goroutine sends
+	// from a copy. This request's answer begins at the offset bodyStart.
 	mixed     bool
 	bodyStart int
 }
 
-// requests pools Requests. Each connection uses one until it ends; a detached one is returned after its answer.
+// requests is a pool of Request values. A connection keeps using one of them until the connection ends. A detached Request goes back to
+// the pool after its answer.
 var requests = sync.Pool{New: func() any { return new(Request) }}
 
-// outputs pools the buffers for answers. A connection takes one for its first answer and returns it after writing.
+// outputs is a pool of buffers for answers. A connection takes a buffer for its first answer, and puts the buffer back after writing.
 var outputs = sync.Pool{New: func() any { return new(wire.Output) }}
 
 func putOutput(o *wire.Output) {
@@ -65,7 +67,8 @@ func putOutput(o *wire.Output) {
 	outputs.Put(o)
 }
 
-// Context ends when the client disconnects, the server is closed, or the request was answered because of its timeout.
+// Context returns the request's context. The context ends when the client disconnects, when the server is closed, or when the request has
+// been answered with a timeout.
 func (r *Request) Context() context.Context {
 	if r.watched != nil {
 		return r.watched
@@ -82,9 +85,8 @@ func (r *Request) SetTracingID(id [16]byte) { r.prefix.Tracing, r.prefix.Tracing
 // AddWarning adds a warning to the answer. Clients with v3 do not receive it. Call it before Reply or Error.
 func (r *Request) AddWarning(text string) { r.prefix.Warnings = append(r.prefix.Warnings, text) }
 
-// Begin returns the buffer to which the body of the answer must be appended. It is not empty, so offsets must be
-// relative to its current end. Nothing is sent before Reply. Calling Begin again starts over. Detach invalidates the
-// buffer.
+// Begin returns the buffer to which the body of the answer must be appended. The buffer is not empty, so offsets must be relative to its
+// current end. Nothing is sent before Reply. Calling Begin again starts over. Detach invalidates the buffer.
 func (r *Request) Begin() []byte {
 	stalling := r.resume()
 	if r.mixed {
@@ -112,7 +114,7 @@ func (r *Request) dropOutput() {
 	r.out, r.mixed = nil, false
 }
 
-// Reply answers with message op, whose body was appended to Begin's buffer.
+// Reply sends the answer, a message with the given opcode. The caller passes the buffer from Begin, with the message's body appended.
 func (r *Request) Reply(op wire.Opcode, buf []byte) {
 	if r.done {
 		return
@@ -232,8 +234,9 @@ func (c *Conn) letGo(r *Request) {
 // cost is what a detached request takes from the server's budget.
 func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
-// Go detaches r and runs f in another goroutine, once the client has read enough of its pending answers. f must answer r. If f panics, the
-// client gets a server error. If f makes no progress for the duration w.Limit, the client gets the error that w.Late returns.
+// Go detaches r, and runs f on another goroutine as soon as the client has read enough of its pending answers. f must answer r. If f
+// panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the client gets the Watch's
+// error.
 func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true

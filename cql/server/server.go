@@ -32,7 +32,8 @@ type Options struct {
 	Auth Authenticator
 	// Limits bounds what clients can do; its zero value means the defaults.
 	Limits Limits
-	// OnlyV5, while it is true, refuses new connections with older versions (native_transport_allow_older_protocols). It may be nil.
+	// OnlyV5 makes the server refuse new connections with protocol versions below v5, for as long as the flag is true
+	// (native_transport_allow_older_protocols). The pointer may be nil.
 	OnlyV5 *atomic.Bool
 	// MirrorPayloads sends the custom payload of each request back with its answer, for the tests of drivers.
 	MirrorPayloads bool
@@ -111,7 +112,7 @@ func New(o Options) *Server {
 	return s
 }
 
-// Serve accepts connections from l until Shutdown, Close or an error of l, which it returns. It closes l.
+// Serve accepts connections from l. It stops when Shutdown or Close is called, or when l fails, and then returns the error. It closes l.
 func (s *Server) Serve(l net.Listener) error {
 	defer func() { _ = l.Close() }()
 	s.mu.Lock()

@@ -13,8 +13,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// Watch is the timeout of a request that was moved with Go. Late returns the error that the client gets after Limit. The timeout starts
-// again with each sign of progress, which is a call of the context's Err method.
+// Watch sets the timeout of a request that Request.Go runs on another goroutine. The field Limit is the length of the timeout, and the
+// function Late returns the error that the client then gets. The timeout starts again with each sign of progress, which is a call of the
+// context's Err method.
 type Watch struct {
 	Limit time.Duration
 	Late  func() error
@@ -34,12 +35,12 @@ type watched struct {
 	watch           Watch
 	seen            atomic.Int64 // last sign of progress, in the server's coarse time
 	end             atomic.Int32 // unanswered, answered or late
-	// next and prev link the watched requests of a connection. The mutex of the connection's watches guards them.
+	// These two pointers form the list of a connection's watched requests. The mutex in Conn.watches guards them.
 	next, prev *watched
 }
 
-// These are the states of a request that has a timeout. The goroutine that changes the state from unanswered to another value is the one
-// that sends the answer.
+// These are the states of a request that has a timeout. Every request begins in the state "unanswered". The goroutine that moves the
+// request out of that state is the one that sends the answer.
 const (
 	unanswered = iota
 	answered

@@ -37,7 +37,7 @@ func (c *Conn) tailLocked() *wire.Output {
 	return out
 }
 
-// enqueue queues the answer in out, which it takes over. It is safe for concurrent use.
+// enqueue queues the answer in the given buffer, and takes ownership of the buffer. It is safe for concurrent use.
 func (c *Conn) enqueue(out *wire.Output) {
 	single := out.Single()
 	if len(single) > smallReply {
@@ -69,8 +69,8 @@ func (c *Conn) enqueue(out *wire.Output) {
 	}
 }
 
-// unread returns how many bytes an answer counts against the memory limit of requests until it is written. A small answer counts as 0,
-// because MaxConnBytes already bounds small answers.
+// unread returns the size with which a queued answer counts against Limits.Memory, in bytes. A small answer counts as 0, because
+// MaxConnBytes already bounds small answers.
 func unread(out *wire.Output) int64 {
 	if out.Len() <= smallReply {
 		return 0
@@ -85,7 +85,7 @@ func (c *Conn) countLocked(n int) {
 	c.srv.budget.take(int64(n))
 }
 
-// written subtracts written bytes, and wakes the connection's goroutine if it waits for this.
+// written records that n queued bytes have been written, and wakes the connection's goroutine if that goroutine is waiting for room.
 func (c *Conn) written(n int) {
 	if n == 0 {
 		return
@@ -114,8 +114,8 @@ func (c *Conn) AwaitReader() {
 		}
 		gate := c.gate
 		c.mu.Unlock()
-		// Check again before waiting. The method written, which wakes this goroutine, may have run before c.gated was set above, and would
-		// then have woken nobody.
+		// Check again before waiting. The wake-up comes from Conn.written, which may have run before c.gated was set above, and would then
+		// have woken nobody.
 		if !c.Clogged() {
 			return
 		}
@@ -151,7 +151,8 @@ func (c *Conn) drainQueue() {
 }
 
 // takeQueue empties the write queue. It returns the queued buffers, which are valid until the next call, and the number of bytes counted
-// for them. If the parameter last is set and the queue is empty, it records that the flushing goroutine has ended. The caller holds wmu.
+// for them. If the argument is true and the queue is empty, takeQueue also records that the flushing goroutine has ended. The caller holds
+// wmu.
 func (c *Conn) takeQueue(last bool) (queue []*wire.Output, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -188,7 +189,7 @@ func (c *Conn) flush() bool {
 	return ok
 }
 
-// flushLast writes the rest; nothing is accepted afterwards.
+// flushLast writes all remaining answers. Afterwards the connection accepts no more data to write.
 func (c *Conn) flushLast() {
 	c.ending.Store(true)
 	c.flush()

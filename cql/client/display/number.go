@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// float appends x with precision digits after the point. If x is printed with an exponent, precision is the total number of digits.
+// float appends the number x. The last argument is the number of digits after the point, or the total number of digits if x is printed
+// with an exponent.
 func (f *Format) float(dst []byte, x float64, precision int) []byte {
 	from := len(dst)
 	switch {
@@ -40,7 +41,7 @@ func exponent(x float64) (e int) {
 	return e
 }
 
-// separate puts the separators of f into the number at dst[from:].
+// separate rewrites the number in dst[from:] with the format's thousands separator and decimal separator.
 func (f *Format) separate(dst []byte, from int) []byte {
 	if f.DecimalSep == "." && f.ThousandsSep == "" {
 		return dst

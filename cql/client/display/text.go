@@ -100,10 +100,10 @@ func Quote(s string) string {
 	return string(append(out, byte(quote)))
 }
 
-// widths does not depend on the locale, so that a table has the same bytes everywhere.
+// widths measures the width of characters. It ignores the locale, so that a table has the same bytes everywhere.
 var widths = runewidth.Condition{StrictEmojiNeutral: true}
 
-// width returns the columns that a cell takes in a terminal.
+// width returns how many terminal columns a cell occupies.
 func width(cell string) (n int) {
 	for cell != "" {
 		var shown string

@@ -20,7 +20,7 @@ const DefaultTimeFormat = "%Y-%m-%d %H:%M:%S.%f%z"
 // Format says how values are printed. All string fields except ThousandsSep and Null must be set.
 type Format struct {
 	Color bool
-	// Data formats values for a file that a program will read, such as a CSV file. Text is then not escaped, and timestamps have
+	// Data selects the format for a file that a program will read, such as a CSV file. Text is then not escaped, and timestamps have
 	// milliseconds.
 	Data                            bool
 	FloatPrecision, DoublePrecision int
@@ -55,7 +55,8 @@ func isEmpty(t *types.Type, v []byte) bool {
 	return len(v) == 0 && !t.IsString() && t.Kind != types.Blob
 }
 
-// value appends a valid value. inside says that the value is part of another value; texts, timestamps and addresses are then quoted.
+// value appends a valid value. The last argument is true if the value is part of another value. Texts, timestamps and addresses are then
+// quoted.
 func (f *Format) value(dst []byte, t *types.Type, v []byte, precision int, inside bool) []byte {
 	if isEmpty(t, v) {
 		return dst

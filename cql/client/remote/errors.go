@@ -107,7 +107,7 @@ func (e *Error) Error() string { return e.text }
 // Unwrap returns the error of the server or the connection.
 func (e *Error) Unwrap() error { return e.cause }
 
-// Explain returns an error of Execute as cqlsh prints it.
+// Explain rewords an error from Session.Execute in the way that cqlsh prints it.
 func (s *Session) Explain(err error) error {
 	name, message := Class(err)
 	address := s.Target.Address()

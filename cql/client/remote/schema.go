@@ -31,8 +31,8 @@ type Column struct {
 // IsKey reports whether c is part of the primary key.
 func (c Column) IsKey() bool { return c.Kind == PartitionKey || c.Kind == Clustering }
 
-// Names returns the sorted values of a column of a schema table, such as the column table_name of system_schema.tables. If keyspace is not
-// "", only the rows of that keyspace count. Virtual keyspaces are included if the server has them.
+// Names reads one column of a schema table, such as table_name of system_schema.tables, and returns the sorted values. If a keyspace is
+// given, only that keyspace's rows count. Virtual keyspaces are included if the server has them.
 func (s *Session) Names(ctx context.Context, column, table, keyspace string) (names []string) {
 	for _, schema := range []string{"system_schema", "system_virtual_schema"} {
 		text, values := "SELECT "+column+" FROM "+schema+"."+table, []string(nil)

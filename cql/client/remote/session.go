@@ -1,5 +1,5 @@
-// Package remote is cqlsh's side of a conversation with any CQL server: the connection, the schema, and errors in the
-// words of the Python driver, for which scripts search.
+// Package remote holds what cqlsh needs to talk to any CQL server: the connection, lookups of the schema, and error messages. The errors
+// use the words of the Python driver, because scripts search for those words.
 package remote
 
 import (
@@ -172,10 +172,10 @@ func (s *Session) send(ctx context.Context, r client.Request) (client.Result, er
 	return res, err
 }
 
-// Clock gives writes rising timestamps, so that the later of two wins whichever node they reach.
+// Clock hands out rising timestamps for writes. So the later of two writes wins, even if the two reach different nodes.
 type Clock struct{ last int64 }
 
-// Reserve returns the first of n timestamps, in microseconds.
+// Reserve reserves n consecutive timestamps, in microseconds, and returns the first one.
 func (c *Clock) Reserve(n int) int64 {
 	first := max(c.last+1, time.Now().UnixMicro())
 	c.last = first + int64(n) - 1

@@ -7,11 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// MaxBytes bounds a line and a statement, so that a missing quote does not pull a whole file into memory. Cassandra's
+// MaxBytes limits the size of a line and of a statement, so that a missing quote does not pull a whole file into memory. Cassandra's
 // default limit is 16 MiB.
 const MaxBytes = 128 << 20
 
-// ErrTooLong is returned for more than MaxBytes.
+// ErrTooLong is returned for a line or statement that is larger than MaxBytes.
 var ErrTooLong = errors.New("a line or statement is longer than 128 MiB: is a quote or a semicolon missing?")
 
 // Statement is a statement or a command of the shell.
@@ -43,21 +43,21 @@ type CharError struct {
 
 func (e *CharError) Error() string { return fmt.Sprintf("Invalid syntax at char %d", e.Char) }
 
-// Splitter collects lines until they end with a complete statement. As in cqlsh, if a line ends with an incomplete statement, the complete
-// statements before it are held back until that statement is complete too.
+// Splitter collects lines until they end with a complete statement. A line may hold some complete statements and then begin another one.
+// As in cqlsh, all of them are then held back until the last one is complete.
 type Splitter struct {
 	text     strings.Builder
 	lines    int
 	complete []Statement
 
 	current Statement // First is "" between statements; Text is not set
-	// start and end delimit the tokens of the current statement in text.
+	// These two offsets delimit the current statement in the collected text, from its first token to its latest one.
 	start, end int
-	// second is the second token of the current statement.
+	// This field holds the second token of the current statement.
 	second string
-	// last holds the last two tokens of the current statement.
+	// This field holds the two most recent tokens of the current statement.
 	last [2]string
-	// closer is the text that would close an open string, quoted name or comment, or "".
+	// The field "closer" is the delimiter that would close the open string, quoted name or comment. It is "" if nothing is open.
 	closer string
 	// openedIn is the line in which the open string, quoted name or comment begins.
 	openedIn int
@@ -69,7 +69,7 @@ func (s *Splitter) Pending() string { return s.text.String() }
 // Reset drops the pending lines.
 func (s *Splitter) Reset() { *s = Splitter{} }
 
-// Add takes one line with its line end, and its number. After an error the pending lines are dropped.
+// Add takes one line, including its line ending, and the line's number. After an error the pending lines are dropped.
 func (s *Splitter) Add(line string, number int) error {
 	base := s.text.Len()
 	if base+len(line) > MaxBytes {
@@ -150,8 +150,8 @@ func (s *Splitter) Take() (statements []Statement) {
 	return statements
 }
 
-// Unfinished returns the reason why s is not Complete, and the line in which the unfinished part begins. open is true if that part is an
-// unclosed comment, string or quoted name.
+// Unfinished explains why the pending input is not complete. It returns the line in which the unfinished part begins, and the reason. The
+// last result is true if that part is an unclosed comment, string or quoted name.
 func (s *Splitter) Unfinished() (line int, why string, open bool) {
 	switch s.closer {
 	case "":

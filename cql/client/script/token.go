@@ -30,7 +30,7 @@ type Token struct {
 	Closer string
 }
 
-// Is reports whether t is the keyword or mark s, in any case.
+// Is reports whether t is the keyword or punctuation mark s, ignoring case.
 func (t Token) Is(s string) bool { return strings.EqualFold(t.Text, s) }
 
 // Value returns a string or quoted name without its quotes, and other tokens as they are.
@@ -102,8 +102,8 @@ func tokenAt(text string, at int) Token {
 	return t
 }
 
-// closing searches text for the delimiter closer, and returns the offset just after it. If the delimiter is missing, it returns len(text)
-// and the delimiter. A doubled quote does not count as a delimiter.
+// closing searches the text for the given closing delimiter, and returns the offset just after the delimiter. If the delimiter is missing,
+// closing returns the length of the text and the missing delimiter. A doubled quote does not count as a delimiter.
 func closing(text string, from int, closer string) (end int, missing string) {
 	for {
 		n := strings.Index(text[from:], closer)

@@ -33,8 +33,8 @@ const (
 	doubleQuote
 )
 
-// listed holds the characters that are assigned to each class explicitly. Their classes in Unicode 6.3 cannot be derived from the category
-// and script that they have in today's Unicode.
+// listed holds, for each class, the characters that are assigned to the class explicitly. These characters need a list because today's
+// Unicode categories and scripts no longer yield the classes that they had in Unicode 6.3.
 var listed = [...]string{
 	other:        "\u200b\u3006",
 	letter:       "\u05f3\u1885\u1886\u3005\u303b",
@@ -54,7 +54,8 @@ var unspacedScripts = []*unicode.RangeTable{
 	unicode.Thai, unicode.Lao, unicode.Myanmar, unicode.Khmer, unicode.Tai_Le, unicode.New_Tai_Lue, unicode.Tai_Tham, unicode.Tai_Viet, unicode.Ahom,
 }
 
-// pages has the classes of the Basic Multilingual Plane, 256 characters each. A page is filled when it is first needed.
+// pages holds the class of each character in the Basic Multilingual Plane, in pages of 256 characters. A page is filled when it is first
+// needed.
 var pages = func() (all [256]func() *[256]class) {
 	for high := range all {
 		all[high] = sync.OnceValue(func() *[256]class {

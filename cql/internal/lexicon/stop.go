@@ -18,7 +18,7 @@ var stopList string
 // Deviation: the lists are Bleve's. Most of Cassandra's lists are longer.
 type StopWords struct {
 	words map[string]bool
-	// Sum changes when the words do. An index whose sum has changed is built again.
+	// Sum is a checksum of the words. If it changes, the indexes that use these words are built again.
 	Sum uint32
 }
 
@@ -35,7 +35,7 @@ var stopWords = sync.OnceValue(func() map[string]*StopWords {
 	return all
 })
 
-// StopWordsOf returns the set for the two letters of a language, or nil if there is none.
+// StopWordsOf returns the stop words for a two-letter language code, or nil if there are none.
 func StopWordsOf(language string) *StopWords { return stopWords()[language] }
 
 // Has reports whether the set has a word. s may be nil.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxWord is the most UTF-16 units of a word; longer ones are left out. Source: StandardTokenizerOptions.
+// maxWord is the maximum length of a word, in UTF-16 units. Longer words are left out. Source: StandardTokenizerOptions.
 const maxWord = 255
 
 // Words returns the words of a text, by the rules of UAX #29 as they were in Unicode 6.3. A run of Thai, Lao, Khmer or
@@ -21,8 +21,8 @@ const maxWord = 255
 // Unicode has added since 6.3. Here they make words.
 func Words(s string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		// bare is the offset up to which wordEnd has scanned. A connector, such as an underscore, before this offset is known not to begin
-		// a word. Skipping those connectors keeps a long run of underscores from being scanned again and again.
+		// This variable is the offset up to which wordEnd has scanned. A connector, such as an underscore, that lies before this offset is
+		// known not to begin a word. Skipping those connectors keeps a long run of underscores from being scanned again and again.
 		bare := 0
 		for at := 0; at < len(s); {
 			r, size := utf8.DecodeRuneInString(s[at:])
@@ -48,10 +48,11 @@ func Words(s string) iter.Seq[string] {
 	}
 }
 
-// wordEnd returns the end of the word that begins at start, and the offset up to which it has scanned. If the text there has only
-// connectors such as underscores, end equals start.
+// wordEnd scans the word that begins at the given offset. It returns the end of the word, and the offset at which the scan stopped. If it
+// finds only connectors such as underscores, the word is empty and ends where it begins.
 func wordEnd(s string, start int) (end, read int) {
-	// last is the class of the previous character. joined is true if punctuation ties that character to the one before it.
+	// The variable "last" is the class of the previous character. The flag "joined" is true if punctuation ties that character to the one
+	// before it.
 	last, joined, begun := connector, false, false
 	for end, read = start, start; ; {
 		c, next := unit(s, read)
@@ -83,7 +84,8 @@ func wordEnd(s string, start int) (end, read int) {
 	}
 }
 
-// unit returns the class of the character at the offset at, and the offset just after that character and its combining marks.
+// unit reads the character at the given offset, together with its combining marks. It returns the character's class and the offset just
+// after the marks.
 func unit(s string, at int) (c class, end int) {
 	if at == len(s) {
 		return other, at
@@ -119,5 +121,5 @@ func isTooLong(word string) bool {
 	return units > maxWord
 }
 
-// UnicodeVersion names the tables that Words takes its letters from. They come with Go.
+// UnicodeVersion is the version of Go's Unicode tables, from which the function Words learns which characters are letters.
 const UnicodeVersion = unicode.Version
