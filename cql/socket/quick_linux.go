@@ -40,8 +40,8 @@ type conn struct {
 	rested  time.Time // when Read last waited or yielded; guarded by in.mu
 }
 
-// direction holds the state for reading from a socket or for writing to it. The arguments and results of the callback try are kept in its
-// fields, so that no call allocates.
+// direction holds the state for reading from a socket or for writing to it. Its field try is a callback that makes the system call. The
+// other fields hold that callback's arguments and results, so that no read or write allocates.
 type direction struct {
 	mu     sync.Mutex // guards the rest
 	try    func(fd uintptr) (done bool)
@@ -62,7 +62,7 @@ func (d *direction) call(trap, fd, flags uintptr) (done bool) {
 	}
 }
 
-// result returns what the last call did, with the errors of package net.
+// result returns the byte count and the error of the last read or write. The error has the form that package net uses.
 func (c *conn) result(d *direction, op string, err error) (int, error) {
 	if d.b = nil; err != nil {
 		return 0, err

@@ -53,7 +53,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return r.decoded.Read(p)
 }
 
-// detect finds the encoding and skips its mark. It waits only for the bytes that it needs, because r may be a pipe.
+// detect determines the encoding and skips the byte order mark. It waits for no more bytes than it needs, because the input may be a pipe.
 func (r *reader) detect() {
 	r.unit = 1
 	head, _ := r.in.Peek(2) // Read meets the error again

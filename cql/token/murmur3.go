@@ -75,11 +75,11 @@ func (m Murmur3) Random(r *rand.Rand) Token {
 // Share implements Partitioner.
 func (Murmur3) Share(r Range) float64 { return share(r) }
 
-// At implements Partitioner. It never returns the lowest token, because no key has it.
+// At implements Partitioner. It never returns the lowest token, which belongs to no partition key.
 func (Murmur3) At(r Range, part float64) Token { return Token{Prefix: max(at(r, part, 0), 1)} }
 
-// at returns the token prefix that lies the fraction part of the way through r. The parameter bits is the number of upper bits of a 64-bit
-// prefix that the partitioner does not use.
+// at returns the prefix of a token within r. The parameter part gives the token's position as a fraction of r, between 0 and 1. The
+// parameter bits says how many upper bits of the 64-bit prefix the partitioner leaves unused.
 func at(r Range, part float64, bits uint) uint64 {
 	mask := uint64(math.MaxUint64) >> bits
 	size := (r.End.Prefix - r.Start.Prefix) & mask

@@ -33,7 +33,7 @@ func Union(p Partitioner, ranges ...Range) Ranges {
 	return out
 }
 
-// Without returns the part of rs that is not in others.
+// Without returns the part of rs that lies outside the given ranges.
 func (rs Ranges) Without(others Ranges) (out Ranges) {
 	for _, r := range rs {
 		for _, o := range others {
@@ -52,7 +52,7 @@ func (rs Ranges) Without(others Ranges) (out Ranges) {
 	return out
 }
 
-// Within returns the part of rs that is in others too.
+// Within returns the intersection of rs and the given ranges.
 func (rs Ranges) Within(others Ranges) Ranges { return rs.Without(rs.Without(others)) }
 
 // MarshalText encodes a token of any partitioner for messages between nodes. Tokens that are shown to users are printed with

@@ -52,22 +52,22 @@ type Partitioner interface {
 	Min() Token
 	// Max returns the highest token that a key can have.
 	Max() Token
-	// Format prints a token as in system.local.tokens; Parse parses that text.
+	// Format prints a token as system.local.tokens shows it. The method Parse reads that text back.
 	Format(t Token) string
 	Parse(s string) (Token, error)
-	// Append appends the wire encoding of t in the result type of the token() function (bigint, varint or blob).
+	// Append appends t to dst, encoded as a CQL value. The value has the type that the token() function returns: bigint, varint or blob.
 	Append(dst []byte, t Token) []byte
-	// Decode decodes such a value; ok is false if it is invalid.
+	// Decode parses a token that Append has encoded. The result ok is false if v is invalid.
 	Decode(v []byte) (t Token, ok bool)
 	// Random returns a random token for a new node.
 	Random(r *rand.Rand) Token
 	// Share returns the fraction of the ring that r covers, between 0 and 1.
 	Share(r Range) float64
-	// At returns the token that lies the fraction part of the way through r. part is between 0 and 1.
+	// At returns a token within r. The parameter part gives the token's position as a fraction of r, between 0 and 1.
 	At(r Range, part float64) Token
 }
 
-// ByClass returns the partitioner with a class name, with or without its package.
+// ByClass returns the partitioner that has the given Java class name. The name may include the Java package.
 func ByClass(class string) (Partitioner, error) {
 	switch class[strings.LastIndexByte(class, '.')+1:] {
 	case "Murmur3Partitioner":

@@ -20,7 +20,8 @@ var (
 	ColumnIndexSize    = declare(Setting{Name: "column_index_size", Default: -1, Least: 1, Most: math.MaxInt32 >> 10, Unit: "KiB"})
 )
 
-// Setting describes a setting that can be changed at run time. Its value is an integer, or a boolean if Most is 1.
+// Setting describes a setting that can be changed at run time. The setting's value is an integer. If the upper bound, the field Most, is
+// 1, the value stands for a boolean.
 type Setting struct {
 	Name                 string
 	Default, Least, Most int
@@ -36,7 +37,7 @@ func declare(s Setting) *Setting {
 	return &s
 }
 
-// Find returns the setting of a name.
+// Find returns the setting with the given name.
 func Find(name string) (*Setting, error) {
 	for _, s := range All {
 		if s.Name == name {

@@ -27,7 +27,7 @@ func (s *Store) Get(of *Setting) int {
 	return s.values.Of(of)
 }
 
-// Set changes a value until the next start. The caller has checked its range.
+// Set changes the value of a setting until the node restarts. The caller must have checked that the value is within the setting's bounds.
 func (s *Store) Set(of *Setting, value int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,8 +44,8 @@ func (s *Store) Watch(of *Setting, f func(int)) {
 	s.watchers[of] = f
 }
 
-// Show records the text that system_views.settings shows for a setting that is kept outside the store and changed by its own nodetool
-// verb. An empty text means that the configured value is shown.
+// Show records the text that system_views.settings displays for the named setting. It is meant for settings that have their own nodetool
+// command and are kept outside the store. If the text is empty, the configured value is displayed.
 func (s *Store) Show(name, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,9 +16,9 @@ var errCollection = &cql.Error{Code: cql.CodeInvalid, Message: "Not enough bytes
 // errTuple is returned for a tuple or UDT whose bytes end within a field.
 var errTuple = &cql.Error{Code: cql.CodeInvalid, Message: "Not enough bytes to read a tuple"}
 
-// Elements starts to decode a serialized list, set or map. It returns the number of elements (entries for a map), which
-// is never negative, and the remaining bytes for NextElement, which is called once per element or twice per map entry.
-// The number is not checked against the bytes, so do not allocate memory for it in advance.
+// Elements starts to decode a serialized list, set or map. It returns the number of elements (entries for a map), which is never negative,
+// and the remaining bytes. The caller passes those bytes to NextElement, once per element or twice per map entry. The number is not
+// checked against the length of v, so do not use it to allocate memory in advance.
 func Elements(v []byte) (n int, rest []byte, err error) {
 	if len(v) < 4 {
 		return 0, nil, errCollection
@@ -27,8 +27,8 @@ func Elements(v []byte) (n int, rest []byte, err error) {
 	return max(n, 0), v[4:], nil
 }
 
-// NextElement returns the first element of rest and the remaining bytes. elem is nil for null, and empty but not nil
-// for an empty value. It shares rest's memory.
+// NextElement splits the next element off the given bytes of a collection, and returns that element and the remaining bytes. The element
+// is nil for null, and empty but not nil for an empty value. It shares memory with the input.
 func NextElement(rest []byte) (elem, tail []byte, err error) {
 	elem, tail, ok := cutValue(rest)
 	if !ok {
@@ -37,8 +37,8 @@ func NextElement(rest []byte) (elem, tail []byte, err error) {
 	return elem, tail, nil
 }
 
-// NextField returns the first field of a tuple or UDT and the remaining bytes. more is false at the end of v, which may
-// be before the last field of the type.
+// NextField returns the first field of a tuple or UDT and the remaining bytes. The boolean result is false if v has no field left. A value
+// may have fewer fields than its type.
 func NextField(v []byte) (field, tail []byte, more bool, err error) {
 	if len(v) == 0 {
 		return nil, nil, false, nil
@@ -50,7 +50,7 @@ func NextField(v []byte) (field, tail []byte, more bool, err error) {
 	return field, tail, true, nil
 }
 
-// cutValue reads an int length and that many bytes. A negative length means null.
+// cutValue reads a 4-byte length and then a value of that length. A negative length means null.
 func cutValue(v []byte) (value, tail []byte, ok bool) {
 	if len(v) < 4 {
 		return nil, nil, false
@@ -96,8 +96,9 @@ func AppendTextMap(dst []byte, m map[string]string) []byte {
 	return dst
 }
 
-// AllElements returns the elements of a collection, which share v's memory. width is 1 for a list or a set. It is 2 for a
-// map, whose keys and values then alternate. With an error, the elements before the damage are returned.
+// AllElements returns the elements of a collection, which share v's memory. The parameter width is 1 for a list or a set. It is 2 for a
+// map, whose keys and values then alternate. If v is malformed, AllElements returns an error along with the elements that it has decoded
+// so far.
 func AllElements(v []byte, width int) ([][]byte, error) {
 	n, rest, err := Elements(v)
 	elems := make([][]byte, 0, min(n, len(rest)/4/width)*width)
@@ -122,7 +123,8 @@ func Texts(v []byte) (texts []string, err error) {
 	return lists.Append(nil, elems, func(e []byte) string { return string(e) }), nil
 }
 
-// TextMap returns the entries of a map<text, text>. With an error, the entries before the damage are returned.
+// TextMap returns the entries of a map<text, text>. If v is malformed, TextMap returns an error along with the entries that it has decoded
+// so far.
 func TextMap(v []byte) (map[string]string, error) {
 	elems, err := AllElements(v, 2)
 	m := map[string]string{}
@@ -135,7 +137,7 @@ func TextMap(v []byte) (map[string]string, error) {
 // AppendField appends a field of a tuple or UDT; nil is null.
 func AppendField(dst, field []byte) []byte { return AppendElement(dst, field) }
 
-// AppendCollection appends a list or set of elems, or a map of alternating keys and values.
+// AppendCollection appends a list, set or map with the given elements. For a map, keys and values alternate in elems.
 func (t *Type) AppendCollection(dst []byte, elems [][]byte) []byte {
 	n := len(elems)
 	if t.Kind == Map {
@@ -148,8 +150,8 @@ func (t *Type) AppendCollection(dst []byte, elems [][]byte) []byte {
 	return dst
 }
 
-// NextItem returns the first element of a vector and the remaining bytes. Elements of fixed length have no length
-// prefix; others have an unsigned vint. ok is false if v ends too early.
+// NextItem returns the first element of a vector and the remaining bytes. An element of a fixed-length type has no length prefix. Any
+// other element is preceded by its length as an unsigned vint. The result ok is false if v ends too early.
 func (t *Type) NextItem(v []byte) (elem, tail []byte, ok bool) {
 	if n, fixed := t.Elems[0].FixedLen(); fixed {
 		if n > len(v) {
@@ -164,7 +166,7 @@ func (t *Type) NextItem(v []byte) (elem, tail []byte, ok bool) {
 	return tail[:n:n], tail[n:], true
 }
 
-// AppendItem appends an element of a vector of t.
+// AppendItem appends one element to a vector. t is the type of the vector.
 func (t *Type) AppendItem(dst, elem []byte) []byte {
 	if _, fixed := t.Elems[0].FixedLen(); !fixed {
 		dst = AppendUnsignedVint(dst, uint64(len(elem)))

@@ -136,8 +136,8 @@ func floatRank(f float64) int {
 	return 0
 }
 
-// compareUUID orders by version. UUIDs of version 1 are then ordered by time, others by their high bytes, and finally
-// by the low bytes. Source: UUIDType.compareCustom.
+// compareUUID orders UUIDs by version first. Within version 1 it orders by time, and within other versions by the high bytes. The low
+// bytes break ties. Source: UUIDType.compareCustom.
 func compareUUID(a, b []byte) int {
 	if len(a) != 16 || len(b) != 16 {
 		return compareMalformed(a, b, 16)
@@ -171,7 +171,8 @@ func compareTimeuuid(a, b []byte) int {
 	return cmp.Compare(binary.BigEndian.Uint64(a[8:])^signs, binary.BigEndian.Uint64(b[8:])^signs)
 }
 
-// reorderTime converts the high half of a version 1 UUID to version and timestamp, most significant bits first.
+// reorderTime rearranges the high half of a version 1 UUID so that it sorts by time. The result holds the version and then the timestamp,
+// most significant bits first.
 func reorderTime(high uint64) uint64 { return high<<48 | high<<16&0xffff00000000 | high>>32 }
 
 // compareMalformed orders two values of which at least one has a wrong length. Those with a wrong length come first.
@@ -185,8 +186,8 @@ func compareMalformed(a, b []byte, length int) int {
 	return bytes.Compare(a, b)
 }
 
-// compareElements orders collections element by element, then by the number of elements. For maps, the two types
-// alternate.
+// compareElements orders collections element by element, then by the number of elements. For a map, the parameter types holds the key type
+// and the value type, which are used in turn.
 func compareElements(types []*Type, a, b []byte) int {
 	nA, restA, errA := Elements(a)
 	nB, restB, errB := Elements(b)

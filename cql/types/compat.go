@@ -49,8 +49,8 @@ func (t *Type) IsCompatibleWith(prev *Type) bool {
 }
 
 // collectionCompatible reports whether the collection type t can replace prev. Set elements and map keys must be compatible and also sort
-// in the same order. List elements and map values are checked with the function values if the collection is frozen, and otherwise with
-// IsSerializationCompatibleWith.
+// in the same order. In a frozen collection, the given callback checks the type of the list elements or map values. In a non-frozen
+// collection, IsSerializationCompatibleWith checks that type.
 func (t *Type) collectionCompatible(prev *Type, values func(t, prev *Type) bool) bool {
 	if t.Kind != prev.Kind || t.Frozen != prev.Frozen {
 		return false
@@ -94,8 +94,8 @@ func (t *Type) IsSerializationCompatibleWith(prev *Type) bool {
 	return true
 }
 
-// AssignableFrom says how well a value of type from fits a column or parameter of type t. A frozen value can be assigned to a non-frozen
-// type, but not vice versa. Source: AbstractType.testAssignment.
+// AssignableFrom says how well a value of the given type fits a column or parameter of type t. A frozen value can be assigned to a
+// non-frozen type, but not vice versa. Source: AbstractType.testAssignment.
 func (t *Type) AssignableFrom(from *Type) Assignability {
 	if from.Frozen && !t.Frozen {
 		t = t.Freeze()

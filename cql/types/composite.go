@@ -21,9 +21,9 @@ func (t *Type) components() (all []*Type) {
 	return tuple.Elems
 }
 
-// compositeFromString parses values that are separated by colons, such as abc:123. If the last part is !, the result is a bound that sorts
-// after every value with the preceding parts as its prefix. If the last part is _, the bound sorts before them. Source:
-// org.apache.cassandra.db.marshal.AbstractCompositeType.fromString.
+// compositeFromString parses values that are separated by colons, such as abc:123. If the last part is "!" or "_", the result is a bound,
+// and the other parts form a prefix. With "!" the bound sorts after all values that have this prefix, and with "_" it sorts before them.
+// Source: org.apache.cassandra.db.marshal.AbstractCompositeType.fromString.
 func compositeFromString(components []*Type, s string) ([]byte, error) {
 	out := []byte{}
 	for i, rest, more := 0, s, s != ""; more; i++ {

@@ -83,9 +83,9 @@ func (t *Type) AcceptsConstant(kind ConstKind) Assignability {
 	return NotAssignable
 }
 
-// FromConstant returns the value of a constant for a receiver of type t, nil for null. text is without quotes, and
-// without 0x for a hex constant. The caller must check AcceptsConstant first; errors are only about the text. Source:
-// Constants.Literal.parsedValue.
+// FromConstant converts a constant to a value of type t, and returns nil for null. The constant's text must come without quotes, and
+// without the 0x of a hex constant. The caller must check AcceptsConstant first, because FromConstant reports only errors in the text.
+// Source: Constants.Literal.parsedValue.
 func (t *Type) FromConstant(kind ConstKind, text string) ([]byte, error) {
 	switch {
 	case kind == ConstNull:

@@ -13,8 +13,9 @@ import (
 // dayNanos is the number of nanoseconds in a day.
 const dayNanos = int64(24 * time.Hour)
 
-// parseDate parses a date: in ISO format, with a sign if the year has more than four digits, or as a number of days
-// where 2147483648 is 1970-01-01. Source: org.apache.cassandra.serializers.SimpleDateSerializer.dateStringToDays.
+// parseDate parses a date in one of two forms. The first is the ISO format, in which a year of more than four digits needs a sign. The
+// second is a number of days, in which 2147483648 means 1970-01-01. Source:
+// org.apache.cassandra.serializers.SimpleDateSerializer.dateStringToDays.
 func parseDate(s string) ([]byte, error) {
 	if isDigits(strings.TrimPrefix(s, "-")) {
 		n, err := strconv.ParseUint(s, 10, 32)
@@ -24,7 +25,7 @@ func parseDate(s string) ([]byte, error) {
 		return binary.BigEndian.AppendUint32(nil, uint32(n)), nil
 	}
 	c, rest, ok := parseDateOnly(s)
-	// Cassandra converts to milliseconds in between, which overflow beyond 292 million years.
+	// Cassandra converts the date to milliseconds along the way, and that number overflows beyond 292 million years.
 	if !ok || rest != "" || c.day > daysIn(c.year, c.month) || c.year > 292278993 || c.year < -292275054 {
 		return nil, cql.Invalidf("Unable to coerce '%s' to a formatted date (long)", s)
 	}

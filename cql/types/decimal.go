@@ -14,9 +14,9 @@ type BigDecimal struct {
 	Scale    int32
 }
 
-// maxNumberBytes is the maximum length of varints, alone or within decimals, that are printed or rescaled.
-// maxNumberDigits is the maximum length of a text that is parsed as one. Both operations take quadratic time.
-// Deviation: Cassandra has no limits. Longer values can still be stored and returned.
+// Printing, rescaling and parsing a large number take quadratic time, so these operations have limits. maxNumberBytes is the length of the
+// longest varint that is printed or rescaled, whether it stands alone or within a decimal. maxNumberDigits is the length of the longest
+// text that is parsed as a number. Deviation: Cassandra has no limits. Longer values can still be stored and returned.
 const (
 	maxNumberBytes  = 16 << 10
 	maxNumberDigits = 39456
@@ -163,8 +163,8 @@ func decimalDigits(n uint64) int {
 	return digits
 }
 
-// compareLarge orders the absolute values of two non-zero decimals. It first compares their orders of magnitude. Only if those are close
-// does it convert one number to the scale of the other, so the conversion never creates a much longer number.
+// compareLarge orders the absolute values of two non-zero decimals. It first compares their orders of magnitude. If the magnitudes are
+// close, it converts one number to the scale of the other. The first step ensures that this conversion never creates a much longer number.
 func compareLarge(a *big.Int, scaleA int64, b *big.Int, scaleB int64) int {
 	const log10Of2, slack = 0.30102999566398120, 1e-3
 	lowA := float64(a.BitLen()-1)*log10Of2 - float64(scaleA)

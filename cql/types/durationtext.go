@@ -16,20 +16,22 @@ type durationUnit struct {
 	nanos        int64
 }
 
-// durationUnits is in descending order, in which the units must be written.
+// durationUnits lists the units from the largest to the smallest. The text of a duration must use them in this order.
 var durationUnits = [...]durationUnit{
 	{"y", "years", 12, 0, 0}, {"mo", "months", 1, 0, 0}, {"w", "weeks", 0, 7, 0}, {"d", "days", 0, 1, 0},
 	{"h", "hours", 0, 0, 3600e9}, {"m", "minutes", 0, 0, 60e9}, {"s", "seconds", 0, 0, 1e9},
 	{"ms", "milliseconds", 0, 0, 1e6}, {"us", "microseconds", 0, 0, 1e3}, {"ns", "nanoseconds", 0, 0, 1},
 }
 
-// durationBuilder adds up units in order. Source: org.apache.cassandra.cql3.Duration.Builder.
+// durationBuilder sums the parts of a duration while it is parsed, and checks that the units come in descending order. Source:
+// org.apache.cassandra.cql3.Duration.Builder.
 type durationBuilder struct {
 	months, days, nanos int64
 	last                int // index of the last unit, -1 before the first
 }
 
-// add adds a unit with its digits.
+// add adds one part of a duration, such as 3h. The parameter digits is the number as text, and the parameter unit is an index into
+// durationUnits.
 func (b *durationBuilder) add(digits string, unit int) error {
 	u := durationUnits[unit]
 	n, err := strconv.ParseInt(digits, 10, 64)
@@ -52,8 +54,8 @@ func (b *durationBuilder) add(digits string, unit int) error {
 	return addLimited(&b.nanos, n, u.nanos, math.MaxInt64, "nanoseconds")
 }
 
-// addLimited adds n*per to *total, or returns an error if the sum would exceed limit. As in Cassandra, the message always gives the
-// maximum of a 32-bit int, whatever the limit is.
+// addLimited adds the product n*per to *total. It returns an error if the sum would exceed the given limit. As in Cassandra, the message
+// always names the largest 32-bit int, whatever the limit is.
 func addLimited(total *int64, n, per, limit int64, name string) error {
 	if n > (limit-*total)/per {
 		return cql.Invalidf("Invalid duration. The total number of %s must be less or equal to 2147483647", name)
@@ -95,7 +97,8 @@ func ParseDuration(s string) (DurationValue, error) {
 	return d, nil
 }
 
-// standard parses numbers with units. ok is false if s has another format.
+// standard parses a duration in the standard format, which consists of numbers with units, such as 1h30m. The result ok is false if s has
+// another format.
 func (b *durationBuilder) standard(s string) (ok bool, err error) {
 	if s == "" {
 		return false, nil
@@ -109,7 +112,7 @@ func (b *durationBuilder) standard(s string) (ok bool, err error) {
 		err = b.add(s[:i], unit)
 		s = s[i+size:]
 	}
-	// After an error, only check whether the rest is a duration at all, because that decides which error to return.
+	// If the loop stopped at an error, the rest of the text is only checked for its format. The format decides which error the user gets.
 	return s == "" || isStandard(s), err
 }
 
@@ -129,7 +132,8 @@ func isStandard(s string) bool {
 // leadingDigits returns the number of ASCII digits at the start of s.
 func leadingDigits(s string) int { return len(s) - len(strings.TrimLeft(s, "0123456789")) }
 
-// unitAt returns the unit at the start of s and the length of its symbol, or -1.
+// unitAt recognizes the unit symbol at the start of s. It returns the unit's index in durationUnits, or -1 if there is none, and the
+// length of the symbol.
 func unitAt(s string) (unit, size int) {
 	if strings.HasPrefix(s, "µs") || strings.HasPrefix(s, "µS") {
 		return 8, len("µs")
@@ -143,7 +147,8 @@ func unitAt(s string) (unit, size int) {
 	return unit, size
 }
 
-// iso parses numbers followed by the given letters, each at most once and in order.
+// iso parses a part of an ISO 8601 duration, such as 1Y2M. Each number is followed by one of the given letters. The letters must appear in
+// the given order, and each at most once.
 func (b *durationBuilder) iso(s, letters string, units []int) (ok bool, err error) {
 	next := 0
 	for s != "" && err == nil {

@@ -124,7 +124,8 @@ func valueOr(v []byte, err error) ([]byte, error) {
 	return v, nil
 }
 
-// parseInt parses a signed number with the given number of bits; name is its Java type.
+// parseInt parses a signed number that must fit into the given number of bits. The parameter name is the Java type that the error message
+// mentions.
 func parseInt(s string, bits int, name string) (int64, error) {
 	n, err := strconv.ParseInt(s, 10, bits)
 	if err != nil {
@@ -177,8 +178,8 @@ func ParseDecimal(s string) (d BigDecimal, ok bool) {
 	return BigDecimal{n, int32(scale)}, ok
 }
 
-// AppendParsedFloat appends what FromString returns for a float or double. ok is false, and dst unchanged, for other
-// types and for a text that is no number.
+// AppendParsedFloat parses s as a float or double, as FromString does, and appends the value to dst. If t is another type or s is not a
+// number, it returns dst unchanged and false.
 func (t *Type) AppendParsedFloat(dst []byte, s string) (_ []byte, ok bool) {
 	if t.Kind == Float {
 		if f, ok := parseShortFloat(s); ok {
@@ -226,8 +227,8 @@ func parseFloat(s string, bits int) (float64, bool) {
 	return f, true
 }
 
-// parseTuple parses fields separated by colons. @ means null, and a backslash escapes both characters. Source:
-// TupleType.fromString.
+// parseTuple parses a tuple whose fields are separated by colons. The field "@" means null. Within a field, ":" and "@" are escaped with a
+// backslash. Source: TupleType.fromString.
 func (t *Type) parseTuple(s string) ([]byte, error) {
 	fields := splitTuple(s)
 	if len(fields) > len(t.Elems) {

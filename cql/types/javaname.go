@@ -29,7 +29,7 @@ var classTypes = map[string]*Type{
 	"ByteType": TTinyint, "DurationType": TDuration, "EmptyType": TEmpty,
 }
 
-// opaqueClasses holds Cassandra's type classes without a CQL name. The value says whether they have parameters.
+// opaqueClasses lists Cassandra's type classes that have no CQL name. The map's value is true if the class takes parameters.
 var opaqueClasses = map[string]bool{
 	"CompositeType": true, "DynamicCompositeType": true, "ColumnToCollectionType": true,
 	"LexicalUUIDType": false, "PartitionerDefinedOrder": true,
@@ -44,7 +44,8 @@ func (t *Type) JavaName() string {
 	return b.String()
 }
 
-// printJava prints t. inFrozen leaves out FrozenType, which only appears around the outermost frozen type.
+// printJava prints t as a Java class name. Only the outermost frozen type is wrapped in FrozenType, so the wrapper is left out if the
+// parameter inFrozen is true.
 func (t *Type) printJava(b *strings.Builder, inFrozen bool) {
 	if t.Kind == Custom {
 		b.WriteString(t.Class)
@@ -116,8 +117,8 @@ func ParseJavaName(s string) (*Type, error) {
 const (
 	// maxTypeDepth is the maximum nesting depth of parsed types, because later code processes them recursively.
 	maxTypeDepth = 64
-	// maxJavaDepth limits the nesting of types that are spelt as Java names. The header of an SSTable spells out user types and adds wrappers such as
-	// FrozenType, and must be readable for every type that a schema has ever accepted.
+	// maxJavaDepth limits the nesting of types that are written as Java class names. It is high because the header of an SSTable spells
+	// out user types and adds wrappers such as FrozenType. That header must be readable for every type that a schema has ever accepted.
 	maxJavaDepth = 2048
 )
 
@@ -136,7 +137,7 @@ func (p *nameParser) skip() {
 	}
 }
 
-// take skips blanks, and then c if it is the next character. It reports whether it was.
+// take skips blanks, and then consumes the next character if it is c. It reports whether it consumed c.
 func (p *nameParser) take(c byte) bool {
 	p.skip()
 	if p.i < len(p.s) && p.s[p.i] == c {
@@ -146,7 +147,7 @@ func (p *nameParser) take(c byte) bool {
 	return false
 }
 
-// word returns the following letters, digits and other allowed characters.
+// word consumes and returns the next word. A word consists of letters, digits, underscores and the characters of the given string.
 func (p *nameParser) word(others string) string {
 	p.skip()
 	start := p.i
@@ -241,7 +242,7 @@ func (p *nameParser) javaCompound(class string, args []*Type) (*Type, error) {
 	return TupleOf(args...).Freeze(), nil
 }
 
-// javaVector parses (element , dimension).
+// javaVector parses the parameters of a VectorType, which have the form (element, dimension).
 func (p *nameParser) javaVector(depth int) (*Type, error) {
 	if !p.take('(') {
 		return nil, p.javaSyntax("expecting '('")
@@ -263,7 +264,8 @@ func (p *nameParser) javaVector(depth int) (*Type, error) {
 	return VectorOf(elem, int(dim)).Freeze(), nil
 }
 
-// javaUserType parses (keyspace,hex name,hex field:type,...).
+// javaUserType parses the parameters of a UserType, which have the form (keyspace,name,field:type,...). The names of the type and of its
+// fields are in hexadecimal.
 func (p *nameParser) javaUserType(depth int) (*Type, error) {
 	t := &Type{Kind: UDT}
 	if !p.take('(') {
@@ -319,7 +321,8 @@ func (p *nameParser) javaOpaque(class string, depth int) (*Type, error) {
 		if !first {
 			b.WriteByte(',')
 		}
-		// A parameter may have a name. A dynamic composite writes it as in a=>LongType, and a collection writes it as hex:type.
+		// A parameter may have a name. A dynamic composite type writes such a parameter as a=>LongType. A collection writes it as
+		// name:type, with the name in hexadecimal.
 		mark := p.i
 		if alias := p.word(""); p.take(':') {
 			b.WriteString(alias + ":")

@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 )
 
-// AppendJSON appends v as returned by SELECT JSON and to_json: null as null, an empty value without meaning as "", NaN
-// and infinities as null, blobs as "0x...", timestamps with a blank before the time. Invalid values are appended as
+// AppendJSON appends v in the form that SELECT JSON and to_json return. Null, NaN and the infinities become null. An empty value that has
+// no meaning for its type becomes "". A blob becomes "0x...", and a timestamp has a blank before the time. Invalid values are appended as
 // blobs. Source: the toJSONString methods of org.apache.cassandra.db.marshal.
 func (t *Type) AppendJSON(dst, v []byte) []byte {
 	if v == nil {
@@ -151,8 +151,8 @@ func AppendJSONName(dst []byte, name string) []byte {
 	return AppendJSONString(dst, name)
 }
 
-// JSONName returns the column or field that a JSON key means. It is in lower case unless it has CQL quotes. Source:
-// JsonUtils.handleCaseSensitivity.
+// JSONName converts a JSON key to the name of a column or field. The name is converted to lower case unless the key contains CQL quotes
+// around it. Source: JsonUtils.handleCaseSensitivity.
 func JSONName(key string) string {
 	if len(key) > 1 && key[0] == '"' && key[len(key)-1] == '"' {
 		return key[1 : len(key)-1]

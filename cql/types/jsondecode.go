@@ -37,7 +37,7 @@ func (o *JSONObject) put(key string, value any) {
 	o.Keys, o.Values = append(o.Keys, key), append(o.Values, value)
 }
 
-// JSONError describes invalid JSON in the words of Cassandra's decoder, with the position as it prints it.
+// JSONError describes invalid JSON. Its message and its position are worded as Cassandra's decoder words them.
 type JSONError struct{ Message, Place string }
 
 // Error returns message and position.
@@ -189,7 +189,7 @@ func (d *jsonDecoder) word() any {
 	return nil
 }
 
-// digits skips digits and returns their number.
+// digits skips the digits at the current position and returns how many it skipped.
 func (d *jsonDecoder) digits() int {
 	start := d.i
 	for d.i < len(d.s) && d.s[d.i] >= '0' && d.s[d.i] <= '9' {
@@ -359,7 +359,8 @@ func (d *jsonDecoder) unit() rune {
 	return n
 }
 
-// closed reads the character after an element: a comma or the closing mark.
+// closed reads the character after an element of an array or object. It returns false for a comma, and true for the closing bracket or
+// brace. For anything else it records an error and returns true.
 func (d *jsonDecoder) closed(mark byte, name string, start int) bool {
 	d.skip()
 	switch {

@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// FromJSON converts a decoded JSON value (see DecodeJSON) to a value of t, nil for null. Every native type also accepts
-// a string with its CQL text, and every collection a string with JSON. The error is an InvalidRequest with Cassandra's
-// text; INSERT JSON adds the column's name before it.
+// FromJSON converts a decoded JSON value (see DecodeJSON) to a value of type t, and returns nil for null. A native type also accepts a
+// string that holds the value's CQL text. A collection also accepts a string that holds JSON. The error is an InvalidRequest with
+// Cassandra's text, to which INSERT JSON prepends the column's name.
 //
 // Source: the fromJSONObject methods of org.apache.cassandra.db.marshal.
 func (t *Type) FromJSON(decoded any) ([]byte, error) {
@@ -56,7 +56,7 @@ func (t *Type) FromJSON(decoded any) ([]byte, error) {
 	return nil, cql.Invalidf("Expected %s, but got a %s: %s", t.jsonForm(), javaClass(decoded), javaString(decoded))
 }
 
-// jsonForm returns what Cassandra's error messages say was expected.
+// jsonForm describes the JSON value that type t expects, in the words of Cassandra's error messages.
 func (t *Type) jsonForm() string {
 	switch t.Kind {
 	case Ascii:
@@ -144,7 +144,7 @@ func blobFromJSON(decoded any) ([]byte, error) {
 	return v, nil
 }
 
-// compoundFromJSON converts a collection, tuple, UDT or vector, which may be in a string.
+// compoundFromJSON converts a collection, tuple, UDT or vector. The input may also be a string that contains the value as JSON.
 func (t *Type) compoundFromJSON(decoded any) ([]byte, error) {
 	if s, ok := decoded.(string); ok {
 		var err error
@@ -226,7 +226,8 @@ func (t *Type) vectorFromJSON(list []any) ([]byte, error) {
 	return out, nil
 }
 
-// mapFromJSON converts a map. A key is given by its text, or as JSON within a string if its type is a compound one.
+// mapFromJSON converts a JSON object to a map. JSON keys are always strings, so a key of a native type comes as its CQL text. A key of a
+// compound type comes as JSON within the string.
 func (t *Type) mapFromJSON(o *JSONObject) ([]byte, error) {
 	var entries [][]byte
 	for i, name := range o.Keys {

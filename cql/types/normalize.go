@@ -71,9 +71,9 @@ func (t *Type) rewrites() bool {
 	return false
 }
 
-// canonical returns a valid value as Cassandra writes it after reading it: sets and maps sorted, numbers without
-// padding, IPv4 addresses in four bytes. It returns v itself if nothing changes. Cassandra does not read the content of
-// tuples and UDTs, so that stays unchanged.
+// canonical returns a valid value in the form that Cassandra gives it by decoding it and encoding it again. Sets and maps are sorted,
+// numbers have no padding, and IPv4 addresses take four bytes. If nothing changes, the result is v itself. Tuples and UDTs stay unchanged,
+// because Cassandra does not decode their content.
 func (t *Type) canonical(v []byte) []byte {
 	if len(v) == 0 || !t.rewrites() {
 		return v
@@ -107,7 +107,7 @@ func (t *Type) canonical(v []byte) []byte {
 // mappedPrefix is the prefix of an IPv4-mapped IPv6 address.
 var mappedPrefix = [12]byte{10: 0xff, 11: 0xff}
 
-// canonicalElements converts the elements of a list, set or map, and sorts the latter two.
+// canonicalElements converts the elements of a list, set or map to their canonical form. It also sorts a set or a map.
 func (t *Type) canonicalElements(v []byte) []byte {
 	_, rest, _ := Elements(v)
 	width := len(t.Elems)
@@ -131,8 +131,8 @@ func (t *Type) canonicalElements(v []byte) []byte {
 	return t.AppendCollection(make([]byte, 0, len(v)), elems)
 }
 
-// sortEntries sorts entries by their first value; each has width values. Of equal entries it keeps the first key and
-// the last value.
+// sortEntries sorts the elements of a set or the entries of a map. The parameter width is 1 for a set. It is 2 for a map, whose keys and
+// values then alternate in elems. If several keys are equal, the first key and the last value are kept.
 func sortEntries(key *Type, elems [][]byte, width int) [][]byte {
 	starts := make([]int, len(elems)/width)
 	for i := range starts {

@@ -47,7 +47,8 @@ func appendFloat(dst []byte, f float64, size int) []byte {
 	return strconv.AppendInt(dst, int64(exponent), 10)
 }
 
-// floatDigits returns the digits of a positive f, without trailing zeros, and the exponent of the first.
+// floatDigits returns the decimal digits of a positive number f, without trailing zeros. It also returns the decimal exponent of the first
+// digit.
 func floatDigits(f float64, size int) (digits string, exponent int) {
 	if f >= 1 && f < 1<<63 && f == math.Trunc(f) {
 		return wholeDigits(uint64(f), size)

@@ -77,7 +77,7 @@ func (p *nameParser) cqlType(udt func(ks, name string) *Type, depth int) (*Type,
 	return p.userType(udt, "", name)
 }
 
-// userType returns the user type with a name, or an error.
+// userType looks up the named user type with the callback udt. It returns an error if there is no such type.
 func (p *nameParser) userType(udt func(ks, name string) *Type, ks, name string) (*Type, error) {
 	if t := udt(ks, name); t != nil {
 		return t, nil

@@ -68,7 +68,7 @@ type civil struct {
 	month, day, hour, minute, sec, nano int
 }
 
-// takeNumber parses a number with between low and high digits.
+// takeNumber parses a decimal number at the start of s. The parameters low and high are the minimum and the maximum number of digits.
 func takeNumber(s string, low, high int) (n int, rest string, ok bool) {
 	i := 0
 	for i < len(s) && i < high && s[i] >= '0' && s[i] <= '9' {
@@ -78,7 +78,7 @@ func takeNumber(s string, low, high int) (n int, rest string, ok bool) {
 	return n, s[i:], i >= low
 }
 
-// takeField parses a separator and one or two digits up to limit.
+// takeField parses one of the given separators and then a number of one or two digits. The number must not exceed the given limit.
 func takeField(s string, separators string, limit int) (n int, rest string, ok bool) {
 	if s == "" || strings.IndexByte(separators, s[0]) < 0 {
 		return 0, s, false
@@ -151,8 +151,8 @@ func daysIn(year int64, month int) int {
 	return time.Date(int(year), time.Month(month)+1, 0, 0, 0, 0, 0, time.UTC).Day()
 }
 
-// inZone returns c in Unix milliseconds; zone is the text of its zone. A day after the end of its month becomes the
-// last day.
+// inZone interprets c in the named time zone, and returns the time in Unix milliseconds. A day beyond the end of its month, such as 30
+// February, becomes the last day of that month.
 func (c civil) inZone(zone string) (ms int64, ok bool) {
 	loc, ok := parseZone(zone)
 	if !ok {
@@ -168,14 +168,14 @@ func (c civil) inZone(zone string) (ms int64, ok bool) {
 	return t.UnixMilli(), true
 }
 
-// inLocation interprets the date and time of day of local, which is given in UTC, as a wall-clock time in loc. If that wall-clock time
-// occurs twice because clocks are set back, it returns the first occurrence. If the time is skipped because clocks are set forward, the
-// result is later by the length of the gap. Source: java.time.ZonedDateTime.ofLocal.
+// inLocation interprets a date and a time of day as a wall-clock time in loc. The parameter local holds them as if they were in UTC. If
+// that wall-clock time occurs twice because clocks are set back, inLocation returns the first occurrence. If the time is skipped because
+// clocks are set forward, the result is later by the length of the gap. Source: java.time.ZonedDateTime.ofLocal.
 func inLocation(local time.Time, loc *time.Location) time.Time {
 	if loc == time.UTC {
 		return local
 	}
-	// at converts the wall-clock time with the UTC offset that loc has at the time near.
+	// This function converts the wall-clock time to an instant. It uses the UTC offset that is in effect in loc at the given time.
 	at := func(near time.Time) time.Time {
 		_, offset := near.In(loc).Zone()
 		return local.Add(time.Duration(-offset) * time.Second)
@@ -196,7 +196,8 @@ func inLocation(local time.Time, loc *time.Location) time.Time {
 	return t
 }
 
-// parseZone parses an empty text, an offset, Z, or a blank followed by an offset or a name.
+// parseZone parses the time zone at the end of a timestamp. An empty text and Z mean UTC. An offset may follow a blank, and the name of a
+// zone must follow a blank.
 func parseZone(s string) (*time.Location, bool) {
 	name := strings.TrimPrefix(s, " ")
 	switch {
@@ -247,8 +248,8 @@ func parseOffset(s string) (*time.Location, bool) {
 	return time.FixedZone("", seconds), true
 }
 
-// appendTimestamp appends Unix milliseconds in UTC. separator, T or a blank, comes before the time. Years before 1 are
-// printed as years BC, so year 0 is 0001.
+// appendTimestamp appends a time, given in Unix milliseconds, as text in UTC. The given separator, a T or a blank, stands between the date
+// and the time of day. Years before 1 are printed as years BC, so year 0 is 0001.
 func appendTimestamp(dst []byte, ms int64, separator byte) []byte {
 	t := time.UnixMilli(ms).UTC()
 	year := t.Year()

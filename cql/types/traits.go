@@ -61,8 +61,9 @@ func (t *Type) IsFloating() bool { return t.Kind == Float || t.Kind == Double }
 // IsString reports whether t is text or ascii.
 func (t *Type) IsString() bool { return t.Kind == Text || t.Kind == Ascii }
 
-// ReferencesDuration reports whether t is or contains a duration, which makes it impossible to order. Sets and map keys
-// cannot contain one; like Cassandra, it does not look into vectors. Source: AbstractType.referencesDuration.
+// ReferencesDuration reports whether t is or contains a duration. Values of such a type cannot be ordered. Sets and map keys are not
+// searched, because they cannot contain durations. As in Cassandra, vectors are not searched either. Source:
+// AbstractType.referencesDuration.
 func (t *Type) ReferencesDuration() bool {
 	switch t.Kind {
 	case Duration:

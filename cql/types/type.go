@@ -89,7 +89,7 @@ var (
 	TEmpty     = &Type{Kind: Empty}
 )
 
-// ListOf returns list<elem>. frozen says whether it is stored as one cell.
+// ListOf returns the type list<elem>. A frozen list is stored as one cell.
 func ListOf(elem *Type, frozen bool) *Type {
 	return &Type{Kind: List, Frozen: frozen, Elems: []*Type{elem}}
 }
@@ -148,8 +148,8 @@ func (t *Type) Freeze() *Type {
 	return &c
 }
 
-// Equal reports whether a and b are the same type, including Frozen. Two UDTs are equal if their keyspaces, names,
-// fields and field types are.
+// Equal reports whether t and b are the same type. A frozen type differs from its non-frozen form. Two UDTs are equal if they have the
+// same keyspace, name, field names and field types.
 func (t *Type) Equal(b *Type) bool {
 	if t == b {
 		return true
@@ -161,8 +161,8 @@ func (t *Type) Equal(b *Type) bool {
 	return slices.Equal(t.Fields, b.Fields) && slices.EqualFunc(t.Elems, b.Elems, (*Type).Equal)
 }
 
-// String returns t as CQL, like in system_schema: "frozen<map<text, int>>", the name of a UDT (quoted if necessary), a
-// vector without frozen<>. Elements within a frozen type have their own frozen<>.
+// String returns t in CQL syntax as system_schema shows it, such as "frozen<map<text, int>>". A UDT appears by its name, quoted if
+// necessary. A vector appears without frozen<>. Types nested within a frozen type have their own frozen<>.
 func (t *Type) String() string {
 	var b strings.Builder
 	t.print(&b)

@@ -63,7 +63,7 @@ func (t *Type) Validate(v []byte) error {
 	return nil
 }
 
-// validateASCII reports the first byte above 127, as a signed number like Java.
+// validateASCII returns an error for the first byte above 127. The error shows that byte as a signed number, as Java does.
 func validateASCII(v []byte) error {
 	for _, b := range v {
 		if b >= 0x80 {
@@ -73,8 +73,8 @@ func validateASCII(v []byte) error {
 	return nil
 }
 
-// utf8Java reports whether v is UTF-8 according to Cassandra's UTF8Serializer. In addition to valid UTF-8, that accepts
-// surrogates, four-byte code points beyond 10ffff, and c0 80 for a zero byte, but no other overlong encoding.
+// utf8Java reports whether Cassandra's UTF8Serializer accepts v. Besides valid UTF-8, that class accepts surrogates, four-byte code points
+// beyond 10ffff, and the bytes c0 80 for a zero byte. It accepts no other overlong encoding.
 func utf8Java(v []byte) bool {
 	if utf8.Valid(v) {
 		return true
@@ -149,7 +149,7 @@ func (t *Type) validateLength(v []byte) error {
 	return cql.Invalidf(text, len(v))
 }
 
-// validateCollection checks a list, set or map. nulls says whether null elements are allowed.
+// validateCollection checks a list, set or map. Null elements are allowed only if the parameter nulls is true.
 func (t *Type) validateCollection(v []byte, nulls bool) error {
 	n, rest, err := Elements(v)
 	if err != nil {
@@ -215,7 +215,7 @@ func (t *Type) validateFields(v []byte) error {
 	return nil
 }
 
-// validateVector checks that a vector has exactly its elements.
+// validateVector checks that a vector has exactly as many elements as its type requires, and that each element is valid.
 func (t *Type) validateVector(v []byte) error {
 	if len(v) == 0 {
 		return cql.Invalidf("Invalid empty vector value")

@@ -26,7 +26,7 @@ const (
 // String returns the name as in SUPPORTED and STARTUP, "" for none.
 func (c Compression) String() string { return [...]string{"", "lz4", "snappy"}[c] }
 
-// ParseCompression returns the compression with a name in STARTUP, ignoring case. v5 does not support snappy. Source:
+// ParseCompression returns the compression that a STARTUP message names, ignoring case. Protocol v5 does not support snappy. Source:
 // StartupMessage.execute.
 func ParseCompression(name string, v cql.Version) (Compression, error) {
 	switch strings.ToLower(name) {
@@ -79,7 +79,7 @@ var largePools [largeBits - smallBits + 1]sync.Pool
 
 const smallBits, largeBits = 18, 24
 
-// largeClass returns the pool for size bytes, or -1 if there is none.
+// largeClass returns the index in largePools for a buffer of the given size, or -1 if buffers of that size are not pooled.
 func largeClass(size int) int {
 	if class := bits.Len(uint(size-1)) - smallBits; size > 0 && class < len(largePools) {
 		return max(class, -1)
@@ -87,7 +87,7 @@ func largeClass(size int) int {
 	return -1
 }
 
-// roomSize returns how many bytes roomFor allocates for size.
+// roomSize returns how many bytes roomFor allocates when it is asked for the given size.
 func roomSize(size int) int {
 	if class := largeClass(size); class >= 0 {
 		return 1 << (class + smallBits)
@@ -95,7 +95,7 @@ func roomSize(size int) int {
 	return size
 }
 
-// roomFor returns b, or other memory, with a capacity of at least size bytes.
+// roomFor returns an empty buffer whose capacity is at least the given size. It reuses b if b is large enough.
 func roomFor(b []byte, size int) []byte {
 	class := largeClass(size)
 	if size <= cap(b) || class < 0 {
@@ -120,7 +120,7 @@ func Touch(b []byte) {
 	}
 }
 
-// dropLarge returns memory from roomFor to its pool. It must not be used any more.
+// dropLarge puts a buffer that roomFor has allocated back into its pool. The caller must not use the buffer afterwards.
 func dropLarge(b []byte) {
 	if class := largeClass(cap(b)); class >= 0 && cap(b) == roomSize(cap(b)) {
 		largePools[class].Put(&b)
@@ -135,7 +135,7 @@ const (
 	snappyRatio = 22
 )
 
-// lz4Size returns an error if the block src cannot decompress to size bytes.
+// lz4Size returns an error if the LZ4 block src cannot possibly decompress to the given size.
 func lz4Size(src []byte, size int) *cql.Error {
 	if size > (len(src)+1)*lz4Ratio {
 		return cql.Protocolf("Invalid LZ4 length %d of a block of %d bytes", size, len(src))
@@ -143,8 +143,8 @@ func lz4Size(src []byte, size int) *cql.Error {
 	return nil
 }
 
-// decodeLZ4Block decompresses src, and fails unless the result has exactly size bytes. It reuses dst if dst is large enough. The caller
-// must use the returned slice instead of dst from now on, even after an error.
+// decodeLZ4Block decompresses src, and fails unless the result has exactly the given size. It reuses dst if dst is large enough. The
+// caller must use the returned slice instead of dst from now on, even after an error.
 func decodeLZ4Block(dst, src []byte, size int) ([]byte, *cql.Error) {
 	if err := lz4Size(src, size); err != nil {
 		return dst, err
@@ -169,8 +169,8 @@ func decodeLZ4Block(dst, src []byte, size int) ([]byte, *cql.Error) {
 	return dst, nil
 }
 
-// appendCompressedBody appends body as in v3 and v4 envelopes with compression c. For lz4 that is a big-endian [int]
-// with the uncompressed length and a block, for snappy just a block.
+// appendCompressedBody compresses the body of a v3 or v4 envelope with c, and appends the result. For lz4, the result is the uncompressed
+// length as a big-endian [int], followed by a block. For snappy, it is only a block.
 func appendCompressedBody(dst, body []byte, c Compression) []byte {
 	if c == LZ4 {
 		return appendLZ4Block(AppendInt(dst, int32(len(body))), body)
@@ -181,8 +181,8 @@ func appendCompressedBody(dst, body []byte, c Compression) []byte {
 	return dst[:at+len(enc)]
 }
 
-// compressedBodySize returns the uncompressed length that the body of a v3 or v4 envelope declares. It returns an error
-// if that is impossible or greater than max.
+// compressedBodySize returns the uncompressed length that the body of a v3 or v4 envelope declares. It returns an error if that length is
+// impossible or exceeds the given maximum.
 func compressedBodySize(body []byte, c Compression, max int) (int, *cql.Error) {
 	if c == LZ4 {
 		if len(body) < 5 {
@@ -201,8 +201,8 @@ func compressedBodySize(body []byte, c Compression, max int) (int, *cql.Error) {
 	return size, nil
 }
 
-// decodeCompressedBody decompresses the body of a v3 or v4 envelope with the rules of decodeLZ4Block. size is the
-// result of compressedBodySize.
+// decodeCompressedBody decompresses the body of a v3 or v4 envelope. The given size must come from compressedBodySize. The caller must use
+// the returned slice instead of dst from now on, even after an error.
 func decodeCompressedBody(dst, body []byte, c Compression, size int) ([]byte, *cql.Error) {
 	if c == LZ4 {
 		return decodeLZ4Block(dst, body[4:], size)

@@ -10,8 +10,8 @@ import (
 // DefaultMaxFrame is the default of native_transport_max_frame_size, in bytes.
 const DefaultMaxFrame = 16 << 20
 
-// Limits for messages of a connection that is not READY. An oversized frame is skipped if it has at most maxSkip bytes;
-// otherwise the connection is closed.
+// These constants limit what a client may send. The two body sizes apply until the connection is READY. An oversized frame is skipped if
+// it has at most maxSkip bytes; otherwise the connection is closed.
 const (
 	maxStartupBody      = 8 << 10
 	maxAuthResponseBody = 4 << 10
@@ -22,7 +22,7 @@ const (
 // ErrMore is returned by Decoder.Next if the input ends before the next envelope does.
 var ErrMore = errors.New("more bytes are needed")
 
-// Fault is a protocol error: the answer, and whether the connection can stay open.
+// Fault is a protocol error. It holds the error to send to the client, and says whether the connection must be closed.
 type Fault struct {
 	Err    *cql.Error
 	Stream int16
@@ -31,8 +31,8 @@ type Fault struct {
 	Version cql.Version
 	// Legacy is 1 or 2 if the answer needs the 8-byte header of that version (AppendLegacyError), else 0.
 	Legacy cql.Version
-	// Usual is true for an error that correct clients cause too. Drivers that support DataStax Enterprise first try its protocol versions
-	// 65 and 66.
+	// Usual is true for an error that even a correct client can cause. For example, drivers that support DataStax Enterprise first try
+	// that product's protocol versions 65 and 66.
 	Usual bool
 }
 
@@ -58,9 +58,9 @@ type Decoder struct {
 	Oldest cql.Version
 	// Channel identifies the connection in checksum errors.
 	Channel string
-	// Reserve, unless nil, is called before the decoder allocates memory for n bytes in total, if n is more than
-	// ReserveFrom. It can block; returning false ends the connection. The caller should count the memory reported by
-	// Held, and also the memory of envelopes with Copied set.
+	// Reserve is an optional callback. The decoder calls it before its buffers grow to n bytes in total, if n exceeds ReserveFrom. The
+	// callback may block, and it ends the connection by returning false. The decoder's owner should account for the memory that the method
+	// Held reports, and for the bodies of envelopes whose field Copied is set.
 	Reserve func(n int) bool
 
 	version     cql.Version // 0 until STARTUP is accepted
@@ -87,17 +87,18 @@ func (d *Decoder) SetReady(v cql.Version, c Compression) {
 // Need returns the minimum length of the input with which Next can succeed.
 func (d *Decoder) Need() int { return max(d.need, 1) }
 
-// Held returns the memory of the decoder in bytes.
+// Held returns the total capacity of the decoder's buffers, in bytes.
 func (d *Decoder) Held() int { return cap(d.large) + cap(d.scratch) }
 
 // InFrame reports whether an incomplete message was partly consumed from the input.
 func (d *Decoder) InFrame() bool { return len(d.large) > 0 || d.skip > 0 || d.dropped > 0 }
 
-// Abandon gives the caller the ownership of the decoder's buffer that holds the body of the last envelope, if that envelope has Copied
-// set. The decoder does not use that buffer any more.
+// Abandon hands the buffer with the last envelope's body over to the caller, so that the decoder never reuses it. This is needed only for
+// an envelope whose field Copied is set.
 func (d *Decoder) Abandon() { d.scratch = nil }
 
-// Trim releases memory above keep bytes for other decoders. Call it between messages.
+// Trim releases each buffer whose capacity exceeds the given number of bytes, so that other decoders can use the memory. Call it between
+// messages.
 func (d *Decoder) Trim(keep int) {
 	if len(d.seg) == 0 && cap(d.scratch) > keep {
 		dropLarge(d.scratch)
@@ -115,9 +116,9 @@ func (d *Decoder) maxFrame() int {
 	return DefaultMaxFrame
 }
 
-// Next decodes the next envelope from the input in, and also returns the number of bytes consumed. The error is ErrMore or a *Fault. If a
-// Fault does not have Close set, the faulty message has been skipped and decoding can go on. The bodies of this envelope and of later ones
-// may point into the consumed bytes, so the caller must not change those bytes until Next returns ErrMore.
+// Next decodes the next envelope from the given bytes, and also returns how many bytes it consumed. The error is ErrMore or a *Fault.
+// Unless the Fault's field Close is set, the faulty message has been skipped and decoding can go on. The bodies of this envelope and of
+// later ones may point into the consumed bytes, so the caller must not change those bytes until Next returns ErrMore.
 func (d *Decoder) Next(in []byte) (e Envelope, n int, err error) {
 	if d.skip > 0 {
 		n = min(len(in), d.skip)
@@ -228,7 +229,7 @@ func (h *Header) fault(close bool, err *cql.Error) *Fault {
 	return &Fault{Err: err, Stream: h.Stream, Version: h.Version, Close: close}
 }
 
-// checkLength returns an error for bodies that are negative or too large.
+// checkLength returns a Fault if the header declares a body length that is negative or too large.
 func (d *Decoder) checkLength(h *Header) *Fault {
 	n, limit := int(h.Length), d.maxFrame()
 	switch {
@@ -279,8 +280,8 @@ func (d *Decoder) checkHeader(h *Header) *Fault {
 	return nil
 }
 
-// directionError returns Cassandra's text for a message in the wrong direction. expectResponse is the direction that
-// the opcode or the receiver requires.
+// directionError returns Cassandra's error for a request that arrives in place of a response, or the reverse. The parameter expectResponse
+// is true if the opcode or the receiver requires a response.
 func directionError(expectResponse bool, o Opcode) *cql.Error {
 	want, got := "REQUEST", "RESPONSE"
 	if expectResponse {
@@ -324,7 +325,8 @@ func (d *Decoder) open(e *Envelope) error {
 	return nil
 }
 
-// segment decodes a v5 segment. done means that a message that spans several segments is complete in d.large.
+// segment decodes a v5 segment. Its boolean result is true if the segment completes a message that spans several segments. That message is
+// then in d.large.
 func (d *Decoder) segment(in []byte) (n int, done bool, err error) {
 	lz4 := d.compression == LZ4
 	size := headerSizeOf(lz4)
@@ -370,7 +372,7 @@ func (d *Decoder) segment(in []byte) (n int, done bool, err error) {
 	return end, done, nil
 }
 
-// ReserveFrom is the amount of memory up to which Decoder.Reserve is not called: one segment.
+// ReserveFrom is the size of one segment, in bytes. The decoder may allocate this much memory without calling Decoder.Reserve.
 const ReserveFrom = MaxPayload + 1
 
 // reserve calls Reserve before the decoder's memory grows to n bytes.

@@ -109,7 +109,7 @@ func appendFailures(dst []byte, v cql.Version, list []cql.Failure) []byte {
 	return dst
 }
 
-// newDetail returns an empty Detail of the type for code, or nil if it has none.
+// newDetail returns an empty Detail of the type that belongs to the given error code. It returns nil for a code that has no details.
 func newDetail(code cql.ErrorCode) cql.Detail {
 	switch code {
 	case cql.CodeUnavailable:

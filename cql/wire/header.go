@@ -128,8 +128,8 @@ type Envelope struct {
 	Payload string
 }
 
-// versionError returns the error for a protocol version v that is unsupported, or that the settings disable because it is lower than
-// oldest. Do not change the text for an unsupported version, because the Java, Python and Node.js drivers search for it.
+// versionError returns the error for a protocol version v that is unsupported, or that is older than the settings allow. Do not change the
+// text for an unsupported version, because the Java, Python and Node.js drivers search for it.
 func versionError(v, oldest cql.Version) *cql.Error {
 	if v.Supported() {
 		return cql.Protocolf("Rejecting Protocol Version %s < %s.", v, oldest)

@@ -97,7 +97,8 @@ func AppendRowsMetadata(dst []byte, v cql.Version, md *Metadata, o RowsOptions) 
 	return append(dst, md.columns(v)...)
 }
 
-// columns returns the encoding in v of the common table, if there is one, and the columns.
+// columns returns the column descriptions, encoded for protocol version v. If all columns belong to one table, the names of the keyspace
+// and the table come first.
 func (md *Metadata) columns(v cql.Version) []byte {
 	if b := md.encoded[v].Load(); b != nil {
 		return *b
@@ -140,7 +141,8 @@ func MetadataID(md *Metadata) [16]byte {
 	return id
 }
 
-// readMetadata decodes the metadata of rows. md is nil if the columns were omitted; count is always their number.
+// readMetadata decodes the metadata of a ROWS result. The result md is nil if the column descriptions were omitted. The number of columns
+// is returned in either case.
 func readMetadata(r *Reader) (md *Metadata, o RowsOptions, count int) {
 	flags := r.Int()
 	count = int(r.Int())
@@ -160,7 +162,7 @@ func readMetadata(r *Reader) (md *Metadata, o RowsOptions, count int) {
 	return readColumns(r, flags, count), o, count
 }
 
-// readColumns decodes count columns, each at least 4 bytes long.
+// readColumns decodes the given number of column descriptions. Each description takes at least 4 bytes.
 func readColumns(r *Reader, flags int32, count int) *Metadata {
 	md := &Metadata{}
 	if flags&rowsGlobalSpec != 0 {

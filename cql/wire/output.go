@@ -33,14 +33,14 @@ type Prefix struct {
 	Payload   string // an encoded [bytes map]
 }
 
-// Reset empties o and sets the format of the connection, before or after the switch to segments and compression. It
-// releases memory above keep bytes.
+// Reset empties o and sets its format: whether it writes v5 segments, and which compression it uses. It releases each buffer whose
+// capacity exceeds the given number of bytes.
 func (o *Output) Reset(framed bool, c Compression, keep int) {
 	o.framed, o.compression = framed, c
 	o.Clear(keep)
 }
 
-// Clear empties o and releases memory above keep bytes.
+// Clear empties o. It releases each buffer whose capacity exceeds the given number of bytes.
 func (o *Output) Clear(keep int) {
 	if o.b = o.b[:0]; cap(o.b) > keep {
 		o.b = nil
@@ -64,7 +64,7 @@ func (o *Output) CopyTo(dst *Output) {
 // Len returns the number of bytes collected. A v5 segment that is still being filled counts with its uncompressed size.
 func (o *Output) Len() int { return len(o.b) + len(o.raw) }
 
-// Cap returns the memory of the buffers in bytes.
+// Cap returns the total capacity of o's buffers, in bytes.
 func (o *Output) Cap() int { return cap(o.b) + cap(o.raw) + cap(o.scratch) }
 
 // cur returns the buffer with the open segment or envelope.
@@ -75,8 +75,8 @@ func (o *Output) cur() *[]byte {
 	return &o.b
 }
 
-// Begin returns the buffer to which a message's body must be appended. It is not empty, so offsets must be relative to
-// its current end.
+// Begin returns the buffer to which the caller must append a message's body. The buffer already holds other bytes, so the body starts at
+// its current length, not at offset 0.
 func (o *Output) Begin() []byte {
 	buf := *o.cur()
 	if o.framed && o.seg < 0 {
@@ -89,8 +89,8 @@ func (o *Output) Begin() []byte {
 	return append(buf, make([]byte, HeaderSize)...)
 }
 
-// End completes the message whose body was appended to Begin's buffer. h is its header. End sets Length and the flags
-// for p and compression. p may be nil.
+// End completes a message. The parameter buf is the buffer that Begin returned, with the body appended, and h is the message's header. End
+// fills in the header's length, and sets the flags for compression and for the prefix p, which may be nil.
 func (o *Output) End(buf []byte, h Header, p *Prefix) {
 	cur := o.cur()
 	env := len(*cur)
@@ -122,8 +122,8 @@ func (o *Output) Add(envelope []byte) {
 	}
 }
 
-// Single returns the envelope in o in the form that Add accepts, if there is exactly one and it fits into a segment;
-// otherwise nil. It is valid until the next call.
+// Single returns the only envelope in o, in the form that Add accepts. It returns nil unless o holds exactly one envelope, which fits into
+// a segment. The result is valid until the next call.
 func (o *Output) Single() []byte {
 	b := *o.cur()
 	if o.framed {

@@ -22,8 +22,8 @@ const (
 	FlagNow           QueryFlags = 0x100
 )
 
-// QueryParams holds the parameters after the statement in QUERY and EXECUTE, of which BATCH has some too. Byte slices
-// share the memory of the body. The struct can be reused: decoding resets it, but keeps the memory of its slices.
+// QueryParams holds the parameters that follow the statement in a QUERY or EXECUTE message. A BATCH message has some of these parameters
+// too. Byte slices share the memory of the body. The struct can be reused: decoding resets it, but keeps the memory of its slices.
 type QueryParams struct {
 	Consistency cql.Consistency
 	Flags       QueryFlags
@@ -140,7 +140,8 @@ func (p *QueryParams) flags(v cql.Version) QueryFlags {
 	return f
 }
 
-// append appends the parameters as in v. It sets the flags of non-zero fields, and omits what v does not support.
+// append appends the parameters, encoded for protocol version v. It sets the flags of non-zero fields, and omits the fields that v does
+// not support.
 func (p *QueryParams) append(dst []byte, v cql.Version) []byte {
 	f := p.flags(v)
 	dst = appendFlags(AppendShort(dst, uint16(p.Consistency)), f, v)

@@ -55,7 +55,8 @@ func (r *Reader) missing(what string) {
 	r.Fail(cql.Protocolf("Not enough bytes to read %s", what))
 }
 
-// take returns the next n bytes. If there are fewer, it returns nil and sets an error that names what.
+// take returns the next n bytes. If fewer remain, it returns nil and records an error. The string parameter names the missing field in
+// that error.
 func (r *Reader) take(n int, what string) []byte {
 	if n < 0 || n > len(r.b)-r.off {
 		r.missing(what)
@@ -190,8 +191,8 @@ func (r *Reader) Value(version cql.Version) Value {
 	return Value{}
 }
 
-// count reads a [short] number of elements. It checks that the rest of the body can hold that many elements of at least size bytes each.
-// The parameter what names the first field of an element in the error message.
+// count reads a [short] number of elements, and checks that the rest of the body can hold that many. The parameter size is the minimum
+// length of one element. The string parameter names an element's first field for the error message.
 func (r *Reader) count(size int, what string) int {
 	n := int(r.Short())
 	if n*size > r.Len() {

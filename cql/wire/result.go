@@ -36,8 +36,8 @@ type Prepared struct {
 	ID []byte
 	// ResultMetadataID is sent in v5; see MetadataID.
 	ResultMetadataID [16]byte
-	// Variables describes the bind markers. PartitionKey holds the index of the marker for each partition key column. PartitionKey is
-	// empty if a partition key column has no marker, and in protocol versions before v4.
+	// Variables describes the bind markers. For each column of the partition key, PartitionKey holds the index of the marker that binds
+	// the column. PartitionKey is empty if one of these columns has no marker, and in protocol versions before v4.
 	Variables    *Metadata
 	PartitionKey []uint16
 	// Result describes the columns of the rows. It is nil if the statement returns none, or if they are only known
@@ -72,7 +72,7 @@ func AppendPrepared(dst []byte, v cql.Version, p *Prepared) []byte {
 // Result is a RESULT as decoded by a client. Byte slices share the memory of the body.
 type Result struct {
 	Kind ResultKind
-	// Keyspace is set for SET_KEYSPACE, Change for SCHEMA_CHANGE, Prepared for PREPARED.
+	// Keyspace is set for a SET_KEYSPACE result. Change is set for a SCHEMA_CHANGE result, and Prepared is set for a PREPARED result.
 	Keyspace string
 	Change   Event
 	Prepared Prepared
@@ -136,8 +136,9 @@ func readPrepared(r *Reader, v cql.Version, p *Prepared) {
 	p.Result, _, _ = readMetadata(r)
 }
 
-// NextRow returns the cells of the next row in row's memory. They share the memory of the body; nil means null. ok is
-// false after the last row, and if the body ends within a row, which Err reports.
+// NextRow returns the cells of the next row, and reuses the given slice to hold them. The cells share the memory of the body, and a nil
+// cell means null. The result ok is false after the last row. It is also false if the body ends within a row, and the method Err then
+// returns an error.
 func (r *Result) NextRow(row [][]byte) (cells [][]byte, ok bool) {
 	if r.left == 0 {
 		return row[:0], false

@@ -11,9 +11,9 @@ import (
 //	plain: 3 bytes LE  length(17) selfContained(1) zero(6)                       CRC24(3 LE) payload CRC32(4 LE)
 //	lz4:   5 bytes LE  compressed(17) uncompressed(17) selfContained(1) zero(5)  CRC24(3 LE) payload CRC32(4 LE)
 //
-// The payload of a self-contained segment has complete envelopes; otherwise it has a part of exactly one. With lz4, an
-// uncompressed payload has uncompressed length 0. (The specification says compressed length 0, but no implementation
-// does that.)
+// The payload of a self-contained segment holds complete envelopes. The payload of any other segment holds a part of one envelope. With
+// lz4, a payload that is sent without compression is marked by the uncompressed length 0. (The specification marks it by the compressed
+// length 0, but no implementation does that.)
 const (
 	// MaxPayload is the maximum size of a segment's payload in bytes, both compressed and uncompressed.
 	MaxPayload = 1<<17 - 1
@@ -23,8 +23,8 @@ const (
 	trailerSize     = 4
 )
 
-// segmentHeader is a segment's header. wire is the size of the payload as sent; raw is its size after decompression, or
-// 0 if it is not compressed.
+// segmentHeader is the header of a v5 segment. The field wire is the size of the payload as it is sent. The field raw is the payload's
+// size after decompression, or 0 if the payload is not compressed.
 type segmentHeader struct {
 	wire, raw     int
 	selfContained bool
@@ -56,8 +56,8 @@ func putSegmentHeader(b []byte, h segmentHeader, lz4 bool) {
 	b[n], b[n+1], b[n+2] = byte(c), byte(c>>8), byte(c>>16)
 }
 
-// decodeSegmentHeader decodes a complete header in b. The error has Cassandra's text, which starts with channel, the
-// connection's id.
+// decodeSegmentHeader decodes the segment header at the start of b, which must be complete. The error has Cassandra's text. That text
+// begins with the connection's id, which the parameter channel supplies.
 func decodeSegmentHeader(b []byte, lz4 bool, channel string) (h segmentHeader, err *cql.Error) {
 	n := headerSizeOf(lz4) - 3
 	var v uint64

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Bodies that decompress to more than largeBody bytes are decompressed here instead of by the libraries. Those use
-// assembler code, which neither the scheduler nor the garbage collector can interrupt. The largest bodies take up to
-// ten milliseconds, and requests on other connections would have to wait.
+// largeBody is the decompressed size, in bytes, above which this file's code decompresses a body in place of the libraries. The libraries
+// use assembler code, which neither the scheduler nor the garbage collector can interrupt. The largest bodies take up to ten milliseconds,
+// and requests on other connections would have to wait that long.
 const largeBody = 1 << 20
 
 // Decompression pauses after every unpackStep bytes, to let others run.
@@ -18,8 +18,9 @@ type unpacked struct {
 	b    []byte // has the final length
 	n    int    // bytes written so far
 	last int    // position of the last pause
-	// offset and more describe a match that has not been copied yet: it repeats the data from offset bytes back, and is more bytes long.
-	// The copy is delayed because a long run consists of many short matches with the same offset, which can be copied as one.
+	// These two fields describe a match that has not been copied yet. The field offset says how many bytes back the match's source lies,
+	// and the other field is the match's length. The copy is delayed because a long run consists of many short matches with the same
+	// offset, which can be copied as one.
 	offset, more int
 }
 
@@ -58,8 +59,8 @@ func (u *unpacked) literal(src []byte, n int) (ok bool) {
 	return true
 }
 
-// match appends n bytes that start offset bytes before the end; the ranges may overlap. ok is false if the offset is
-// invalid or the buffer is full.
+// match appends a copy of n earlier bytes. The given offset says how far before the end of the output those bytes begin. Source and
+// destination may overlap. The result is false if the offset is invalid or the buffer is full.
 func (u *unpacked) match(offset, n int) (ok bool) {
 	if u.more > 0 {
 		if offset == u.offset {
@@ -158,7 +159,8 @@ func unpackLZ4(dst, src []byte) bool {
 	return u.full()
 }
 
-// lz4Length returns a length whose first four bits are n, and the rest of src.
+// lz4Length decodes the length of a literal or a match. The parameter n holds the four length bits of the LZ4 token. If n is 15, further
+// bytes of src are added to it. The function returns the length and the rest of src.
 func lz4Length(n int, src []byte) (int, []byte, bool) {
 	if n < 15 {
 		return n, src, true

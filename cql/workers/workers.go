@@ -48,7 +48,8 @@ func (c *Pool) work(f func()) {
 	}
 }
 
-// rest adds the calling goroutine to the idle list. The goroutine then receives its next function on next. rest returns false after Close.
+// rest adds the calling goroutine to the idle list. The goroutine then receives its next function on the given channel. The result is
+// false if the pool has been closed.
 func (c *Pool) rest(next chan func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,7 +64,7 @@ func (c *Pool) rest(next chan func()) bool {
 	return true
 }
 
-// look runs every restTime, and stops the goroutines that have been idle for that whole interval.
+// look is called at the interval restTime. It stops the goroutines that have been idle for that whole interval.
 func (c *Pool) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
