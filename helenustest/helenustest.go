@@ -1,11 +1,12 @@
-// Package helenustest starts databases for tests: nodes in memory that speak Apache Cassandra's protocol, in the process of the test.
+// Package helenustest starts databases for tests. The nodes speak Apache Cassandra's protocol, keep their data in memory, and run in the
+// test's own process.
 //
 //	func TestShop(t *testing.T) {
 //		db := helenustest.Start(t)
 //		session, err := gocql.NewCluster(db.Address()).CreateSession()
 //
-// A node is ready in milliseconds and has a free port, so every test can have its own, also with t.Parallel. It is gone when the test ends.
-// With Nodes(3) there are three, which can be made to fail.
+// A node is ready in milliseconds and listens on a free port, so every test can have its own node, even with t.Parallel. The node is gone
+// when the test ends. The option Nodes(3) starts three nodes, which the test can make fail.
 package helenustest
 
 import (
@@ -55,7 +56,7 @@ var fixed = func() map[string]string {
 	return m
 }()
 
-// Cluster is the nodes of a test.
+// Cluster is the set of nodes that a test has started.
 type Cluster struct {
 	nodes []*Node
 	t     testing.TB
@@ -63,7 +64,7 @@ type Cluster struct {
 	ended atomic.Bool
 }
 
-// failed fails the test, unless it has ended.
+// failed fails the test if err is not nil, unless the test has already ended.
 func (c *Cluster) failed(what string, err error) {
 	if err != nil && !c.ended.Load() {
 		c.t.Errorf("helenustest: %s: %v", what, err)
@@ -120,7 +121,7 @@ func (c *Cluster) Addresses() []string {
 	return all
 }
 
-// Node returns a node by its place in Addresses, from 0.
+// Node returns the node with index i, counted from 0 in the order of Addresses.
 func (c *Cluster) Node(i int) *Node { return c.nodes[i] }
 
 // Node is one node of a cluster. Its methods may be called from any goroutine. They fail the test on an error, and do nothing after the
