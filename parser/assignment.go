@@ -96,8 +96,8 @@ func (c *cursor) combined(a *ast.Assignment) (err error) {
 	return nil
 }
 
-// wrongColumn returns the error for an assignment such as a = b + 1, whose two columns differ. The parameter form is the right side that
-// the message shows as correct.
+// wrongColumn returns the error for an assignment such as a = b + 1, whose two columns differ. The message shows the given string as the
+// correct form of the right side.
 func (c *cursor) wrongColumn(form string) error {
 	return c.refuse("Only expressions of the form X = " + form + " are supported.")
 }
@@ -149,7 +149,7 @@ func conflict(set []ast.Assignment) (string, bool) {
 	if len(set) < 2 {
 		return "", false
 	}
-	// seen is 1 for a column that was set partly, 2 for one that was set completely.
+	// For each column, this map holds 1 if a part of its value was assigned, and 2 if the whole value was assigned.
 	seen := make(map[string]int, len(set))
 	for _, a := range set {
 		whole := a.Op == ast.AssignSet && a.Key == nil && a.Field == ""

@@ -131,7 +131,7 @@ func (b *builder) update(s *updateStatement) *ast.Update {
 	return out
 }
 
-// conditions returns the parts of IF. c may be nil.
+// conditions returns the content of an IF clause: whether it is IF EXISTS, and its conditions. The clause c may be nil.
 func conditions(c *ifClause) (exists bool, out []ast.Condition) {
 	if c == nil {
 		return false, nil
@@ -195,7 +195,7 @@ func (b *builder) addProperty(list []ast.Property, p ast.Property) []ast.Propert
 	return append(list, p)
 }
 
-// long checks that an integer fits into 64 bits.
+// long returns the text of an integer, or "" if v is nil. It records an error if the integer does not fit into 64 bits.
 func (b *builder) long(v *integer, text string) string {
 	if v == nil {
 		return ""
@@ -219,7 +219,7 @@ func (b *builder) other(s *statement, text string, toks []Token) ast.Statement {
 	return &ast.Other{What: what, Text: text[toks[0].Start:toks[last].End]}
 }
 
-// isID reports whether p is ID = uuid of CREATE TABLE.
+// isID reports whether p is the property "ID = uuid" of CREATE TABLE. If so, it also returns the UUID's text.
 func isID(p ast.Property) (string, bool) {
 	l, ok := p.Value.(*ast.Literal)
 	if !ok || p.Name != "id" {

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// access returns the tree of a statement about roles, permissions or identities, nil for others.
+// access returns the tree of a statement about roles, permissions or identities. It returns nil for any other statement.
 func (b *builder) access(s *statement) ast.Statement {
 	switch {
 	case s.Create != nil && s.Create.Role != nil:
@@ -112,7 +112,7 @@ func (r *resource) tree() ast.Resource {
 	return ast.Resource{Kind: ast.OneTable, Name: r.Table.Name}
 }
 
-// options returns the options of a user in a statement.
+// options converts the options of CREATE USER or ALTER USER to the options of a role.
 func (o *userOptions) options() (out ast.RoleOptions) {
 	if p := o.Password; p != nil && p.Hashed {
 		out.HashedPassword = &p.Text.Text

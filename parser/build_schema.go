@@ -93,12 +93,12 @@ func (b *builder) createView(s *createView) *ast.CreateView {
 	return out
 }
 
-// columnOf returns a column without its PRIMARY KEY clause.
+// columnOf returns the tree of a column definition, which does not yet include a PRIMARY KEY clause.
 func columnOf(c *addedColumn) ast.ColumnDef {
 	return ast.ColumnDef{Name: c.Name.Name, Type: c.Type.TypeName, Static: c.Static, Mask: maskOf(c.Mask), Checks: c.Checks.tree()}
 }
 
-// maskOf returns a mask; m may be nil.
+// maskOf returns the tree of a MASKED WITH clause, or nil if m is nil.
 func maskOf(m *mask) *ast.Mask {
 	if m == nil {
 		return nil

@@ -57,9 +57,9 @@ func (c *cursor) expect(k Kind) error {
 	return nil
 }
 
-// unexpected is the error for an unexpected token. The field from is the position at which Cassandra's ANTLR parser would have begun to
-// select a rule. That is the token itself or an earlier one. The field want is the only kind of token that was allowed, or kindEOF if
-// several were.
+// unexpected is the error for an unexpected token. Its field "from" is the offset at which Cassandra's ANTLR parser would have begun to
+// select a rule, which is at the token itself or at an earlier one. Its field "want" is the only kind of token that was allowed, or
+// kindEOF if several kinds were allowed.
 type unexpected struct {
 	participle.ParseError
 	token lexer.Token
@@ -76,7 +76,8 @@ func (c *cursor) mismatch(k Kind) error {
 // noViable returns the error for a token that fits no rule.
 func (c *cursor) noViable() error { return c.noViableFrom(c.Peek()) }
 
-// noViableFrom returns the error for a token that fits none of the rules that begin at start.
+// noViableFrom returns the error for a next token that fits no rule. The given token is the one at which the parser began to select a
+// rule.
 func (c *cursor) noViableFrom(start *lexer.Token) error {
 	t := *c.Peek()
 	return &unexpected{participle.ParseError{Msg: "no viable alternative", Pos: t.Pos}, t, start.Pos.Offset, kindEOF}
@@ -94,7 +95,8 @@ type refusalClass uint8
 const (
 	// refusedText means that the message is the complete error text, which comes from an action in Cassandra's grammar.
 	refusedText refusalClass = iota
-	// refusedNumber: an integer in the syntax itself, not a value, is out of range. The message holds it.
+	// refusedNumber means that an integer is out of range. The integer is part of the statement's syntax, not a CQL value. The message
+	// holds the integer's text.
 	refusedNumber
 	// refusedDepth: the statement or its tree is nested too deeply.
 	refusedDepth
@@ -159,9 +161,9 @@ func nameText(t *lexer.Token) string {
 	return strings.ToLower(written(t))
 }
 
-// follows returns an error unless the next token is in the given set. The set holds the tokens that can follow the rule that began at the
-// token start. At the end of such rules, Cassandra's parser looks one token ahead, so it reports "no viable alternative" instead of an
-// expected token.
+// follows is called at the end of a rule, and returns an error unless the next token is in the given set. The set holds the tokens that
+// may follow the rule, and the given token is the rule's first one. Cassandra's parser looks one token ahead at the end of such rules, so
+// it reports "no viable alternative" instead of an expected token.
 func (c *cursor) follows(start *lexer.Token, set *kindSet) error {
 	if k := c.kind(); k != kindEOF && k != kindBroken && !c.among(set) {
 		return c.noViableFrom(start)
@@ -192,8 +194,8 @@ func (c *cursor) literal() *ast.Literal {
 	return &ast.Literal{Kind: l.Kind, Text: l.Text, Slot: slotOf(t)}
 }
 
-// marker parses a bind marker, which is ? or :name. For now, the marker's Index is its offset in the text. When the whole statement is
-// parsed, the function named number replaces that offset by the marker's index.
+// marker parses a bind marker, which is ? or :name. It temporarily stores the marker's offset in the text in the field Index. After the
+// whole statement is parsed, the function "number" replaces these offsets with the real indexes.
 func (c *cursor) marker() (*ast.Marker, error) {
 	t := c.Next()
 	m := &ast.Marker{Index: t.Pos.Offset}
@@ -208,7 +210,7 @@ func (c *cursor) marker() (*ast.Marker, error) {
 }
 
 // markerKeyspace checks the tokens after a ? marker. Cassandra's grammar accepts a dot and a function call there, only to return a special
-// error. The flag fields says that the marker is a selector, which may be followed by fields and elements.
+// error. The boolean parameter is true if the marker is a selector, which may be followed by accesses to fields and elements.
 func (c *cursor) markerKeyspace(t *lexer.Token, fields bool) error {
 	mark := c.MakeCheckpoint()
 	if !c.accept(kindDot) {

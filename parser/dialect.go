@@ -10,14 +10,14 @@ import (
 )
 
 // The grammar rules for the syntax of Cassandra 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may
-// consume a token when the dialect is 5.0. To ensure that, each of them begins with something that never matches in 5.0: a word from the
-// list addedWords, or the rule named six.
+// consume a token when the dialect is 5.0. To ensure that, each rule begins with something that never matches in 5.0: a word from the list
+// addedWords, or the empty rule "six", which only tests the dialect.
 
 // addedWords holds the token values for the words that the dialect 6.0 adds. These words are not reserved, and can still be used as names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
 	"#INCLUDED_INDEXES #EXCLUDED_INDEXES #TRANSACTION #LET #THEN #END #COMMIT")
 
-// addedWord returns the entry of addedWords for a name, or "".
+// addedWord returns the entry of addedWords that matches the given name, or "" if there is none.
 func addedWord(name string) string {
 	for _, w := range addedWords {
 		if len(w) == len(name)+1 && equalUpper(name, w[1:]) {
@@ -48,7 +48,7 @@ func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransa
 // dialect 5.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
 
-// among reports whether the next token is in set, or begins a clause of the dialect 6.0.
+// among reports whether the next token is in the given set, or begins a clause that only the dialect 6.0 has.
 func (c *cursor) among(set *kindSet) bool {
 	k := c.kind()
 	return set.has(k) || c.six() && (behindAny.has(k) || c.Peek().Value == "#CHECK" || c.Peek().Value == "#BYPASS") ||
@@ -58,12 +58,14 @@ func (c *cursor) among(set *kindSet) bool {
 // acceptWord consumes the next token if it is one of addedWords.
 func (c *cursor) acceptWord(word string) bool { return c.Peek().Value == word && c.accept(kindIdent) }
 
-// acceptNot consumes NOT and a keyword, if they follow in the dialect 6.0.
+// acceptNot consumes the word NOT and the keyword k if they are the next two tokens and the dialect is 6.0. It reports whether it consumed
+// them.
 func (c *cursor) acceptNot(k Kind) bool {
 	return c.six() && c.ahead(1) == k && c.accept(wordNot) && c.accept(k)
 }
 
-// addedRestriction parses BETWEEN, NOT IN, NOT CONTAINS or a colon after a column; added is false if none follows.
+// addedRestriction parses the restrictions on a column that the dialect 6.0 adds: BETWEEN, NOT IN, NOT CONTAINS and the operator ":". The
+// boolean result is false if none of them follows.
 func (c *cursor) addedRestriction(r *ast.Relation) (added bool, err error) {
 	switch {
 	case c.acceptWord("#BETWEEN"):
@@ -97,7 +99,7 @@ func (c *cursor) between(r *ast.Relation, operand func(*cursor) (ast.Expr, error
 	return err
 }
 
-// durationValue is a duration literal or a marker.
+// durationValue is the grammar rule for a duration literal or a bind marker.
 type durationValue struct{ ast.Expr }
 
 // Parse implements participle.Parseable.
@@ -106,7 +108,7 @@ func (v *durationValue) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// checks is CHECK rule (AND rule)*.
+// checks is the grammar rule for a column's constraints: the word CHECK, and then one or more rules joined by AND.
 //
 //	rule = NOT NULL | column comparison constant | function [ "(" ")" [ comparison constant ] ]
 type checks struct{ list []ast.Check }

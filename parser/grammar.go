@@ -6,11 +6,11 @@ import (
 	"github.com/alecthomas/participle/v2"
 )
 
-// root is the top rule of the grammar, which the parser library participle builds from one struct per rule. participle always takes the
+// root is the top rule of the grammar. The parser library participle builds the grammar from one struct per rule, and always takes the
 // first alternative that matches. Rules that cannot be expressed that way are hand-written, as types that implement participle.Parseable.
 //
 // Two conventions make participle's backtracking work. First, the lookahead is unlimited. Second, an alternative that begins by capturing
-// a token is a struct of its own, because participle keeps what an alternative has captured if a struct inside it fails.
+// a token is a struct of its own. Otherwise participle would keep the captured token when a struct inside the alternative fails.
 //
 // The field Statement is optional, because participle then always returns the error that is furthest into the text. Source: Parser.g of
 // 5.0.6.
@@ -44,7 +44,7 @@ var grammar = sync.OnceValue(func() *participle.Parser[root] {
 	return participle.MustBuild[root](participle.Lexer(definition{}), participle.UseLookahead(maxTokens+1))
 })
 
-// selectStatement is SELECT clause FROM table and the optional clauses in their fixed order.
+// selectStatement is the grammar rule for a SELECT statement. Its optional clauses must come in a fixed order.
 type selectStatement struct {
 	Clause       selectClause   `parser:"'SELECT' @@"`
 	Table        tableName      `parser:"'FROM' @@"`
@@ -66,7 +66,8 @@ type orderItem struct {
 	Desc   bool   `parser:"( 'ASC' | @'DESC' )?"`
 }
 
-// insertStatement is INSERT INTO table, then JSON or columns and values. IF NOT EXISTS comes before USING.
+// insertStatement is the grammar rule for an INSERT statement, which has either a JSON document or columns and values. IF NOT EXISTS comes
+// before USING.
 type insertStatement struct {
 	Table       tableName     `parser:"'INSERT' 'INTO' @@"`
 	JSON        *insertJSON   `parser:"( @@"`
@@ -75,7 +76,7 @@ type insertStatement struct {
 	Using       *usingClause  `parser:"@@?"`
 }
 
-// insertJSON is JSON document [DEFAULT NULL | DEFAULT UNSET].
+// insertJSON is the grammar rule for the part "JSON document [DEFAULT NULL | DEFAULT UNSET]" of an INSERT.
 type insertJSON struct {
 	Document jsonText `parser:"'JSON' @@"`
 	Unset    bool     `parser:"( 'DEFAULT' ( 'NULL' | @'UNSET' ) )?"`
@@ -87,19 +88,19 @@ type insertValues struct {
 	Values  termList   `parser:"'VALUES' @@"`
 }
 
-// usingClause is USING of INSERT, UPDATE and BATCH.
+// usingClause is the grammar rule for the USING clause of INSERT, UPDATE and BATCH.
 type usingClause struct {
 	Parts []usingPart `parser:"'USING' @@ ( 'AND' @@ )*"`
 }
 
-// usingPart is TIMESTAMP n, TTL n or TIMEOUT duration.
+// usingPart is the grammar rule for one entry of a USING clause: "TIMESTAMP n", "TTL n" or "TIMEOUT duration".
 type usingPart struct {
 	Timestamp *intValue      `parser:"  'TIMESTAMP' @@"`
 	TTL       *intValue      `parser:"| 'TTL' @@"`
 	Timeout   *durationValue `parser:"| '#TIMEOUT' @@"`
 }
 
-// updateStatement is UPDATE table [USING ..] SET .. WHERE .. [IF ..].
+// updateStatement is the grammar rule for "UPDATE table [USING ..] SET .. WHERE .. [IF ..]".
 type updateStatement struct {
 	Table tableName    `parser:"'UPDATE' @@"`
 	Using *usingClause `parser:"@@?"`
@@ -114,7 +115,7 @@ type ifClause struct {
 	Exists     bool        `parser:"| @'EXISTS' )"`
 }
 
-// deleteStatement is DELETE [columns] FROM table [USING TIMESTAMP n] WHERE .. [IF ..].
+// deleteStatement is the grammar rule for "DELETE [columns] FROM table [USING TIMESTAMP n] WHERE .. [IF ..]".
 type deleteStatement struct {
 	Columns   []deletion   `parser:"'DELETE' ( @@ ( ',' @@ )* )?"`
 	Table     tableName    `parser:"'FROM' @@"`
@@ -124,8 +125,8 @@ type deleteStatement struct {
 	If        *ifClause    `parser:"@@?"`
 }
 
-// batchStatement is BEGIN [UNLOGGED | COUNTER] BATCH [USING ..] statements APPLY BATCH. Each statement can be followed
-// by one semicolon.
+// batchStatement is the grammar rule for "BEGIN [UNLOGGED | COUNTER] BATCH [USING ..] statements APPLY BATCH". Each statement can be
+// followed by one semicolon.
 type batchStatement struct {
 	Kind       string       `parser:"'BEGIN' ( @'UNLOGGED' | @'COUNTER' )? 'BATCH'"`
 	Using      *usingClause `parser:"@@?"`

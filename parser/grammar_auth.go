@@ -45,7 +45,7 @@ type cidrs struct {
 	List []text `parser:"| 'CIDRS' '{' @@ ( ',' @@ )* '}'"`
 }
 
-// createUser is what follows CREATE USER. Its PASSWORD has no =.
+// createUser is the grammar rule for the text after CREATE USER. Unlike in CREATE ROLE, no equals sign follows the word PASSWORD.
 type createUser struct {
 	IfNotExists bool        `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Name        userName    `parser:"@@"`
@@ -58,7 +58,7 @@ type userOptions struct {
 	Status   string        `parser:"( @'SUPERUSER' | @'NOSUPERUSER' )?"`
 }
 
-// userPassword is [HASHED] PASSWORD text.
+// userPassword is the grammar rule for "[HASHED] PASSWORD text" in CREATE USER and ALTER USER.
 type userPassword struct {
 	Hashed bool `parser:"@'HASHED'? 'PASSWORD'"`
 	Text   text `parser:"@@"`
@@ -84,14 +84,14 @@ type grantStatement struct {
 	Role        *grantRole        `parser:"| @@"`
 }
 
-// grantPermissions is permissions ON resource TO role.
+// grantPermissions is the grammar rule for "permissions ON resource TO role", which follows GRANT.
 type grantPermissions struct {
 	Permissions permissions `parser:"@@"`
 	Resource    resource    `parser:"'ON' @@"`
 	Role        roleName    `parser:"'TO' @@"`
 }
 
-// grantRole is role TO role.
+// grantRole is the grammar rule for "role TO role", which follows GRANT.
 type grantRole struct {
 	Role roleName `parser:"@@"`
 	To   roleName `parser:"'TO' @@"`
@@ -104,20 +104,20 @@ type revokeStatement struct {
 	Role        *revokeRole        `parser:"| @@"`
 }
 
-// revokePermissions is permissions ON resource FROM role.
+// revokePermissions is the grammar rule for "permissions ON resource FROM role", which follows REVOKE.
 type revokePermissions struct {
 	Permissions permissions `parser:"@@"`
 	Resource    resource    `parser:"'ON' @@"`
 	Role        roleName    `parser:"'FROM' @@"`
 }
 
-// revokeRole is role FROM role.
+// revokeRole is the grammar rule for "role FROM role", which follows REVOKE.
 type revokeRole struct {
 	Role roleName `parser:"@@"`
 	From roleName `parser:"'FROM' @@"`
 }
 
-// permissions is ALL [PERMISSIONS] or a list.
+// permissions is the grammar rule that matches "ALL [PERMISSIONS]" or a list of permissions.
 type permissions struct {
 	All  bool         `parser:"  @'ALL' 'PERMISSIONS'?"`
 	List []permission `parser:"| @@ 'PERMISSION'? ( ',' @@ 'PERMISSION'? )*"`
@@ -144,7 +144,7 @@ type resource struct {
 	Table        *tableName        `parser:"| 'COLUMNFAMILY'? @@"`
 }
 
-// allFunctions is FUNCTIONS [IN KEYSPACE k] after ALL.
+// allFunctions is the grammar rule for "FUNCTIONS [IN KEYSPACE k]", which follows ALL in the name of a resource.
 type allFunctions struct {
 	Functions bool          `parser:"@'FUNCTIONS'"`
 	Keyspace  *keyspaceName `parser:"( 'IN' 'KEYSPACE' @@ )?"`
@@ -163,14 +163,14 @@ type listStatement struct {
 	Permissions *listPermissions `parser:"| @@"`
 }
 
-// listRoles is ROLES [OF role] [NORECURSIVE].
+// listRoles is the grammar rule for "ROLES [OF role] [NORECURSIVE]", which follows LIST.
 type listRoles struct {
 	Roles       bool      `parser:"@'ROLES'"`
 	Of          *roleName `parser:"( 'OF' @@ )?"`
 	NoRecursive bool      `parser:"@'NORECURSIVE'?"`
 }
 
-// listPermissions is permissions [ON resource] [OF role] [NORECURSIVE].
+// listPermissions is the grammar rule for "permissions [ON resource] [OF role] [NORECURSIVE]", which follows LIST.
 type listPermissions struct {
 	Permissions permissions `parser:"@@"`
 	Resource    *resource   `parser:"( 'ON' @@ )?"`
@@ -178,7 +178,7 @@ type listPermissions struct {
 	NoRecursive bool        `parser:"@'NORECURSIVE'?"`
 }
 
-// addIdentity is what follows ADD.
+// addIdentity is the grammar rule for an ADD IDENTITY statement, after the word ADD.
 type addIdentity struct {
 	IfNotExists bool     `parser:"'IDENTITY' ( 'IF' 'NOT' @'EXISTS' )?"`
 	Identity    identity `parser:"@@"`

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// timeoutClause is USING TIMEOUT of SELECT and TRUNCATE.
+// timeoutClause is the grammar rule for the USING TIMEOUT clause of SELECT and TRUNCATE.
 type timeoutClause struct {
 	Gate    six           `parser:"@@"`
 	Timeout durationValue `parser:"'USING' '#TIMEOUT' @@"`
@@ -22,7 +22,7 @@ func (t *timeoutClause) value() ast.Expr {
 	return t.Timeout.Expr
 }
 
-// deleteUsing is USING of DELETE, which takes no TTL.
+// deleteUsing is the grammar rule for the USING clause of DELETE, which takes no TTL.
 type deleteUsing struct {
 	Gate  six               `parser:"@@"`
 	Parts []deleteUsingPart `parser:"'USING' @@ ( 'AND' @@ )*"`
@@ -39,7 +39,7 @@ func (u *deleteUsing) tree() ast.Using {
 	return using(&all)
 }
 
-// indexHints is WITH of SELECT.
+// indexHints is the grammar rule for the WITH clause of SELECT, which names indexes to include or exclude.
 type indexHints struct {
 	Gate  six         `parser:"@@"`
 	Hints []indexHint `parser:"'WITH' @@ ( 'AND' @@ )*"`
@@ -74,7 +74,7 @@ func (b *builder) hints(out *ast.Select, s *indexHints) {
 	}
 }
 
-// notNull is NOT NULL in a column of CREATE TABLE.
+// notNull is the grammar rule for NOT NULL in a column definition of CREATE TABLE.
 type notNull struct {
 	Gate six `parser:"@@ 'NOT' 'NULL'"`
 }
@@ -86,7 +86,7 @@ func (b *builder) withNotNull(list []ast.Check) []ast.Check {
 	return append(list, notNullCheck)
 }
 
-// copyTable is TABLE [IF NOT EXISTS] name LIKE name [WITH options].
+// copyTable is the grammar rule for "TABLE [IF NOT EXISTS] name LIKE name [WITH options]", which follows CREATE.
 type copyTable struct {
 	Gate        six          `parser:"@@ 'COLUMNFAMILY'"`
 	IfNotExists bool         `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
@@ -113,7 +113,7 @@ func (b *builder) copyTable(s *copyTable) *ast.CopyTable {
 	return out
 }
 
-// noteStatement is COMMENT ON or SECURITY LABEL [FOR provider] ON.
+// noteStatement is the grammar rule for the statements "COMMENT ON .." and "SECURITY LABEL [FOR provider] ON ..".
 type noteStatement struct {
 	Label    bool    `parser:"( '#COMMENT' | '#SECURITY' @'#LABEL'"`
 	Provider *ident  `parser:"( '#FOR' ( @@"`

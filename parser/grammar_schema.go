@@ -1,6 +1,6 @@
 package parser
 
-// The rules for CREATE, ALTER, DROP and DESCRIBE. Each starts after that word.
+// This file holds the grammar rules for CREATE, ALTER, DROP and DESCRIBE. The rules start after the statement's first word.
 
 // createStatement is what follows CREATE.
 type createStatement struct {
@@ -17,14 +17,15 @@ type createStatement struct {
 	Aggregate *createAggregate `parser:"| @@"`
 }
 
-// createKeyspace is [IF NOT EXISTS] name WITH properties.
+// createKeyspace is the grammar rule for "[IF NOT EXISTS] name WITH properties", which follows CREATE KEYSPACE.
 type createKeyspace struct {
 	IfNotExists bool         `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Name        keyspaceName `parser:"@@"`
 	With        []property   `parser:"'WITH' @@ ( 'AND' @@ )*"`
 }
 
-// createTable is [IF NOT EXISTS] name (entries) [WITH properties]. Entries after the first can be empty.
+// createTable is the grammar rule for "[IF NOT EXISTS] name (entries) [WITH properties]", which follows CREATE TABLE. Every entry but the
+// first may be empty.
 type createTable struct {
 	IfNotExists bool            `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Table       tableName       `parser:"@@"`
@@ -38,7 +39,7 @@ type tableEntry struct {
 	Column *columnDef  `parser:"| @@"`
 }
 
-// primaryKey is (a, b) or ((a, b), c) after PRIMARY KEY.
+// primaryKey is the grammar rule for the columns after PRIMARY KEY, such as (a, b) or ((a, b), c).
 type primaryKey struct {
 	Partition  []ident `parser:"'(' ( @@ | '(' @@ ( ',' @@ )* ')' )"`
 	Clustering []ident `parser:"( ',' @@ )* ')'"`
@@ -55,7 +56,7 @@ type columnDef struct {
 	PrimaryKey bool     `parser:"( 'PRIMARY' @'KEY' )?"`
 }
 
-// addedColumn is name type [STATIC] [mask] [constraints].
+// addedColumn is the grammar rule for a column in ALTER TABLE ADD: "name type [STATIC] [mask] [constraints]".
 type addedColumn struct {
 	Name   ident    `parser:"@@"`
 	Type   typeName `parser:"@@"`
@@ -84,20 +85,21 @@ type clusteringOrder struct {
 	Desc   bool  `parser:"( 'ASC' | @'DESC' )"`
 }
 
-// createType is [IF NOT EXISTS] name (fields).
+// createType is the grammar rule for "[IF NOT EXISTS] name (fields)", which follows CREATE TYPE.
 type createType struct {
 	IfNotExists bool         `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Name        userTypeName `parser:"@@"`
 	Fields      []typeField  `parser:"'(' @@ ( ',' @@? )* ')'"`
 }
 
-// typeField is name type.
+// typeField is the grammar rule for a field of a user type, which is a name followed by a type.
 type typeField struct {
 	Name ident    `parser:"@@"`
 	Type typeName `parser:"@@"`
 }
 
-// createIndex is [CUSTOM] INDEX [IF NOT EXISTS] [name] ON table (targets) [USING class] [WITH properties].
+// createIndex is the grammar rule for "[CUSTOM] INDEX [IF NOT EXISTS] [name] ON table (targets) [USING class] [WITH properties]", which
+// follows CREATE.
 type createIndex struct {
 	Custom      bool          `parser:"( @'CUSTOM' )? 'INDEX'"`
 	IfNotExists bool          `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
@@ -116,7 +118,8 @@ type indexTarget struct {
 	Plain *column `parser:"| @@ )"`
 }
 
-// createView is [IF NOT EXISTS] name AS SELECT .. PRIMARY KEY (..) [WITH properties].
+// createView is the grammar rule for "[IF NOT EXISTS] name AS SELECT .. PRIMARY KEY (..) [WITH properties]", which follows CREATE
+// MATERIALIZED VIEW.
 type createView struct {
 	IfNotExists bool           `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Name        tableName      `parser:"@@"`
@@ -135,14 +138,15 @@ type viewProperty struct {
 	Property *property         `parser:"| @@"`
 }
 
-// createTrigger is [IF NOT EXISTS] name ON table USING class.
+// createTrigger is the grammar rule for "[IF NOT EXISTS] name ON table USING class", which follows CREATE TRIGGER.
 type createTrigger struct {
 	Name  ident     `parser:"( 'IF' 'NOT' 'EXISTS' )? @@"`
 	Table tableName `parser:"'ON' @@"`
 	Class text      `parser:"'USING' @@"`
 }
 
-// createFunction is [OR REPLACE] FUNCTION .. AS body. All its clauses are mandatory.
+// createFunction is the grammar rule for "[OR REPLACE] FUNCTION .. AS body", which follows CREATE. The clauses ON NULL INPUT, RETURNS,
+// LANGUAGE and AS are all mandatory.
 type createFunction struct {
 	OrReplace   bool               `parser:"( 'OR' @'REPLACE' )? 'FUNCTION'"`
 	IfNotExists bool               `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
@@ -154,13 +158,13 @@ type createFunction struct {
 	Body        text               `parser:"'AS' @@"`
 }
 
-// functionArgument is name type.
+// functionArgument is the grammar rule for an argument in CREATE FUNCTION, which is a name followed by a type.
 type functionArgument struct {
 	Name ident    `parser:"@@"`
 	Type typeName `parser:"@@"`
 }
 
-// createAggregate is [OR REPLACE] AGGREGATE .. SFUNC f STYPE t [FINALFUNC g] [INITCOND v].
+// createAggregate is the grammar rule for "[OR REPLACE] AGGREGATE .. SFUNC f STYPE t [FINALFUNC g] [INITCOND v]", which follows CREATE.
 type createAggregate struct {
 	OrReplace   bool              `parser:"( 'OR' @'REPLACE' )? 'AGGREGATE'"`
 	IfNotExists bool              `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
@@ -182,14 +186,14 @@ type alterStatement struct {
 	User     *alterUser     `parser:"| 'USER' @@"`
 }
 
-// alterKeyspace is [IF EXISTS] name WITH properties.
+// alterKeyspace is the grammar rule for "[IF EXISTS] name WITH properties", which follows ALTER KEYSPACE.
 type alterKeyspace struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Name     keyspaceName `parser:"@@"`
 	With     []property   `parser:"'WITH' @@ ( 'AND' @@ )*"`
 }
 
-// alterTable is [IF EXISTS] name and one change.
+// alterTable is the grammar rule for the text after ALTER TABLE: an optional IF EXISTS, the table's name, and one change.
 type alterTable struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Table    tableName    `parser:"@@"`
@@ -202,13 +206,15 @@ type alterTable struct {
 	With     []property   `parser:"| 'WITH' @@ ( 'AND' @@ )* )"`
 }
 
-// alterType is column TYPE type, which is rejected later.
+// alterType is the grammar rule for "column TYPE type" in ALTER TABLE. The grammar accepts this change of a column's type, but it is
+// rejected later.
 type alterType struct {
 	Column column   `parser:"@@ 'TYPE'"`
 	Type   typeName `parser:"@@"`
 }
 
-// alterMask is [IF EXISTS] column and a mask, constraints, DROP MASKED or DROP CHECK.
+// alterMask is the grammar rule for changing the mask or the constraints of a column in ALTER TABLE. It matches "[IF EXISTS] column",
+// followed by a mask, by constraints, by DROP MASKED or by DROP CHECK.
 type alterMask struct {
 	IfExists bool    `parser:"( 'IF' @'EXISTS' )?"`
 	Column   column  `parser:"@@"`
@@ -217,32 +223,34 @@ type alterMask struct {
 	Drop     string  `parser:"| 'DROP' @( 'MASKED' | '#CHECK' ) )"`
 }
 
-// alterAdd is [IF NOT EXISTS] and one column, or several in parentheses.
+// alterAdd is the grammar rule for the text after ADD in ALTER TABLE. It matches an optional IF NOT EXISTS, and then one column or several
+// columns in parentheses.
 type alterAdd struct {
 	IfNotExists bool          `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Columns     []addedColumn `parser:"( @@ | '(' @@ ( ',' @@ )* ')' )"`
 }
 
-// alterDrop is [IF EXISTS] and one column, or several in parentheses, [USING TIMESTAMP n].
+// alterDrop is the grammar rule for the text after DROP in ALTER TABLE. It matches an optional IF EXISTS, then one column or several
+// columns in parentheses, and then an optional USING TIMESTAMP.
 type alterDrop struct {
 	IfExists  bool     `parser:"( 'IF' @'EXISTS' )?"`
 	Columns   []ident  `parser:"( @@ | '(' @@ ( ',' @@ )* ')' )"`
 	Timestamp *integer `parser:"( 'USING' 'TIMESTAMP' @@ )?"`
 }
 
-// alterRename is [IF EXISTS] a TO b [AND c TO d].
+// alterRename is the grammar rule for "[IF EXISTS] a TO b [AND c TO d]", which follows RENAME.
 type alterRename struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Renames  []renamePair `parser:"@@ ( 'AND' @@ )*"`
 }
 
-// renamePair is a TO b.
+// renamePair is the grammar rule for one pair "old TO new" in a RENAME clause.
 type renamePair struct {
 	From ident `parser:"@@"`
 	To   ident `parser:"'TO' @@"`
 }
 
-// alterUserType is [IF EXISTS] name and one change.
+// alterUserType is the grammar rule for the text after ALTER TYPE: an optional IF EXISTS, the type's name, and one change.
 type alterUserType struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Name     userTypeName `parser:"@@"`
@@ -251,19 +259,20 @@ type alterUserType struct {
 	Rename   *alterRename `parser:"| 'RENAME' @@ )"`
 }
 
-// alterField is field TYPE type, which is rejected later.
+// alterField is the grammar rule for "field TYPE type" in ALTER TYPE. The grammar accepts this change of a field's type, but it is
+// rejected later.
 type alterField struct {
 	Name ident    `parser:"@@ 'TYPE'"`
 	Type typeName `parser:"@@"`
 }
 
-// addField is [IF NOT EXISTS] field type.
+// addField is the grammar rule for "[IF NOT EXISTS] field type", which follows ADD in ALTER TYPE.
 type addField struct {
 	IfNotExists bool      `parser:"( 'IF' 'NOT' @'EXISTS' )?"`
 	Field       typeField `parser:"@@"`
 }
 
-// alterView is [IF EXISTS] name WITH properties.
+// alterView is the grammar rule for "[IF EXISTS] name WITH properties", which follows ALTER MATERIALIZED VIEW.
 type alterView struct {
 	IfExists bool       `parser:"( 'IF' @'EXISTS' )?"`
 	Name     tableName  `parser:"@@"`
@@ -285,37 +294,37 @@ type dropStatement struct {
 	Identity  *dropIdentity   `parser:"| 'IDENTITY' @@"`
 }
 
-// dropKeyspace is [IF EXISTS] name.
+// dropKeyspace is the grammar rule for "[IF EXISTS] name", which follows DROP KEYSPACE.
 type dropKeyspace struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Name     keyspaceName `parser:"@@"`
 }
 
-// dropTable is [IF EXISTS] name, for a table or a view.
+// dropTable is the grammar rule for "[IF EXISTS] name", which follows DROP TABLE or DROP MATERIALIZED VIEW.
 type dropTable struct {
 	IfExists bool      `parser:"( 'IF' @'EXISTS' )?"`
 	Table    tableName `parser:"@@"`
 }
 
-// dropIndex is [IF EXISTS] name.
+// dropIndex is the grammar rule for "[IF EXISTS] name", which follows DROP INDEX.
 type dropIndex struct {
 	IfExists bool      `parser:"( 'IF' @'EXISTS' )?"`
 	Index    indexName `parser:"@@"`
 }
 
-// dropType is [IF EXISTS] name.
+// dropType is the grammar rule for "[IF EXISTS] name", which follows DROP TYPE.
 type dropType struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Type     userTypeName `parser:"@@"`
 }
 
-// dropTrigger is [IF EXISTS] name ON table.
+// dropTrigger is the grammar rule for "[IF EXISTS] name ON table", which follows DROP TRIGGER.
 type dropTrigger struct {
 	Name  ident     `parser:"( 'IF' 'EXISTS' )? @@"`
 	Table tableName `parser:"'ON' @@"`
 }
 
-// droppedRoutine is [IF EXISTS] name [(types)], for a function or an aggregate.
+// droppedRoutine is the grammar rule for "[IF EXISTS] name [(types)]", which follows DROP FUNCTION or DROP AGGREGATE.
 type droppedRoutine struct {
 	IfExists bool         `parser:"( 'IF' @'EXISTS' )?"`
 	Name     functionName `parser:"@@"`
@@ -349,13 +358,13 @@ type describedThing struct {
 	Generic    *plainName         `parser:"| @@"`
 }
 
-// describedSchema is [FULL] SCHEMA.
+// describedSchema is the grammar rule for "[FULL] SCHEMA", which follows DESCRIBE.
 type describedSchema struct {
 	Full   bool `parser:"( @'FULL' )?"`
 	Schema bool `parser:"@'SCHEMA'"`
 }
 
-// describedKeyspace is [ONLY] KEYSPACE [name].
+// describedKeyspace is the grammar rule for "[ONLY] KEYSPACE [name]", which follows DESCRIBE.
 type describedKeyspace struct {
 	Only bool          `parser:"( @'ONLY' )? 'KEYSPACE'"`
 	Name *keyspaceName `parser:"@@?"`

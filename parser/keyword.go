@@ -10,8 +10,8 @@ const (
 	basicWord
 	// nativeWord is a native type. It can be the name of a column, table or function, but not of a user type.
 	nativeWord
-	// columnWord can be the name of a column or table, but not of a function or user type. The word key can also name a
-	// type.
+	// columnWord can be the name of a column or table, but not of a function or user type. As an exception, the keyword KEY can also name
+	// a type.
 	columnWord
 )
 
@@ -21,7 +21,7 @@ type keyword struct {
 	class wordClass
 }
 
-// The keywords that the hand-written rules refer to, in the order of keywords.
+// These are the keywords that the hand-written rules refer to. They must be in the same order as in the variable keywords.
 const (
 	wordCount = firstKeyword + iota
 	wordWritetime
@@ -218,7 +218,7 @@ func (k Kind) class() wordClass {
 // wordSlots is the size of the hash table, a power of two well above the number of keywords.
 const wordSlots = 1024
 
-// longestWord is the length of COLUMNFAMILIES.
+// longestWord is the length of the longest keyword, COLUMNFAMILIES.
 const longestWord = 14
 
 // wordTable is an open-addressed hash table of the keywords and of TRUE, FALSE, NAN and INFINITY, keyed by hashWord.
@@ -279,8 +279,8 @@ func (t *wordTable) kind(word string) Kind {
 	return kindIdent
 }
 
-// equalUpper reports whether word, which consists of letters, digits and _, equals upper when ignoring case. Both must
-// have the same length.
+// equalUpper reports whether the first string equals the second, ignoring case. The first string must consist of letters, digits and
+// underscores, and the second must be in upper case. Both must have the same length.
 func equalUpper(word, upper string) bool {
 	for i := 0; i < len(word); i++ {
 		c := word[i]

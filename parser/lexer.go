@@ -9,10 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Limits for one statement. maxStatement is the maximum size of a frame body. maxTokens keeps the memory for parsing
-// below 100 MiB (participle needs 72 bytes per token, in a growing slice). maxDepth limits recursion through brackets,
-// nested types, type hints and signs. maxChain limits the length of a + b + c and of a.b.c, whose trees are as deep as
-// they are long.
+// These constants limit one statement. maxStatement is the maximum size of a frame body. maxTokens keeps the memory for parsing below 100
+// MiB, given that participle needs 72 bytes per token in a growing slice. maxDepth limits recursion through brackets, nested types, type
+// hints and signs. maxChain limits the length of chains such as "a + b + c" and "a.b.c", whose trees are as deep as the chains are long.
 //
 // Deviation: Cassandra has no such limits; deep nesting ends with a stack overflow of its thread.
 const (
@@ -22,8 +21,8 @@ const (
 	maxChain     = 1000
 )
 
-// scanner splits a statement into tokens. Like Cassandra's generated lexer, it first selects a rule by looking ahead,
-// and fails if that rule then does not match, even if a shorter token would: 1a is an invalid UUID, and -i an invalid
+// scanner splits a statement into tokens. Like Cassandra's generated lexer, it first selects a rule by looking ahead. If that rule then
+// does not match, the scanner fails, even if a shorter token would match. For example, "1a" is an invalid UUID, and "-i" is an invalid
 // -Infinity. Source: Lexer.g as in 5.0.6.
 type scanner struct {
 	text string
@@ -57,8 +56,9 @@ const (
 	boundError
 )
 
-// Lex appends the tokens of text to toks. It only allocates if toks must grow, or for errors, which are *cql.Error
-// 0x2000 (0x2200 for a statement beyond the limits). After an error it also returns the tokens before it.
+// Lex splits the text into tokens and appends them to toks. It allocates only if toks must grow or there is an error. The error is a
+// *cql.Error with the code 0x2000, or 0x2200 for a statement that exceeds the limits. Along with an error, Lex returns the tokens that
+// precede the faulty place.
 func Lex(text string, toks []Token) ([]Token, error) {
 	toks, lexErr := lex(text, toks)
 	if lexErr != nil {
@@ -130,7 +130,8 @@ func (s *scanner) at(i int) byte {
 	return 0
 }
 
-// fail stops the scanner with an error in ANTLR's wording. The message is the character at offset, placed between the two given strings.
+// fail stops the scanner with an error in ANTLR's wording. The message quotes the character at the given offset, and puts the two given
+// strings around it.
 func (s *scanner) fail(offset int, before, after string) Kind {
 	char := "<EOF>"
 	if offset < len(s.text) {
@@ -157,7 +158,7 @@ func (s *scanner) noViable(offset int) Kind {
 	return s.fail(offset, "no viable alternative at character ", "")
 }
 
-// mismatch reports a wrong character. The parameter want is the text that ANTLR gives for the expected character, which is "set null" if
+// mismatch reports a wrong character. The string parameter describes the expected character in ANTLR's words. ANTLR says "set null" if
 // several characters were allowed.
 func (s *scanner) mismatch(offset int, want string) Kind {
 	return s.fail(offset, "mismatched character ", " expecting "+want)
@@ -287,8 +288,8 @@ func (s *scanner) token(start int) Kind {
 	return s.noViable(start)
 }
 
-// pair scans an operator of one or two characters. If the character after the first one equals the byte second, it returns the kind
-// double. Otherwise it returns the kind single.
+// pair scans an operator of one or two characters. If the operator's first character is followed by the given byte, the token has two
+// characters and the first of the given kinds. Otherwise the token has one character and the other kind.
 func (s *scanner) pair(start int, second byte, double, single Kind) Kind {
 	if s.at(start+1) == second {
 		s.pos = start + 2

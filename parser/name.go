@@ -20,7 +20,7 @@ func (i *ident) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// column is the name of a column outside of DDL, where "" is allowed too.
+// column is the grammar rule for a column name outside of DDL. Such a name may also be the empty name "".
 type column struct{ Name string }
 
 // Parse implements participle.Parseable.
@@ -33,7 +33,7 @@ func (i *column) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// qualified is [keyspace.]name.
+// qualified is the grammar rule for a name with an optional keyspace, "[keyspace.]name".
 type qualified struct{ ast.Name }
 
 // These types are the rules for the names of tables, indexes, keyspaces and roles. Like Cassandra's grammar, they recognise a bind marker
@@ -71,7 +71,8 @@ func (n *roleName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "role names", false)
 }
 
-// parse parses the name. The parameter what describes the name in the error that is returned if a bind marker stands in its place.
+// parse parses the name, which may have a keyspace if the boolean parameter is true. A bind marker in place of the name causes an error.
+// The string parameter says which kind of name that error mentions, such as "table names".
 func (n *qualified) parse(lex *lexer.PeekingLexer, what string, dotted bool) (err error) {
 	c := cursor{PeekingLexer: lex}
 	if !isName(c.kind()) && c.kind() != kindMarker {
@@ -103,7 +104,7 @@ func (n *qualified) parse(lex *lexer.PeekingLexer, what string, dotted bool) (er
 	return nil
 }
 
-// functionName is [keyspace.]name of a function.
+// functionName is the grammar rule for the name of a function, with an optional keyspace.
 type functionName struct{ ast.Name }
 
 // Parse implements participle.Parseable.
@@ -116,7 +117,7 @@ func (n *functionName) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// userTypeName is [keyspace.]name of a user type.
+// userTypeName is the grammar rule for the name of a user type, with an optional keyspace.
 type userTypeName struct{ ast.Name }
 
 // Parse implements participle.Parseable.
@@ -140,7 +141,7 @@ func (n *userName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "Quoted strings are are not supported for user names and USER is deprecated, please use ROLE")
 }
 
-// parse parses the name. The parameter refusal is the error text for a quoted name.
+// parse parses the name. If the name is in double quotes, parse returns an error with the given text.
 func (n *userName) parse(lex *lexer.PeekingLexer, refusal string) error {
 	c := cursor{PeekingLexer: lex}
 	switch c.kind() {
@@ -156,7 +157,7 @@ func (n *userName) parse(lex *lexer.PeekingLexer, refusal string) error {
 	return nil
 }
 
-// identity is the identity in ADD IDENTITY.
+// identity is the grammar rule for the name of an identity, as in ADD IDENTITY.
 type identity struct{ userName }
 
 // Parse implements participle.Parseable.
@@ -164,7 +165,7 @@ func (n *identity) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "Quoted strings are are not supported for identity")
 }
 
-// text is a string literal.
+// text is the grammar rule for a string literal.
 type text struct{ Text string }
 
 // Parse implements participle.Parseable.
@@ -278,7 +279,7 @@ func (*compactStorage) Parse(lex *lexer.PeekingLexer) error {
 	return c.refuse("COMPACT STORAGE tables are not allowed starting with version 4.0")
 }
 
-// columnList is (a, b) in INSERT.
+// columnList is the grammar rule for the list of columns in an INSERT, such as (a, b).
 type columnList struct{ names []string }
 
 // Parse implements participle.Parseable.

@@ -2,8 +2,8 @@ package parser
 
 import "strings"
 
-// number scans a token whose first digit is at the offset first. The parameter start is the offset at which the token begins: either that
-// digit, or a minus sign before it. The token can be an integer, a float, a duration, a hexadecimal number or a UUID.
+// number scans a token that begins with a digit, or with a minus sign and a digit. The two parameters are the offset of the token and the
+// offset of its first digit. The token can be an integer, a float, a duration, a hexadecimal number or a UUID.
 func (s *scanner) number(start, first int) Kind {
 	negative := first > start
 	if !negative {
@@ -38,8 +38,8 @@ func (s *scanner) number(start, first int) Kind {
 	return kindInteger
 }
 
-// floatLikeUUID is called for eight hexadecimal digits and a dash that begin at the given offset. It reports whether they begin a float,
-// as in 2293751e-2, and not a UUID.
+// floatLikeUUID reports whether a token that looks like the start of a UUID is really a float, such as 2293751e-2. The text at the given
+// offset must begin with eight hexadecimal digits and a dash.
 func (s *scanner) floatLikeUUID(first int) bool {
 	if digitRun(s.text[first:]) != 7 || s.at(first+7)|0x20 != 'e' {
 		return false
@@ -49,10 +49,12 @@ func (s *scanner) floatLikeUUID(first int) bool {
 	return digits > 4 || digits == 4 && next != '-' || digits > 0 && digits < 4 && !isHex(next)
 }
 
-// fewDigits is a number of digits before the dot that is certain to be within the range of a double.
+// fewDigits lets the lexer skip a range check. A number without an exponent always fits into a double if it has fewer digits than this
+// before the dot.
 const fewDigits = 300
 
-// fraction scans a number from its dot: 1. and 1.5 are floats, 1..2 is an integer and a range.
+// fraction scans the rest of a number, starting at its dot. The texts "1." and "1.5" are floats, but "1..2" begins with an integer and the
+// range operator.
 func (s *scanner) fraction(start, dot int) Kind {
 	if s.at(dot+1) == '.' {
 		if s.at(dot+2) == '.' {
@@ -74,7 +76,7 @@ func (s *scanner) fraction(start, dot int) Kind {
 	return s.float(start, end)
 }
 
-// exponent scans a number from the letter e after its digits.
+// exponent scans the rest of a number whose digits are followed by the letter e.
 func (s *scanner) exponent(start, first, e int, mayUUID bool) Kind {
 	next := s.at(e + 1)
 	if !isDigit(next) && next != '+' && next != '-' {
@@ -124,7 +126,8 @@ func (s *scanner) float(start, end int) Kind {
 	return kindFloat
 }
 
-// daysOrUUID distinguishes 1d from the first group of a UUID such as 1d345678-...
+// daysOrUUID scans a token whose digits are followed by the letter d. The token is either a duration, such as 1d, or a UUID, such as
+// 1d345678-...
 func (s *scanner) daysOrUUID(first, d int) Kind {
 	next := s.at(d + 1)
 	if isHex(next) && isLetter(next) && d+1-first < 8 {
@@ -139,7 +142,7 @@ func (s *scanner) daysOrUUID(first, d int) Kind {
 	return s.units(d)
 }
 
-// units scans a duration from its first unit at i, with alternating digits and units.
+// units scans the rest of a duration, in which units and numbers alternate. The parameter i is the offset of the first unit.
 func (s *scanner) units(i int) Kind {
 	for {
 		c := s.at(i) | 0x20
@@ -187,8 +190,8 @@ func (s *scanner) uuid(start int) Kind {
 	return kindUUID
 }
 
-// isoPeriod scans an ISO 8601 duration after its letter P. The result stop is the end of the longest valid duration. The result bad is the
-// position where an incomplete part begins, or -1.
+// isoPeriod scans an ISO 8601 duration after its letter P. The first result is the offset at which the longest valid duration ends. The
+// second result is the offset of an incomplete part, or -1 if there is none.
 func isoPeriod(text string, i int) (stop, bad int) {
 	if !strings.HasPrefix(text[i:], "T") {
 		if n := digitRun(text[i:]); n > 0 && strings.HasPrefix(text[i+n:], "W") {
@@ -201,8 +204,9 @@ func isoPeriod(text string, i int) (stop, bad int) {
 	return isoUnits(text, i+1, "HMS")
 }
 
-// isoUnits scans one or more parts of an ISO 8601 duration, such as 1Y2M. Each part is a number followed by a letter from the string
-// units, and the letters must come in the order of that string. The results have the same meaning as in isoPeriod.
+// isoUnits scans one or more parts of an ISO 8601 duration, such as 1Y2M. Each part is a number followed by a letter. The last parameter
+// lists the allowed letters, in the order in which they must appear. The first result is the offset at which the scan ended. The second
+// result is the offset of an error, or -1 if there is none.
 func isoUnits(text string, i int, units string) (stop, bad int) {
 	for first := true; ; first = false {
 		n := digitRun(text[i:])

@@ -22,8 +22,8 @@ const maxMarkers = 65535
 // Parsed is a parsed statement. Its texts may share the memory of the statement's text.
 type Parsed struct {
 	Statement ast.Statement
-	// Markers holds the names of the bind markers in the order of the text, in lower case, "" for a simple ?. A name
-	// that is used twice occurs twice. ast.Marker.Index is the index in this list.
+	// Markers holds the name of each bind marker, in lower case and in the order of the text. A plain ? has the name "". A name that is
+	// used twice occurs twice. ast.Marker.Index is an index into this list.
 	Markers []string
 	// Literals holds the constants in the order of the text. ast.Literal.Slot is the index in this list.
 	Literals []Literal
@@ -71,8 +71,8 @@ func ParseIn(d cql.Dialect, text string) (*Parsed, error) {
 	return p, nil
 }
 
-// explainWords returns the number of tokens of a leading EXPLAIN [ANALYZE] if SELECT follows. Otherwise it returns 0, so that these words
-// cause the same syntax error as in Cassandra.
+// explainWords returns how many tokens the prefix EXPLAIN or EXPLAIN ANALYZE takes up at the start of a SELECT. For any other statement it
+// returns 0, so that these words cause the same syntax error as in Cassandra.
 func explainWords(text string, toks []Token) (n int) {
 	for _, word := range [...]string{"explain", "analyze"} {
 		if n == len(toks) || toks[n].Kind != kindIdent || !strings.EqualFold(text[toks[n].Start:toks[n].End], word) {
@@ -144,7 +144,7 @@ func number(s ast.Statement) []string {
 	return names
 }
 
-// shaped reports whether the tree only depends on literals through their slots.
+// shaped reports whether the tree refers to literals only by their indexes, and never depends on their texts.
 func shaped(s ast.Statement) bool {
 	switch s.(type) {
 	case *ast.Select, *ast.Insert, *ast.Update, *ast.Delete, *ast.Batch, *ast.Transaction, *ast.Use, *ast.Truncate, *ast.Describe:
@@ -165,8 +165,8 @@ func fixedType(t *ast.TypeName) bool {
 	return t.Class != "" || t.Name == "vector" && !t.IsUser || slices.ContainsFunc(t.Params, fixedType)
 }
 
-// answerTo converts an error of the grammar to the client's error. If the grammar failed where the lexer had stopped,
-// it returns the lexer's error.
+// answerTo converts an error of the grammar to the error that is sent to the client. If the grammar failed at the place where the lexer
+// had stopped, answerTo returns the lexer's error instead.
 func answerTo(err error, text string, toks []Token, lexErr *lexError) error {
 	if refused, ok := errors.AsType[*refusal](err); ok {
 		switch refused.class {

@@ -2,7 +2,8 @@ package parser
 
 import "unicode/utf8"
 
-// position returns the line, from 1, and the column, from 0 in UTF-16 units, of the byte at offset, like ANTLR.
+// position returns the line and the column of the byte at the given offset. As in ANTLR, lines count from 1, and columns count UTF-16
+// units from 0.
 func position(text string, offset int) (line, column int) {
 	line = 1
 	for i := 0; i < offset; {

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// property is one entry of WITH: name = constant, unreserved word or map of constants. Source: Parser.g, property.
+// property is the grammar rule for one entry of a WITH clause, "name = value". The value is a constant, an unreserved word or a map of
+// constants. Source: Parser.g, property.
 type property struct{ ast.Property }
 
 // Parse implements participle.Parseable.

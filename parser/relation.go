@@ -129,8 +129,8 @@ func (c *cursor) restriction(r *ast.Relation) (err error) {
 	return c.compared(&r.Op, &r.Value)
 }
 
-// contained parses [KEY] term after CONTAINS. A term can only begin with the word key if that is the name of a
-// keyspace.
+// contained parses the text after CONTAINS, which is "[KEY] term". The word KEY counts as the keyword unless a dot follows it, because a
+// term can begin with that word only as the name of a keyspace.
 func (c *cursor) contained() (ast.Operator, ast.Expr, error) {
 	op := ast.Contains
 	if c.kind() == wordKey && c.ahead(1) != kindDot {
@@ -216,7 +216,7 @@ func (c *cursor) columns() ([]string, error) {
 	}
 }
 
-// tupleOrMarker parses the right side of (a, b) = .
+// tupleOrMarker parses the right side of a relation such as "(a, b) = (1, 2)", which is a tuple or a bind marker.
 func (c *cursor) tupleOrMarker() (ast.Expr, error) {
 	switch c.kind() {
 	case kindMarker, kindColon:
@@ -303,7 +303,7 @@ func (d *condition) Parse(lex *lexer.PeekingLexer) (err error) {
 	return c.compared(&d.Op, &d.Value)
 }
 
-// place parses [key] or .field after a column, if present.
+// place parses an element access "[key]" or a field access ".field" after a column, if there is one.
 func (c *cursor) place() (key ast.Expr, field string, err error) {
 	switch {
 	case c.accept(kindLBracket):

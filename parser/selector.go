@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// selectClause is the selection of SELECT: [JSON] [DISTINCT] selectors. Both words can also be column names. They are
-// treated as keywords if the rest can then be parsed.
+// selectClause is the grammar rule for the selection of a SELECT, "[JSON] [DISTINCT] selectors". JSON and DISTINCT can also be column
+// names. Each is treated as a keyword if the text after it can then be parsed.
 type selectClause struct {
 	json, distinct bool
 	items          []ast.SelectItem
@@ -36,7 +36,8 @@ func (s *selectClause) parse(c *cursor) (err error) {
 	return err
 }
 
-// optional consumes word if the rest can then be parsed. Otherwise it leaves the cursor unchanged.
+// optional tries to consume the given keyword and then to parse the text after it with the given callback. It reports whether both
+// succeeded. If not, it leaves the cursor unchanged.
 func (c *cursor) optional(word Kind, parse func() error) bool {
 	if c.kind() != word {
 		return false
@@ -51,7 +52,7 @@ func (c *cursor) optional(word Kind, parse func() error) bool {
 	return false
 }
 
-// selectItems parses * (no items) or selectors with their aliases.
+// selectItems parses a list of selectors with their aliases. For the selection "*" it returns no items.
 func (c *cursor) selectItems() (items []ast.SelectItem, err error) {
 	if c.accept(kindStar) {
 		return nil, nil
@@ -83,7 +84,7 @@ func (s *selectItems) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// selector is a selector of SELECT: like a term, but with columns, fields, elements and slices.
+// selector is the grammar rule for a selector of SELECT. Unlike a term, a selector can refer to columns, fields, elements and slices.
 //
 //	selector = factor { ("+" | "-") factor }
 //	factor   = sign { ("*" | "/" | "%") sign }
@@ -136,8 +137,8 @@ func (c *cursor) selectedSign() (ast.Expr, error) {
 	return c.modified(base)
 }
 
-// modified parses the field accesses, element accesses and slices that follow the selector base. If they are incomplete, or if the next
-// token cannot follow a selector, it leaves the cursor unchanged and returns base.
+// modified parses the field accesses, element accesses and slices that follow the given selector. If these are incomplete, or if the next
+// token cannot follow a selector, it leaves the cursor unchanged and returns the given selector.
 func (c *cursor) modified(base ast.Expr) (ast.Expr, error) {
 	mark := c.MakeCheckpoint()
 	e, err := c.modifiers(base)
@@ -184,7 +185,7 @@ func (c *cursor) modifiers(base ast.Expr) (ast.Expr, error) {
 	}
 }
 
-// part parses k, a.., ..b or a..b within the brackets after a collection.
+// part parses the text within the brackets after a collection. That text is either a key or a range, such as "a..b", "a.." or "..b".
 func (c *cursor) part(of ast.Expr) (ast.Expr, error) {
 	var from, to ast.Expr
 	var err error
@@ -242,7 +243,8 @@ func (c *cursor) selected() (ast.Expr, error) {
 	return nil, c.noViable()
 }
 
-// selectedColumn parses a column. It first checks that this is not a call, name( or keyspace.name(.
+// selectedColumn parses a column in a selector. It first checks that the name does not begin a function call, which would look like
+// "name(" or "keyspace.name(".
 func (c *cursor) selectedColumn() (ast.Expr, error) {
 	start := c.Next()
 	mark := c.MakeCheckpoint()

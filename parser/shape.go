@@ -7,18 +7,19 @@ import (
 	"github.com/helenusdb/helenus/cql/ram"
 )
 
-// Shape appends the shape of a statement to dst, and its literals to lits. The shape is the statement's text in a normal form. Each
-// literal is replaced by $ and a letter for its kind, words are in lower case, comments and trailing semicolons are removed, and tokens
-// are separated by one blank. Quoted names stay unchanged. Statements with the same shape have the same tree except for the texts of
-// literals. A literal's index in lits is its Slot in the tree. So plans can be cached by shape if Parsed.Shaped is set. A shape is not
-// valid CQL.
+// Shape appends the shape of a statement to dst, and its literals to lits. The shape is the statement's text in a normal form, and is not
+// valid CQL. Each literal is replaced by $ and a letter for its kind. Words are in lower case, and tokens are separated by one blank.
+// Comments and trailing semicolons are removed. Quoted names stay unchanged.
 //
-// Many languages print a vector as a list that mixes integers and floats. In such a list, every number but the first becomes $N. All these
-// numbers have the same receiving type, which must accept both kinds.
+// Statements with the same shape have the same tree except for the texts of literals. A literal's index in lits is its Slot in the tree.
+// So plans can be cached by shape if Parsed.Shaped is set.
+//
+// Many languages print a vector as a list that mixes integers and floats. In such a list, every number but the first becomes $N. This is
+// safe because all these numbers are assigned to the same type, which must accept both kinds.
 //
 // Shape does not allocate if dst and lits are large enough and no string has doubled quotes. For a long statement, it charges the memory
-// of the tokens to the account tab, which may be nil. Apart from a refused charge, it returns the same errors as Lex. Only Parse detects
-// other errors.
+// of the tokens to the given memory account, which may be nil. Shape fails if that charge is refused, and otherwise returns the same
+// errors as Lex. Only Parse detects other errors.
 func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Literal, error) {
 	s, err := newScanner(text)
 	if err != nil {
@@ -74,7 +75,7 @@ func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Lit
 }
 
 // shapeBytes is the memory that Shape charges for each token. It covers the token's part of the shape, its Literal, and the caller's
-// copies of both. After every chargeEvery tokens, Shape charges for the next chargeEvery tokens.
+// copies of both. Shape charges in advance for a group of tokens, and chargeEvery is the size of that group.
 const shapeBytes, chargeEvery = 96, 1024
 
 // numberList follows the tokens of a statement to find lists of numbers.
@@ -83,8 +84,8 @@ type numberList struct {
 	integers, floats bool
 }
 
-// see must be called for each token, before the token is appended to shape. At the end of a list that mixes integers and floats, it
-// changes the placeholder of every number but the first to $N.
+// see must be called for each token, before the token is appended to the statement's shape. At the end of a list that mixes integers and
+// floats, it rewrites the list in the shape: every number but the first gets the placeholder $N.
 func (l *numberList) see(kind Kind, shape []byte) {
 	switch kind {
 	case kindInteger:

@@ -2,9 +2,9 @@ package parser
 
 import "strings"
 
-// snippet returns the part of the statement around an unexpected token, which is shown in brackets. The parameters bracket and last are
-// indexes in toks. The snippet begins ten tokens before toks[bracket], and ends with toks[last], which is at most two tokens after
-// toks[bracket]. Blanks count as tokens. As in Cassandra, the length of strings and quoted names is counted without quotes. Source:
+// snippet returns the part of the statement around an unexpected token, and shows that token in brackets. The unexpected token is
+// toks[bracket]. The snippet begins ten tokens before it. The snippet ends two tokens after it, or with toks[last] if that comes earlier.
+// Blanks count as tokens. As in Cassandra, the length of strings and quoted names is counted without quotes. Source:
 // org.apache.cassandra.cql3.ErrorCollector.
 func snippet(text string, toks []Token, bracket, last int) string {
 	t := toks[bracket]

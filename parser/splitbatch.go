@@ -1,8 +1,8 @@
 package parser
 
-// SplitBatch splits the text of a batch into its statements and the empty batch that remains without them, so that each piece can be
-// planned by its own shape. It returns no statements unless the text looks like a batch with at least two statements and no ? marker. It
-// does not check the syntax: the batch is valid only if all pieces parse.
+// SplitBatch splits the text of a batch into pieces, so that the plan of each piece can be cached separately. It returns the text of the
+// batch without its statements, and the text of each statement. It returns no statements unless the text looks like a batch with at least
+// two statements and no ? marker. It does not check the syntax: the batch is valid only if all pieces parse.
 func SplitBatch(text string) (empty string, statements []string) {
 	s, err := newScanner(text)
 	if err != nil {

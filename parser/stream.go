@@ -34,7 +34,8 @@ const (
 	modeTransaction
 )
 
-// stream returns the tokens of text, followed by one of kind kindBroken if the lexer has stopped with an error.
+// stream supplies the tokens of a statement to the parser library participle. If the lexer has stopped with an error, a token of kind
+// kindBroken follows the valid tokens.
 type stream struct {
 	text   string
 	toks   []Token

@@ -7,15 +7,15 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// term is a value: literals, markers, calls and arithmetic, without columns.
+// term is the grammar rule for a value. A value is made of literals, markers, calls and arithmetic, and cannot refer to a column.
 //
 //	term   = factor { ("+" | "-") factor }
 //	factor = sign { ("*" | "/" | "%") sign }
 //	sign   = [ "-" ] simple
 //	simple = literal | NULL | marker | list | set | map | udt | tuple | call | "(" type ")" simple | CAST "(" simple AS native ")"
 //
-// It is hand-written, because ordered choice cannot distinguish (type)x from (x), a set from a map, and c + v from v +
-// c. Source: Parser.g, term and below.
+// The rule is hand-written, because the parser library always takes the first alternative that matches. That strategy cannot tell
+// "(type)x" from "(x)", a set from a map, or "c + v" from "v + c". Source: Parser.g, term and below.
 type term struct{ ast.Expr }
 
 // Parse implements participle.Parseable.
@@ -28,7 +28,7 @@ func (t *term) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// termList is (a, b) of VALUES.
+// termList is the grammar rule for the list of values after VALUES, such as (1, 2).
 type termList struct{ items []ast.Expr }
 
 // Parse implements participle.Parseable.
@@ -69,8 +69,8 @@ func (c *cursor) term() (ast.Expr, error) {
 	return left, err
 }
 
-// sumGoesOn reports whether the next token is a + or - that continues the current term. In SET c = v + c, the + belongs to the assignment
-// and not to the term v. sumGoesOn recognises that case by the two tokens after the +: a column name, and then a comma or WHERE.
+// sumGoesOn reports whether the next token is a plus or minus that continues the current term. In "SET c = v + c", the plus belongs to the
+// assignment and not to the term v. That case is recognised by the two tokens after the plus: a column name, and then a comma or WHERE.
 // Cassandra's parser looks equally far ahead for every term.
 func (c *cursor) sumGoesOn() (bool, error) {
 	if c.kind() != kindPlus {
@@ -106,7 +106,7 @@ func (c *cursor) binary(left ast.Expr, operand func(*cursor) (ast.Expr, error), 
 // signedFactor parses a product of terms.
 func (c *cursor) signedFactor() (ast.Expr, error) { return c.factor((*cursor).sign) }
 
-// factor parses a product. operand parses each factor.
+// factor parses a product. The given callback parses each operand.
 func (c *cursor) factor(operand func(*cursor) (ast.Expr, error)) (ast.Expr, error) {
 	left, err := operand(c)
 	for n := 1; err == nil && (c.kind() == kindStar || c.kind() == kindSlash || c.kind() == kindPercent); n++ {
@@ -164,8 +164,8 @@ func (c *cursor) simple() (ast.Expr, error) {
 	return nil, c.noViable()
 }
 
-// items parses a list separated by commas, between an opening token and the closing one. item parses each element. The
-// list can be empty.
+// items parses a comma-separated list, from the opening token to the given closing token. The given callback parses each element. The list
+// can be empty.
 func (c *cursor) items(item func(*cursor) (ast.Expr, error), closing Kind) ([]ast.Expr, error) {
 	c.Next()
 	var out []ast.Expr
@@ -319,7 +319,7 @@ func (c *cursor) udt() (ast.Expr, error) {
 	}
 }
 
-// setOrMap parses {}, {a, b} or {k: v}, depending on the first entry. item parses each element.
+// setOrMap parses {}, {a, b} or {k: v}. The first entry decides between a set and a map. The given callback parses each element.
 func (c *cursor) setOrMap(item func(*cursor) (ast.Expr, error)) (ast.Expr, error) {
 	c.Next()
 	if c.accept(kindRBrace) {

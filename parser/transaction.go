@@ -21,8 +21,8 @@ type transactionRoot struct {
 	Statement *transactionStatement `parser:"( @@ ';'* )?"`
 }
 
-// transactionStatement is BEGIN TRANSACTION ... COMMIT TRANSACTION. APPLY may stand for COMMIT, because the cqlsh of
-// Cassandra 5.0 reads on from BEGIN until it finds that word. Source: Parser.g of 6.0, batchTxnStatement.
+// transactionStatement is the grammar rule for "BEGIN TRANSACTION ... COMMIT TRANSACTION". APPLY is accepted in place of COMMIT, because
+// after BEGIN the cqlsh of Cassandra 5.0 keeps reading input until it sees the word APPLY. Source: Parser.g of 6.0, batchTxnStatement.
 type transactionStatement struct {
 	Timeout *durationValue   `parser:"'BEGIN' '#TRANSACTION' ( 'USING' '#TIMEOUT' @@ )?"`
 	Lets    []letClause      `parser:"@@*"`
@@ -87,7 +87,7 @@ func (n *rowName) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// letSelectors is * or selectors without aliases.
+// letSelectors is the grammar rule for the selection of a LET, which is "*" or a list of selectors without aliases.
 type letSelectors struct{ items []ast.SelectItem }
 
 // Parse implements participle.Parseable.
@@ -134,7 +134,7 @@ func (r *references) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// comesBefore reports whether a token of kind k occurs before the next token whose kind is the parameter end.
+// comesBefore looks ahead for a token of either of the two given kinds. It reports whether the first kind occurs before the second.
 func (c *cursor) comesBefore(k, end Kind) bool {
 	defer c.LoadCheckpoint(c.MakeCheckpoint())
 	for c.kind() != k && c.kind() != end && c.kind() != kindEOF {
@@ -143,7 +143,7 @@ func (c *cursor) comesBefore(k, end Kind) bool {
 	return c.kind() == k
 }
 
-// reference parses row [ "." column [ "." field | "[" term "]" ] ].
+// reference parses a reference to a row that a LET has read: row, row.column, row.column.field or row.column[term].
 func (c *cursor) reference() (r *ast.Reference, err error) {
 	if c.kind() != kindIdent {
 		return nil, c.noViable()
@@ -251,7 +251,8 @@ func (b *builder) transaction(s *transactionStatement, text string) *ast.Transac
 	return out
 }
 
-// places finds the lines and columns of ascending offsets in one pass over a text.
+// places converts offsets in a text to lines and columns. The offsets must come in ascending order, so that one pass over the text is
+// enough.
 type places struct {
 	text             string
 	at, line, column int

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// typeName is a type.
+// typeName is the grammar rule for a CQL type.
 //
 //	type = native | ("list" | "set") "<" type ">" | "map" "<" type "," type ">" | "tuple" "<" type {"," type} ">"
 //	     | "vector" "<" type "," INTEGER ">" | "frozen" "<" type ">" | [keyspace "."] name | STRING
@@ -77,7 +77,7 @@ func given(t *ast.TypeName) string {
 	return (&ast.TypeName{Class: "org.apache.cassandra.db.marshal." + t.Class}).String()
 }
 
-// parameters parses name<type, ...> with at least low and at most high types.
+// parameters parses a type with parameters, name<type, ...>. The two integers are the minimum and the maximum number of type parameters.
 func (c *cursor) parameters(low, high int) (*ast.TypeName, error) {
 	t, err := c.openParameters()
 	for err == nil {
@@ -131,7 +131,7 @@ func (c *cursor) vector() (*ast.TypeName, error) {
 // Parser.g, reservedTypeNames; date is a native type.
 const reservedTypes = " byte complex enum interval macaddr bitstring "
 
-// userType parses [keyspace.]name of a user type.
+// userType parses the name of a user type, with an optional keyspace.
 func (c *cursor) userType() (*ast.TypeName, error) {
 	t := &ast.TypeName{IsUser: true}
 	if isName(c.kind()) && c.ahead(1) == kindDot {

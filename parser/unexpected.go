@@ -57,7 +57,7 @@ func (u *unexpected) atEnd() bool { return u.Msg == behindStatement }
 // behindStatement is the message for a token after a complete statement.
 const behindStatement = "expected the end"
 
-// expected returns the name of a kind in "expecting X".
+// expected returns the name of the token kind as it appears after the word "expecting" in an error message.
 func (k Kind) expected() string {
 	switch {
 	case k >= firstKeyword:
@@ -111,8 +111,8 @@ func (k Kind) describes() bool {
 	return false
 }
 
-// wanted returns the kind of token that the parser library participle expected, or kindEOF if that is unknown. The parameter grammar is
-// participle's description of the expected input. It begins with either a quoted word or the name of a grammar rule.
+// wanted returns the kind of token that the parser library participle expected, or kindEOF if that is unknown. The argument is
+// participle's description of the expected input, which begins with either a quoted word or the name of a grammar rule.
 func wanted(grammar string) Kind {
 	if word, ok := strings.CutPrefix(grammar, `"`); ok {
 		word, _, _ = strings.Cut(word, `"`)

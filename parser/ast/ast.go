@@ -33,9 +33,9 @@ const (
 	NullLiteral
 )
 
-// Literal is a constant. Text is its value without quotes and escapes, and without 0x for a hex literal. Slot is its
-// index among the statement's literals. With it, a cached plan can use the literals of another statement with the same
-// shape. A null has Slot -1, because it is part of the shape.
+// Literal is a constant. Text is its value without quotes and escapes, and without 0x for a hex literal. Slot is its index among the
+// statement's literals. This index lets a cached plan use the literals of another statement that differs only in its literals. A null has
+// Slot -1, because a cached plan treats NULL as a keyword.
 type Literal struct {
 	Kind LiteralKind
 	Text string
@@ -51,8 +51,8 @@ type Marker struct {
 // Column is a column, by name.
 type Column struct{ Name string }
 
-// Call is a function call. Star means count(*); then Args is empty. The planner resolves Name. writetime, maxwritetime,
-// ttl and token are calls too.
+// Call is a function call. Star is set for count(*), whose Args is empty. The planner resolves Name. The selectors writetime,
+// maxwritetime, ttl and token are represented as calls too.
 type Call struct {
 	Func Name
 	Args []Expr
@@ -77,7 +77,7 @@ type Binary struct {
 	L, R Expr
 }
 
-// Negate is -x, if x is not a literal.
+// Negate is a negation, -x, where x is not a literal.
 type Negate struct{ Of Expr }
 
 // List is [a, b]. It is a list or a vector, depending on the type of the column or parameter that receives it.
@@ -99,16 +99,16 @@ type UDT struct {
 	Values []Expr
 }
 
-// Field is u.f.
+// Field is an access to a field of a user type, as in address.city.
 type Field struct {
 	Of   Expr
 	Name string
 }
 
-// Element is m[k] or s[e].
+// Element is an access to an element of a map or a set, as in m[key].
 type Element struct{ Of, Key Expr }
 
-// Slice is m[from..to]; an open end is nil.
+// Slice is a range of a collection's elements, as in m[a..b]. The field for an omitted bound is nil.
 type Slice struct{ Of, From, To Expr }
 
 func (*Literal) expr()  {}
@@ -128,8 +128,9 @@ func (*Field) expr()    {}
 func (*Element) expr()  {}
 func (*Slice) expr()    {}
 
-// TypeName is a type as written. Name is a native type in lower case, "list", "set", "map", "tuple" or "vector", or the
-// name of a user type (IsUser). Class is the text of a quoted Java class; then Name is empty.
+// TypeName is a type as the statement spells it. For a user type, IsUser is set and Name is the type's name. Otherwise Name is a native
+// type in lower case, or one of "list", "set", "map", "tuple" and "vector". For a quoted Java class, Class holds the text and Name is
+// empty.
 type TypeName struct {
 	Keyspace string
 	Name     string
@@ -167,22 +168,22 @@ const (
 
 // Relation is a relation of a WHERE clause.
 type Relation struct {
-	// Columns has one name, or several with Token or Multi.
+	// Columns lists the columns on the left side. There can be more than one only if the field Token or the field Multi is set.
 	Columns []string
-	// Token means token(a, b) op x; Multi means (a, b) op x.
+	// Token is set for a relation such as "token(a, b) > x". Multi is set for a relation such as "(a, b) > x".
 	Token, Multi bool
-	// Key is k in m[k] = v, else nil.
+	// Key is the key in a relation on a map entry, such as m[key] = v. It is nil for other relations.
 	Key Expr
 	// Index names the index in a relation of the form expr(index, 'text'). It is nil for other relations.
 	Index *Name
 	Op    Operator
-	// Value is the right side. For IN it is the marker in IN ?, or nil with a list.
+	// Value is the right side. For "IN ?" it is the bind marker. For IN with a list it is nil.
 	Value Expr
 	// Values is the list in IN (...), which can be empty. It is nil for IN ?.
 	Values []Expr
 }
 
-// Condition is a condition of an IF clause, on column, column[Key] or column.Field.
+// Condition is a condition of an IF clause. It tests a whole column, an element (if Key is set) or a field (if Field is set).
 type Condition struct {
 	Column string
 	Key    Expr
@@ -195,7 +196,8 @@ type Condition struct {
 // AssignOp is the kind of an assignment.
 type AssignOp uint8
 
-// These are the kinds of assignments. AssignAdd is c = c + v or c += v. AssignSub is c = c - v or c -= v. AssignPrepend is c = v + c.
+// These are the kinds of assignments. AssignAdd stands for "c = c + v" and "c += v". AssignSub stands for "c = c - v" and "c -= v".
+// AssignPrepend stands for "c = v + c".
 const (
 	AssignSet AssignOp = iota
 	AssignAdd
@@ -236,8 +238,8 @@ type Update struct {
 	If       []Condition
 }
 
-// Delete is DELETE. Columns is empty if whole rows are deleted. Otherwise it lists what to delete; Op and Value are
-// unused.
+// Delete is a DELETE statement. Columns lists the columns, elements and fields to delete, and is empty if whole rows are deleted. Its
+// entries do not use the fields Op and Value.
 type Delete struct {
 	Table    Name
 	Columns  []Assignment
@@ -260,7 +262,7 @@ type SelectItem struct {
 	Alias string
 }
 
-// Order is an entry of ORDER BY. ANN is the vector of ANN OF, else nil.
+// Order is an entry of ORDER BY. The field ANN holds the query vector of an ANN OF clause, and is nil without that clause.
 type Order struct {
 	Column string
 	Desc   bool
@@ -369,11 +371,11 @@ const (
 	AlterChecks // ALTER c CHECK, and without Checks ALTER c DROP CHECK
 )
 
-// Rename is a TO b.
+// Rename is one pair "old TO new" in a RENAME clause.
 type Rename struct{ From, To string }
 
-// AlterTable is ALTER TABLE. IfExists is the IF EXISTS before the table's name. ColumnIf is the IF [NOT] EXISTS after ADD, DROP, RENAME or
-// ALTER.
+// AlterTable is an ALTER TABLE statement. IfExists is set if IF EXISTS precedes the table's name. ColumnIf is set if IF EXISTS or IF NOT
+// EXISTS follows ADD, DROP, RENAME or ALTER.
 type AlterTable struct {
 	Table     Name
 	IfExists  bool

@@ -11,7 +11,8 @@ type Check struct {
 	Term         string
 }
 
-// CopyTable is CREATE TABLE ... LIKE. Indexes, Comments and Labels say what is copied beside columns and options.
+// CopyTable is a CREATE TABLE ... LIKE statement. Columns and options are always copied. The flags Indexes, Comments and Labels say what
+// else is copied.
 type CopyTable struct {
 	Table, From               Name
 	IfNotExists               bool

@@ -73,8 +73,8 @@ func idents(names []string) string {
 	return p.String()
 }
 
-// notTypes are words that can name columns, but user types only if quoted: native types, some functions, and reserved
-// names.
+// notTypes lists the words that must be quoted as the name of a user type, although they can name a column without quotes. They are the
+// native types, some functions, and reserved names.
 const notTypes = ` ascii bigint blob boolean counter decimal double duration float inet int smallint text timestamp tinyint uuid
 	varchar varint timeuuid date time ttl count writetime maxwritetime cast json distinct byte complex enum interval macaddr
 	bitstring `

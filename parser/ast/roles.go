@@ -12,8 +12,8 @@ const (
 	Drop   Verb = "DROP"
 )
 
-// Role is CREATE, ALTER or DROP ROLE. Statements about a USER are converted to it. CREATE USER then has LOGIN = true, and
-// SUPERUSER = true or false.
+// Role is a CREATE ROLE, ALTER ROLE or DROP ROLE statement. The corresponding statements about a USER are represented as a Role too.
+// CREATE USER then gets the option LOGIN = true, and always has a value for the option SUPERUSER.
 type Role struct {
 	Verb Verb
 	Name string
@@ -33,13 +33,13 @@ type RoleOptions struct {
 	Datacenters, CIDRs []string
 }
 
-// Member is GRANT role TO member, and REVOKE role FROM member.
+// Member is one of the statements "GRANT role TO member" and "REVOKE role FROM member".
 type Member struct {
 	Revoke       bool
 	Role, Member string
 }
 
-// Grant is GRANT or REVOKE permissions ON resource. Empty Permissions mean ALL.
+// Grant is a statement that grants or revokes permissions on a resource. An empty list of permissions means ALL.
 type Grant struct {
 	Revoke      bool
 	Permissions []string
@@ -64,8 +64,8 @@ const (
 	OneMBean // an MBean or a pattern
 )
 
-// Resource is an object for which permissions are granted. The names of keyspaces, roles and MBeans are in Name.Name.
-// Args belong to a function.
+// Resource is an object for which permissions are granted. For a keyspace, a role or an MBean, the object's name is in Name.Name. For a
+// function, Args holds the argument types.
 type Resource struct {
 	Kind ResourceKind
 	Name Name
@@ -79,7 +79,8 @@ type ListRoles struct {
 	NoRecursive bool
 }
 
-// ListPermissions is LIST permissions. Empty Permissions mean ALL. On and Of are nil if not given.
+// ListPermissions is a statement that lists permissions. If the field Permissions is empty, the statement says ALL. The fields On and Of
+// are nil if the ON or OF clause is missing.
 type ListPermissions struct {
 	Permissions []string
 	On          *Resource
@@ -87,7 +88,8 @@ type ListPermissions struct {
 	NoRecursive bool
 }
 
-// Identity is ADD IDENTITY, or DROP IDENTITY without a role. If means IF [NOT] EXISTS.
+// Identity is an ADD IDENTITY or DROP IDENTITY statement. Only ADD IDENTITY has a role. The field If is set for IF EXISTS or IF NOT
+// EXISTS.
 type Identity struct {
 	Drop, If       bool
 	Identity, Role string

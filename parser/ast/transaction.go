@@ -2,7 +2,7 @@ package ast
 
 import "strconv"
 
-// Transaction is BEGIN TRANSACTION ... COMMIT TRANSACTION. It has at most one of Select and Returns.
+// Transaction is a BEGIN TRANSACTION ... COMMIT TRANSACTION statement. At most one of the fields Select and Returns is set.
 type Transaction struct {
 	Timeout Expr
 	Lets    []Let
@@ -13,13 +13,13 @@ type Transaction struct {
 	Writes []Placed[Statement]
 }
 
-// Placed is a statement of a transaction, with the line and column of its first word. Both count from 1.
+// Placed is a statement of a transaction, with the line and column of its first word. Lines and columns count from 1.
 type Placed[S Statement] struct {
 	Statement    S
 	Line, Column int
 }
 
-// At returns the place as error messages name it.
+// At returns the statement's line and column in the form that error messages use.
 func (p Placed[S]) At() string {
 	return "at [" + strconv.Itoa(p.Line) + ":" + strconv.Itoa(p.Column) + "]"
 }

@@ -1,5 +1,5 @@
-// Package complete finds what may follow the beginning of a statement. Keywords are those that the parser accepts there,
-// so they never lag behind the grammar. Names come from the server's schema.
+// Package complete suggests how the beginning of a statement may continue. It asks the parser which keywords are accepted at that
+// position, so the suggestions never lag behind the grammar. Names come from the server's schema.
 package complete
 
 import (
@@ -57,8 +57,8 @@ func (c *Completer) Complete(ctx context.Context, before, after string) (word st
 	return word, slices.Sorted(maps.Keys(found))
 }
 
-// statementOf returns the tokens of the last statement, which may be one in a batch or a transaction. end is the length of
-// the text.
+// statementOf returns the tokens of the last statement, which may be inside a batch or a transaction. It also reports whether that
+// statement is inside a transaction. The integer parameter is the length of the text.
 func statementOf(tokens []script.Token, end int) (last []script.Token, transaction bool) {
 	from := 0
 	for i, t := range tokens {
@@ -78,8 +78,8 @@ func statementOf(tokens []script.Token, end int) (last []script.Token, transacti
 	return tokens[from:], transaction
 }
 
-// place is the position in a statement at which a word is to be completed. The field tokens holds the statement's tokens before that word,
-// and the field text is their text. The field all also includes the tokens after the cursor.
+// place is the position in a statement at which a word is to be completed. The field "tokens" holds the statement's tokens before that
+// word, and the field "text" holds their text. The field "all" holds the tokens on both sides of the cursor.
 type place struct {
 	*Completer
 	tokens, all []script.Token
@@ -101,7 +101,8 @@ func (p *place) has(word string) bool {
 	return slices.ContainsFunc(p.tokens, func(t script.Token) bool { return t.Is(word) })
 }
 
-// files returns the paths that begin with typed. The path of a file ends with the closing quote, and the path of a folder with a slash.
+// files returns the paths that begin with the given text. The path of a file ends with the closing quote, and the path of a folder ends
+// with a slash.
 func files(typed string) (paths []string) {
 	folder, prefix := filepath.Split(typed)
 	path := folder

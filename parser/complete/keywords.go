@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/parser"
 )
 
-// keywords returns the keywords that may stand here and begin with word, in upper case.
+// keywords returns, in upper case, the keywords that are allowed at this position and begin with the given partial word.
 func (p *place) keywords(word string) []string {
 	unwanted := func(k string) bool { return !strings.HasPrefix(k, strings.ToUpper(word)) }
 	var words []string
@@ -81,8 +81,8 @@ func allKeywords() (words []string) {
 	return words
 }
 
-// accepted returns those of the given words with which the statement can continue. At a position that allows a name, the parser accepts
-// most keywords as names. So at such a position, a keyword is returned only if it allows a continuation that an ordinary name does not.
+// accepted filters the given keywords, and keeps the ones that can continue the statement. Where a name is allowed, the parser accepts
+// most keywords as names. So at such a position, a keyword is kept only if it allows a continuation that an ordinary name does not.
 func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })
