@@ -15,8 +15,8 @@ type BatchPlan struct {
 	// Timestamp is the USING TIMESTAMP of the whole batch, in microseconds, or nil.
 	Timestamp  Term
 	Statements []*ModificationPlan
-	// Slots is set if the statements were planned separately, so that each numbers its literals from 0. Slots[i] is then the position of
-	// the first literal of statement i among the literals of the whole batch. Otherwise Slots is nil.
+	// Slots is nil unless the batch's statements were planned separately. In that case each statement numbers its literals from 0.
+	// Slots[i] then says how many literals of the whole batch come before statement i.
 	Slots []int
 }
 
@@ -68,9 +68,10 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	return p, nil
 }
 
-// JoinBatch assembles the plan of a batch from separately made plans. empty is the plan of the same batch without any statements, and
-// statements holds the plan of each statement. slots becomes BatchPlan.Slots. JoinBatch returns nil if the batch is invalid, or if it uses
-// bind markers or user functions. It also returns nil if a statement has USING TIMEOUT or involves masked columns.
+// JoinBatch assembles the plan of a batch from plans that were made separately. The first parameter is the plan of the same batch without
+// any statements, and the second holds the plan of each statement. The third is stored in BatchPlan.Slots. JoinBatch returns nil if the
+// batch is invalid, or if it uses bind markers or user functions. It also returns nil if a statement has USING TIMEOUT or involves masked
+// columns.
 func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	head, ok := empty.Body.(*BatchPlan)
 	if !ok || len(empty.Markers) > 0 {
@@ -101,8 +102,8 @@ func (p *Plan) noteTable(i int, t *schema.Table) {
 	p.Table = t
 }
 
-// CheckBatch returns an error if statements cannot be combined in a batch. timestamp says that the batch has a USING
-// TIMESTAMP of its own. Source: BatchStatement.validate.
+// CheckBatch returns an error if the given statements cannot be combined in a batch. The boolean parameter is true if the batch has a
+// USING TIMESTAMP of its own. Source: BatchStatement.validate.
 func CheckBatch(kind cql.BatchKind, list []*ModificationPlan, timestamp bool) error {
 	var conditional, counter, other, virtual, real, own bool
 	for _, m := range list {

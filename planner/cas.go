@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Conditions is an IF clause. Columns is empty for Exists and NotExists.
+// Conditions is an IF clause. The list Columns is empty for IF EXISTS and IF NOT EXISTS.
 type Conditions struct {
 	Exists, NotExists bool
 	Columns           []Condition
@@ -22,7 +22,7 @@ func (c *Conditions) Any() bool { return c.Exists || c.NotExists || len(c.Column
 // Access is the part of a column that a Condition tests.
 type Access uint8
 
-// The parts: c, c[k] and c.f.
+// A condition can test a whole column (c), an element (c[k]) or a field (c.f).
 const (
 	WholeColumn Access = iota
 	ElementOf

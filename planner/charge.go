@@ -47,8 +47,8 @@ func (env *Env) call(f *function.Function, args [][]byte) ([]byte, error) {
 	return f.Call(env.Functions, args)
 }
 
-// chargeProduct charges the memory for the cartesian product of two lists of key values, the parameters lists and more. The charge allows
-// for two copies of each combination, which are needed if it becomes the two bounds of a slice.
+// chargeProduct charges the memory for the cartesian product of the two given lists of key values. The charge allows for two copies of
+// each combination, because a combination may become both bounds of a slice.
 func (env *Env) chargeProduct(lists, more [][][]byte) error {
 	bytes := func(all [][][]byte) (n int) {
 		for _, values := range all {

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// Constraints holds the tests of the values that a statement writes, by column.
+// Constraints maps a column to the tests that a value must pass before a statement may write it to that column.
 type Constraints map[schema.ColumnID][]valueTest
 
 type valueTest func(v []byte, env *Env) error
@@ -60,7 +60,7 @@ func (m *ModificationPlan) constrain() error {
 	return nil
 }
 
-// Requires reports whether c is NOT NULL, so that its value may not be unset.
+// Requires reports whether column c has the constraint NOT NULL. A statement must not leave the value of such a column unset.
 func (all Constraints) Requires(c *schema.Column) bool {
 	return all != nil && slices.Contains(c.Checks, schema.Check{Rule: schema.RuleNotNull})
 }

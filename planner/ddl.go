@@ -25,9 +25,9 @@ type SchemaPlan struct {
 // UsePlan is the body of USE.
 type UsePlan struct{ Keyspace string }
 
-// TruncatePlan is the body of TRUNCATE. Refusal, if not nil, is an error that is returned when the statement is executed rather than when
-// it is prepared. Forgets is true if the table is a virtual table of cached roles or permissions. The statement then only clears those
-// caches.
+// TruncatePlan is the body of TRUNCATE. The field Refusal, if not nil, is an error that is returned when the statement is executed rather
+// than when it is prepared. The field Forgets is true for a virtual table that shows cached roles or permissions. Truncating such a table
+// only clears those caches.
 type TruncatePlan struct {
 	Table   *schema.Table
 	Refusal error

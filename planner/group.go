@@ -12,18 +12,18 @@ import (
 
 // Grouping says how rows are grouped. Source: org.apache.cassandra.db.aggregation.AggregationSpecification.
 type Grouping struct {
-	// Everything means a single group of all rows, which exists even if there are no rows.
+	// Everything is true if all rows form a single group. That group exists even if there are no rows.
 	Everything bool
 	// Clustering is the number of clustering columns that rows of a group have in common, in addition to the partition
 	// key.
 	Clustering int
-	// By is set if GROUP BY ends with a function call. The function's result is then compared instead of the last grouped clustering
-	// column. ByFetch is the index of that column in SelectPlan.Fetch.
+	// By is the function call at the end of the GROUP BY clause, or nil if there is none. Rows are grouped by the function's result in
+	// place of the last grouped clustering column. ByFetch is the index of that column in SelectPlan.Fetch.
 	By      Selector
 	ByFetch int
 }
 
-// grouping prepares GROUP BY, and detects aggregates without it. Source:
+// grouping prepares GROUP BY. It also detects a SELECT that has aggregates but no GROUP BY. Source:
 // SelectStatement.RawStatement.getAggregationSpecFactory.
 func (s *scope) grouping(p *SelectPlan, st *ast.Select) error {
 	if len(st.GroupBy) == 0 {

@@ -45,8 +45,8 @@ func (p *Plan) Guard(g *guardrail.Guard) error {
 	return nil
 }
 
-// GuardAdvice rewords the error that advises the use of ALLOW FILTERING, if a guardrail forbids ALLOW FILTERING for this client. It
-// returns any other error unchanged.
+// GuardAdvice rewords the error that recommends ALLOW FILTERING, if a guardrail forbids that clause for this client. It returns any other
+// error unchanged.
 func GuardAdvice(g *guardrail.Guard, err error) error {
 	if g == nil || err.Error() != filteringText || !g.Forbids(guardrail.AllowFiltering) {
 		return err
@@ -79,8 +79,8 @@ func (r *Restrictions) intersects() bool {
 	return (len(r.other) > 1 || static && len(r.filters) > 1) && r.needsFiltering()
 }
 
-// guardProduct checks the number of combinations of key values, before they are built. Like Cassandra, it checks after
-// each column and counts duplicates.
+// guardProduct applies the guardrail that limits how many combinations of key values a statement has. It runs before the combinations are
+// built. Like Cassandra, it checks the limit after each column and counts duplicates.
 func guardProduct(list []*restriction, what string, env *Env) error {
 	product := int64(1)
 	for _, x := range list {

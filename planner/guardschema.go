@@ -177,8 +177,8 @@ func (c *schemaGuard) counts() (keyspaces, tables int) {
 	return keyspaces, tables
 }
 
-// properties checks the guardrails for table properties, and returns the properties that they do not tell it to ignore. It must run before
-// the other checks, because it overwrites c.err.
+// properties checks the guardrails for table properties. It returns the given properties without the ones that the guardrails say to
+// ignore. It must run before the other checks, because it overwrites c.err.
 func (c *schemaGuard) properties(with []ast.Property) []ast.Property {
 	var names, ignored []string
 	names = lists.Append(names, with, func(p ast.Property) string { return p.Name })
@@ -215,7 +215,8 @@ func (c *schemaGuard) vectors(t *ast.TypeName, what string) {
 	}
 }
 
-// hasClass reports whether a property names a class, with or without its package.
+// hasClass reports whether the named property, such as compaction, selects the given Java class. The property may spell the class with or
+// without its package.
 func hasClass(with []ast.Property, name, class string) bool {
 	for _, p := range with {
 		for i, key := range p.Keys {

@@ -53,16 +53,16 @@ func (h indexHints) allowed(t *schema.Table) *schema.Table {
 	return withIndexes(t, func(x *schema.Index) bool { return !slices.Contains(h.excluded, x) })
 }
 
-// withIndexes returns a copy of t with some of its indexes. It is only for planning.
+// withIndexes returns a copy of t that has only the indexes that the given callback accepts. The copy is only for planning.
 func withIndexes(t *schema.Table, keep func(*schema.Index) bool) *schema.Table {
 	copied := *t
 	copied.Indexes = lists.Filter(t.Indexes, keep)
 	return &copied
 }
 
-// applyHints makes a SELECT, which has already been validated, use the indexes that its hints include. One read can use either any number
-// of storage-attached indexes, or a single index of another kind. So applyHints plans the WHERE clause again, with only the indexes that
-// can be combined with the first included one.
+// applyHints makes a validated SELECT use the indexes that its hints include. One read can use either any number of storage-attached
+// indexes, or a single index of another kind. So applyHints takes the first included index, and plans the WHERE clause again with only the
+// indexes that can be combined with that one.
 func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o whereOptions) (err error) {
 	if h.included != nil {
 		first := h.included[0]

@@ -18,9 +18,10 @@ type JSONInsert struct {
 	Value Term
 	// Columns holds all columns of the table, in the order in which Cassandra decodes their values and detects errors.
 	Columns []*schema.Column
-	// Unset says that columns missing in the text remain unchanged; otherwise they become null.
+	// Unset is true for DEFAULT UNSET: columns that the JSON text omits remain unchanged. Otherwise those columns become null.
 	Unset bool
-	// base is the number of bind markers. The value of column i in Columns is stored after them, at base + i.
+	// base is the number of bind markers. The values decoded from the JSON text follow the bound values in Env.Values, so the value of
+	// Columns[i] is at index base + i.
 	base int
 }
 

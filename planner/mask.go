@@ -64,7 +64,7 @@ func newMasker(k *schema.Keyspace, c *schema.Column) *masker {
 	return m
 }
 
-// usersOf returns the user functions in k that are called name, or nil if k is not the keyspace ks.
+// usersOf returns the user functions with the given name in the keyspace k. It returns nil if k is nil or its name is not ks.
 func usersOf(k *schema.Keyspace, ks, name string) []*function.Function {
 	if k == nil || k.Name != ks {
 		return nil
@@ -77,7 +77,7 @@ func typedArg(t *types.Type) function.Arg {
 	return function.Arg{Text: t.String, Type: t, Assignable: func(param *types.Type) types.Assignability { return param.AssignableFrom(t) }}
 }
 
-// noteTested records the masked columns for which tested is true.
+// noteTested adds to m.Tested each masked column for which the given callback returns true.
 func (m *Masks) noteTested(tested func(*schema.Column) bool) {
 	if m == nil {
 		return
@@ -100,7 +100,7 @@ func (m *Masks) callsUsers() bool {
 	return false
 }
 
-// covers reports whether c is shown masked to a client without UNMASK. m may be nil.
+// covers reports whether the column c is masked for clients that lack the UNMASK permission. m may be nil.
 func (m *Masks) covers(c *schema.Column) bool { return m != nil && m.maskers[c.ID] != nil }
 
 // Apply returns what the client sees of a column's value. m may be nil.
@@ -115,7 +115,8 @@ func (m *Masks) Apply(c *schema.Column, v []byte, env *Env) ([]byte, error) {
 	return env.call(x.fn, append([][]byte{v}, x.args...))
 }
 
-// maskSelector returns the value of a masked column as the client may see it: masked, unless the client has UNMASK.
+// maskSelector returns the value of a masked column as the client may see it. The value is masked unless the client has the UNMASK
+// permission.
 type maskSelector struct {
 	index  int
 	column *schema.Column

@@ -26,12 +26,13 @@ type ModificationPlan struct {
 	Verb  Verb
 	Table *schema.Table
 	Where *Restrictions
-	// Key and Row are the partition key and the clustering, with one term per column, if WHERE gives each a single
-	// value, as in most statements. Otherwise they are nil, and Where determines the partitions and rows.
+	// Key and Row hold the partition key and the clustering key, with one term per column. They are set if WHERE gives each key column a
+	// single value, as in most statements. Otherwise they are nil, and the field Where determines the partitions and rows.
 	Key, Row []Term
-	// Static and Regular are the operations, sorted by column id. A DELETE without operations deletes rows.
+	// Static and Regular hold the operations on static columns and on regular columns, each sorted by column id. A DELETE without
+	// operations deletes whole rows.
 	Static, Regular []Operation
-	// Timestamp (microseconds) and TTL (seconds) are from USING, else nil.
+	// Timestamp (in microseconds) and TTL (in seconds) come from the USING clause. Each is nil if the clause does not give it.
 	Timestamp, TTL Term
 	// UpdatesRows says that the statement writes rows, not only the static row.
 	UpdatesRows bool
@@ -170,8 +171,8 @@ func (s *scope) finish(m *ModificationPlan) error {
 }
 
 // compact completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell in the table's
-// one regular column. If the statement does not write that column and the column is hidden, compact adds an empty cell. If the column is a
-// declared one, compact makes the statement fail at execution.
+// one regular column. If the statement does not write that column, there are two cases. For a hidden column, an empty cell is added. For a
+// column that the user declared, the statement fails at execution.
 func (m *ModificationPlan) compact() {
 	if !m.Table.Compact.IsDense() || m.Verb == Delete || len(m.Regular) > 0 {
 		return
@@ -213,7 +214,8 @@ func (m *ModificationPlan) validate() error {
 	return nil
 }
 
-// oneEach returns the terms if each of list is an equality on a single column, else nil.
+// oneEach returns the value of each restriction, if every restriction in the list is an equality on a single column. Otherwise it returns
+// nil.
 func oneEach(list []*restriction) []Term {
 	terms := make([]Term, len(list))
 	for i, x := range list {

@@ -41,7 +41,8 @@ type Operation struct {
 	Value  Term
 	Key    Term
 	Field  int
-	// Add computes the new value for OpCompute from the current value and Value.
+	// Add is set for the kind OpCompute. It computes the column's new value from its current value and the operand, which is the field
+	// Value.
 	Add func(current, value []byte) ([]byte, error)
 	// Subtracts says that the operator of OpCompute is a minus.
 	Subtracts bool
@@ -56,8 +57,8 @@ func (o *Operation) NeedsRead() bool {
 	return false
 }
 
-// assignment prepares an assignment of SET. conditional says that the statement has an IF clause or is part of a
-// transaction, and therefore may read the row. Source: org.apache.cassandra.cql3.Operation.RawUpdate.
+// assignment prepares an assignment of SET. The boolean parameter is true if the statement has an IF clause or is part of a transaction,
+// and therefore may read the row. Source: org.apache.cassandra.cql3.Operation.RawUpdate.
 func (s *scope) assignment(a *ast.Assignment, c *schema.Column, conditional bool) (Operation, error) {
 	switch {
 	case a.Key != nil:
@@ -101,7 +102,8 @@ func setTo(c *schema.Column, v Term) Operation {
 	return Operation{Kind: OpSet, Column: c, Value: v}
 }
 
-// refuseOp returns the error for an operation on c that is not possible. text is the operation as printed in messages.
+// refuseOp returns the error for an operation that is not possible on column c. The first string is the operation as the message prints
+// it, and the second describes the kind of column.
 func refuseOp(text, what string, c *schema.Column) (Operation, error) {
 	return Operation{}, cql.Invalidf("Invalid operation (%s) for %s column %s", text, what, c.Name)
 }

@@ -74,7 +74,7 @@ func (r *Restrictions) besideNearest() []*restriction {
 	return slices.DeleteFunc(list, func(x *restriction) bool { return x == nil })
 }
 
-// searchesPartitionKey reports whether storage-attached indexes serve all restrictions of the partition key. Cassandra refuses such
+// searchesPartitionKey reports whether storage-attached indexes serve all restrictions on the partition key. Cassandra refuses such
 // restrictions in a vector search, but Helenus supports them.
 func (r *Restrictions) searchesPartitionKey() bool {
 	return !slices.ContainsFunc(r.partition, func(x *restriction) bool { return x != nil && r.attachedTo(x) == nil })
@@ -111,7 +111,8 @@ func (n *Nearest) Query(env *Env) ([]byte, error) {
 	return v, nil
 }
 
-// errNoDirection is the error for vectors without a direction, when writing or querying with cosine similarity.
+// errNoDirection is the error for a vector that is zero or nearly zero, and so has no direction. Such a vector can neither be written to
+// nor searched in an index with cosine similarity.
 var errNoDirection = cql.Invalidf("Zero and near-zero vectors cannot be indexed or queried with cosine similarity")
 
 // directed wraps a vector that is written to a column whose index uses cosine similarity. It rejects a vector without a direction.
@@ -126,7 +127,7 @@ func (d directed) Eval(env *Env) (v []byte, unset bool, err error) {
 	return v, unset, err
 }
 
-// direct makes m reject vectors without a direction in the columns whose index uses cosine similarity.
+// direct makes the statement reject a zero or nearly zero vector in each column whose index uses cosine similarity.
 func (m *ModificationPlan) direct() {
 	for _, list := range [][]Operation{m.Static, m.Regular} {
 		for i := range list {

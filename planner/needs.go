@@ -120,7 +120,7 @@ func (s *scope) schemaNeed(st ast.Statement) (n auth.Need, ok bool) {
 	return n, false
 }
 
-// viewNeed returns the permission for changing a view: ALTER on its base table.
+// viewNeed returns the permission that changing a view requires, which is ALTER on the view's base table.
 func (s *scope) viewNeed(of ast.Name) (n auth.Need, ok bool) {
 	ks, name, _ := s.qualify(of)
 	if t := s.snap.Table(ks, name); t != nil && t.View != nil {

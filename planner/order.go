@@ -14,16 +14,16 @@ type ordering struct {
 	desc   bool
 }
 
-// SortKey is a cell by which rows are sorted, in the column's stored order unless Reversed. Null comes first in stored
-// order.
+// SortKey is a cell by which result rows are sorted. Rows are sorted in the column's stored order, or in the opposite order if Reversed is
+// set. In the stored order, null comes first.
 type SortKey struct {
 	Cell     int
 	Column   *schema.Column
 	Reversed bool
 }
 
-// orderings returns the columns in ORDER BY, or the vector search. If a column occurs twice, its last direction counts.
-// Source: org.apache.cassandra.cql3.Ordering.Raw, StatementRestrictions.addOrderingRestrictions.
+// orderings prepares the ORDER BY clause. It returns either the columns to sort by or, for ANN OF, the vector search. If a column occurs
+// twice, its last direction counts. Source: org.apache.cassandra.cql3.Ordering.Raw, StatementRestrictions.addOrderingRestrictions.
 func (s *scope) orderings(orders []ast.Order) (list []ordering, near *Nearest, err error) {
 	searches := 0
 next:

@@ -54,8 +54,8 @@ type Plan struct {
 	Table *schema.Table
 	// Markers describes the bind markers, in the order of the text.
 	Markers []Spec
-	// PKIndexes holds the indexes of the markers for the partition key, in key order. It is nil unless every component
-	// has one.
+	// PKIndexes holds the indexes of the bind markers that give the partition key, in key order. It is nil unless every column of that key
+	// has a marker.
 	PKIndexes []uint16
 	// Result describes the result columns. It is nil if there are none, or if they are only known after execution.
 	Result []Spec
@@ -98,8 +98,8 @@ type PrepareEnv struct {
 	Dialect cql.Dialect
 }
 
-// Prepare plans st. keyspace is the one in use, or "". markers holds the names of the bind markers by index ("" for a
-// simple ?). Errors are *cql.Error with Cassandra's text.
+// Prepare plans the statement st. The given keyspace is the session's current one, or "" if there is none. The parameter markers holds the
+// name of each bind marker, which is "" for a plain ?. Errors are *cql.Error with Cassandra's text.
 func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers []string, env PrepareEnv) (*Plan, error) {
 	if env.Partitioner == nil {
 		env.Partitioner = token.Murmur3{}
@@ -160,8 +160,8 @@ type scope struct {
 	shapeSafe bool
 }
 
-// bind gives the bind marker m the type and the name of receiver, the column or parameter that the marker's value is assigned to. A named
-// marker keeps its own name. Source: org.apache.cassandra.cql3.VariableSpecifications.add.
+// bind records the type and the name of the bind marker m. Both come from the given Spec, which describes the column or parameter that the
+// marker's value is assigned to. A named marker keeps its own name. Source: org.apache.cassandra.cql3.VariableSpecifications.add.
 func (s *scope) bind(m *ast.Marker, receiver Spec) {
 	s.targets[m.Index] = receiver.Name
 	if m.Name != "" {
@@ -195,7 +195,7 @@ func (s *scope) pkIndexes(t *schema.Table) []uint16 {
 	return indexes
 }
 
-// tableOf returns the table with a name in the statement. Source: Schema.validateTable.
+// tableOf returns the table that the statement names. Source: Schema.validateTable.
 func (s *scope) tableOf(n ast.Name) (*schema.Table, error) {
 	ks := cmp.Or(n.Keyspace, s.keyspace)
 	if ks == "" {
@@ -234,7 +234,8 @@ func specOf(c *schema.Column) Spec {
 	return Spec{Keyspace: c.Keyspace, Table: c.Table, Name: c.Name, Type: c.Type, Desc: c.Desc}
 }
 
-// named returns a Spec in the statement's table for a value that is not a column, and so has a special name such as "in(c)" or "[limit]".
+// named returns a Spec for a value that is not a column, and so has a special name such as "in(c)" or "[limit]". The Spec carries the
+// keyspace and table of the statement.
 func (s *scope) named(name string, t *types.Type) Spec {
 	return Spec{Keyspace: s.table.Keyspace, Table: s.table.Name, Name: name, Type: t}
 }
@@ -252,10 +253,10 @@ type Env struct {
 	Literals []string
 	// Values holds the bound values by marker index. The caller must check their number.
 	Values []Value
-	// Now is the time of the request in Unix seconds, which determines what has expired and when a TTL ends.
+	// Now is the time of the request in Unix seconds. Cells that expire by this time count as expired, and new TTLs start at this time.
 	Now int64
-	// DeletedAt is the earliest deletion time that the request's tombstones may get, in Unix seconds. It is later than Now if the node's
-	// clock is behind.
+	// DeletedAt is a lower bound for the deletion time of the request's tombstones, in Unix seconds. It is later than the field Now if the
+	// node's clock is behind.
 	DeletedAt int64
 	// NowMillis is the time for now() and similar functions, in Unix milliseconds. It is constant during an execution.
 	NowMillis int64
@@ -265,7 +266,7 @@ type Env struct {
 	Partitioner token.Partitioner
 	// Functions holds what functions need from the node. It must not be nil.
 	Functions *function.Env
-	// Calls runs user functions; nil refuses them.
+	// Calls runs user functions. If it is nil, calls of user functions are refused.
 	Calls *function.Calls
 	// Overdue, if not nil, returns an error once the request has timed out. Long computations call it regularly.
 	Overdue func() error

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Source is a column of the row that a LET has read. Let is the index of that LET. If Column is nil, the source is the row itself, which
-// can only be tested for null.
+// Source is a column of the row that a LET has read. The field Let is the index of that LET in the transaction. If Column is nil, the
+// source is the row itself, which can only be tested for null.
 type Source struct {
 	Let    int
 	Column *schema.Column
@@ -81,7 +81,8 @@ func (s *scope) part(r *Reference, e *ast.Reference) (err error) {
 
 func (r *Reference) ofSet() bool { return r.access == ElementOf && r.Column.Type.Kind == types.Set }
 
-// resultName returns the name of a selected reference. Cassandra prints a field's number and a constant key as bytes.
+// resultName returns the name of the result column for a selected reference. As in Cassandra, that name shows a field's number or a
+// constant key as bytes.
 func (s *scope) resultName(e *ast.Reference, r *Reference) (string, error) {
 	name := e.Row + "." + e.Column
 	if r.access == FieldOf {
@@ -125,8 +126,8 @@ func (r *Reference) partOf(v []byte, env *Env) ([]byte, error) {
 	return v, nil
 }
 
-// ElementAt returns the element of a list at an index, the value of a map at a key, or the element of a set that equals
-// key. It returns nil if there is none.
+// ElementAt looks up the given key in the collection v. For a list, the key is an index. For a map, the result is the key's value, and for
+// a set, it is the element that equals the key. The result is nil if nothing is found.
 func ElementAt(t *types.Type, v, key []byte) ([]byte, error) {
 	if len(v) == 0 {
 		return nil, nil

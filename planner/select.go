@@ -15,7 +15,7 @@ type SelectPlan struct {
 	// of the table are read.
 	Fetch   []Fetch
 	Columns []schema.ColumnID
-	// Direct holds, for each result cell, its index in Fetch. If it is nil, Items compute the cells.
+	// Direct maps each result cell to its index in Fetch. If Direct is nil, the selectors in the field Items compute the cells.
 	Direct []int
 	Items  []Selector
 	// Visible is the number of cells that are returned. Further cells are only for sorting.
@@ -23,7 +23,8 @@ type SelectPlan struct {
 	// Aggregates holds the aggregate functions in Items, by number.
 	Aggregates []*Aggregate
 	checked    []*callSelector // calls whose constant arguments are validated even if there are no rows
-	// Group is set if rows are grouped, by GROUP BY or, into one group, by an aggregate without it.
+	// Group is set if rows are grouped. That is the case with GROUP BY, and with an aggregate but no GROUP BY, where all rows form one
+	// group.
 	Group *Grouping
 
 	Distinct bool
@@ -34,7 +35,7 @@ type SelectPlan struct {
 	Nearest *Nearest
 	// Sort orders rows from several partitions. It is nil if they are already read in the requested order.
 	Sort []SortKey
-	// JSON is true for SELECT JSON, which returns each row as one text. Named then describes the columns within that text.
+	// JSON is true for SELECT JSON, which returns each row as one text. The field Named then describes the columns within that text.
 	JSON  bool
 	Named []Spec
 
@@ -42,13 +43,14 @@ type SelectPlan struct {
 	// StaticRow says that a partition without rows returns one row with its static columns.
 	StaticRow   bool
 	BypassCache bool
-	// Explained is set for EXPLAIN, and is the plan of the explained statement. Analyze is true for EXPLAIN ANALYZE, which really runs
-	// that statement.
+	// Explained is set only for EXPLAIN, and holds the plan of the SELECT that is explained. Analyze is true for EXPLAIN ANALYZE, which
+	// really runs that SELECT.
 	Explained *Plan
 	Analyze   bool
 
 	allowFiltering, intersects bool // for guardrails
-	// leavesCells is true if the table has a multi-cell column that the statement does not read whole; see AppendSpans.
+	// leavesCells is true if the statement skips some or all cells of a multi-cell column. AppendSpans then returns the ranges of cells
+	// that it does read.
 	leavesCells bool
 }
 
@@ -123,7 +125,7 @@ func (s *scope) prepareSelect(st *ast.Select) (*Plan, error) {
 	return &Plan{Kind: KindSelect, Body: p, Table: t, Result: result}, nil
 }
 
-// checkSelect makes the checks for everything except a vector search, and determines grouping and order.
+// checkSelect validates a SELECT that is not a vector search, and determines its grouping and order.
 func (s *scope) checkSelect(p *SelectPlan, st *ast.Select, orders []ordering) error {
 	t := s.table
 	if st.Distinct {

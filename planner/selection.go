@@ -16,9 +16,10 @@ import (
 type selectable interface {
 	// exactType returns the type if it does not depend on the context, else nil.
 	exactType() *types.Type
-	// assignable says how well the item's value fits recv, the parameter or element that the value is assigned to.
+	// assignable says how well the item's value fits the given Spec, which describes the parameter or element that the value is assigned
+	// to.
 	assignable(recv Spec) (types.Assignability, error)
-	// build creates the selector. expected is the type required by the context, or nil.
+	// build creates the selector. The given type is the one that the context requires, or nil if the context requires none.
 	build(b *selectionBuilder, expected *types.Type) (Selector, error)
 	// name returns the item as printed in result columns and error messages.
 	name() string
@@ -50,7 +51,7 @@ type selectables struct {
 	list  []selected       // the items resolved so far, always the first ones
 }
 
-// at returns item i. All items before it must have been used.
+// at returns item i. It first resolves the names in that item and in all earlier items that are not resolved yet.
 func (l *selectables) at(i int) (selected, error) {
 	for len(l.list) <= i {
 		item := &l.items[len(l.list)]
@@ -63,7 +64,7 @@ func (l *selectables) at(i int) (selected, error) {
 	return l.list[i], nil
 }
 
-// any reports whether an item reads a column for which f returns true. It stops resolving items as soon as it finds such an item.
+// any reports whether some item reads a column for which f returns true. It stops resolving items at the first match.
 func (l *selectables) any(f func(*schema.Column) bool) (bool, error) {
 	found := false
 	for i := 0; i < len(l.items) && !found; i++ {
@@ -190,7 +191,7 @@ func (s *scope) selectItems(p *SelectPlan, b *selectionBuilder, items *selectabl
 	return result, nil
 }
 
-// read returns the index of f in the list of what is read.
+// read adds f to the data that is read from each row, unless f is already there. It returns the index of f in that list.
 func (b *selectionBuilder) read(f Fetch) int {
 	i := 0
 	for ; i < len(b.fetch); i++ {
@@ -259,7 +260,8 @@ func (s *scope) selectable(e ast.Expr) (selectable, error) {
 	return nil, cql.Invalidf("%s is not supported in the selection clause", termText(e))
 }
 
-// fieldNames returns the keys of a map that could also be a user type, because all are simple names; otherwise nil.
+// fieldNames returns the keys of a map literal if all of them are simple names, which means that the literal could also be a user type.
+// Otherwise it returns nil.
 func fieldNames(e *ast.Map) []string {
 	var names []string
 	for _, k := range e.Keys {
@@ -296,8 +298,8 @@ func columnsOf(f func(*schema.Column), lists ...[]selectable) {
 	}
 }
 
-// typeMatch says how well a value of type t fits the expected type in recv. t is nil if the value's type is not known exactly. Source:
-// Selectable.testAssignment.
+// typeMatch says how well a value of type t fits the type that recv expects. The type t is nil if the value's type is not known exactly.
+// Source: Selectable.testAssignment.
 func typeMatch(t *types.Type, recv Spec) (types.Assignability, error) {
 	if t == nil {
 		return types.WeaklyAssignable, nil
@@ -358,7 +360,7 @@ func (x *termSelectable) build(b *selectionBuilder, expected *types.Type) (Selec
 	return &termSelector{t, expected}, err
 }
 
-// hintSelectable is (type)x. Source: Selectable.WithTypeHint.
+// hintSelectable is a selector with a type hint, such as (int)x. Source: Selectable.WithTypeHint.
 type hintSelectable struct {
 	s    *scope
 	typ  *types.Type

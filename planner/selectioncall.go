@@ -239,7 +239,7 @@ func (s *scope) operatorSelectable(op byte, operands ...ast.Expr) (selectable, e
 	return &callSelectable{s: s, fn: fn, args: args, op: op}, err
 }
 
-// castSelectable is CAST(x AS type). A cast to x's own type is x. Source: Selectable.WithCast.
+// castSelectable is a selector of the form CAST(x AS type). A cast to the value's own type has no effect. Source: Selectable.WithCast.
 type castSelectable struct {
 	s   *scope
 	of  selectable
@@ -291,7 +291,7 @@ func (x *castSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 	return &callSelector{fn, []Selector{of}}, nil
 }
 
-// tokenSelectable is token(key...). Source: org.apache.cassandra.cql3.functions.TokenFct.
+// tokenSelectable resolves a call of token() in a selection. Source: org.apache.cassandra.cql3.functions.TokenFct.
 func (s *scope) tokenSelectable(args []selectable) (selectable, error) {
 	pk := s.table.PartitionKey
 	if len(args) != len(pk) {
@@ -327,7 +327,7 @@ func (s *scope) tokenSelectable(args []selectable) (selectable, error) {
 	return &callSelectable{s: s, fn: fn, args: args}, nil
 }
 
-// callSelector is a scalar function of selectors.
+// callSelector calls a scalar function, whose arguments are the values of other selectors.
 type callSelector struct {
 	fn   *function.Function
 	args []Selector

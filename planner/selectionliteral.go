@@ -33,7 +33,8 @@ func buildAll(b *selectionBuilder, list []selectable, expected ...*types.Type) (
 	return out, nil
 }
 
-// listSelectable is [a, b]: a list or, if one is expected, a vector. Source: Selectable.WithArrayLiteral.
+// listSelectable is a literal such as [a, b] in a selection. It is a vector if the context expects one, and otherwise a list. Source:
+// Selectable.WithArrayLiteral.
 type listSelectable struct{ items []selectable }
 
 func (x *listSelectable) exactType() *types.Type {
@@ -74,7 +75,7 @@ func (x *listSelectable) build(b *selectionBuilder, expected *types.Type) (Selec
 	return &collectionSelector{t, items}, err
 }
 
-// setSelectable is {a, b}. {} can also be an empty map. Source: Selectable.WithSet.
+// setSelectable is a set literal such as {a, b} in a selection. The empty literal {} can also be a map. Source: Selectable.WithSet.
 type setSelectable struct{ items []selectable }
 
 func (x *setSelectable) exactType() *types.Type {
@@ -106,7 +107,8 @@ func (x *setSelectable) build(b *selectionBuilder, expected *types.Type) (Select
 	return &collectionSelector{t, items}, err
 }
 
-// mapSelectable is {k: v}: a map or, if its keys are names, possibly a user type. Source: Selectable.WithMapOrUdt.
+// mapSelectable is a literal such as {k: v} in a selection. It is a map, but it can also be a user type if all its keys are names. Source:
+// Selectable.WithMapOrUdt.
 type mapSelectable struct {
 	s      *scope
 	keys   []selectable // nil if fields are given
@@ -116,7 +118,7 @@ type mapSelectable struct {
 
 func (x *mapSelectable) exactType() *types.Type { return nil }
 
-// asKeys converts the field names to columns, for a map.
+// asKeys returns the keys of the literal when it is read as a map. Keys that could have been field names are then resolved as columns.
 func (x *mapSelectable) asKeys() ([]selectable, error) {
 	if x.keys != nil || len(x.fields) == 0 {
 		return x.keys, nil
@@ -164,9 +166,9 @@ func (x *mapSelectable) assignable(recv Spec) (types.Assignability, error) {
 	return types.NotAssignable, err
 }
 
-// columns calls f with the columns that the literal reads, and also with a made-up regular column. The made-up column imitates Cassandra:
-// a SELECT of only static columns must not restrict clustering columns, but Cassandra allows that if the selection contains a map or user
-// type literal. Source: Selectable.WithMapOrUdt.selectColumns.
+// columns calls f with the columns that the literal reads, and also with a made-up regular column. The made-up column reproduces a quirk
+// of Cassandra. Normally a SELECT of only static columns must not restrict clustering columns. Cassandra skips that check if the selection
+// contains a map or user type literal. Source: Selectable.WithMapOrUdt.selectColumns.
 func (x *mapSelectable) columns(f func(*schema.Column)) {
 	f(&schema.Column{Kind: schema.Regular})
 	columnsOf(f, x.keys, x.values)
@@ -218,8 +220,8 @@ func (x *mapSelectable) buildUDT(b *selectionBuilder, t *types.Type) (Selector, 
 	return &tupleSelector{t, items}, nil
 }
 
-// tupleSelectable is (a, b). With a single item it is that item in parentheses, unless a tuple is expected. Source:
-// Selectable.BetweenParenthesesOrWithTuple.
+// tupleSelectable is a tuple literal such as (a, b) in a selection. A single item in parentheses stands for that item, unless the context
+// expects a tuple. Source: Selectable.BetweenParenthesesOrWithTuple.
 type tupleSelectable struct{ items []selectable }
 
 func (x *tupleSelectable) exactType() *types.Type {

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// fieldSelectable is u.f. Source: Selectable.WithFieldSelection.
+// fieldSelectable selects a field of a user type, as in address.city. Source: Selectable.WithFieldSelection.
 type fieldSelectable struct {
 	of    selectable
 	field string
@@ -61,7 +61,7 @@ func (x *fieldSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, e
 	return &fieldSelector{of, i, t}, err
 }
 
-// elementSelectable is m[k] or s[e]. Source: Selectable.WithElementSelection.
+// elementSelectable selects an element of a map or a set, as in m[key]. Source: Selectable.WithElementSelection.
 type elementSelectable struct {
 	s   *scope
 	of  selectable
@@ -69,8 +69,8 @@ type elementSelectable struct {
 }
 
 // exactType returns the type of the selected element. For a list it returns timeuuid, the type of the list's cell paths, as Cassandra
-// does. The method build rejects lists, but the choice of an overloaded function happens earlier and uses this type. Source:
-// ElementsSelector.valueType.
+// does. Selecting an element of a list is rejected later, when the selector is built. But overloaded functions are resolved before that,
+// and they use this type. Source: ElementsSelector.valueType.
 func (x *elementSelectable) exactType() *types.Type {
 	t := x.of.exactType()
 	switch {
@@ -107,7 +107,8 @@ func (x *elementSelectable) term(t *types.Type) (Term, error) {
 	return x.s.term(x.key, keyReceiver(x.s, x.of.name(), t))
 }
 
-// keyReceiver returns the Spec that the key in m[key], or the element in s[element], must fit for a collection of type t.
+// keyReceiver returns the Spec for the expression in brackets, as in m[key]. That expression is a key if t is a map, and an element if t
+// is a set.
 func keyReceiver(s *scope, name string, t *types.Type) Spec {
 	if t.Kind == types.Map {
 		return keyOf(s.named(name, t))
@@ -131,7 +132,7 @@ func (x *elementSelectable) build(b *selectionBuilder, _ *types.Type) (Selector,
 	return &elementSelector{of, key, x.of.name()}, nil
 }
 
-// sliceSelectable is m[from..to]. Source: Selectable.WithSliceSelection.
+// sliceSelectable selects a range of a collection's elements, as in m[a..b]. Source: Selectable.WithSliceSelection.
 type sliceSelectable struct {
 	s        *scope
 	of       selectable
@@ -197,7 +198,7 @@ func (x *sliceSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, e
 	return &sliceSelector{of, from, to, x.of.name()}, nil
 }
 
-// timeSelectable is writetime(c), maxwritetime(c) or ttl(c), for a column or an element, slice or field of it. Source:
+// timeSelectable is a call of writetime, maxwritetime or ttl. Its argument is a column, or an element, slice or field of a column. Source:
 // Selectable.WritetimeOrTTL.
 type timeSelectable struct {
 	s      *scope
@@ -266,7 +267,8 @@ func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 		return nil, err
 	}
 	read := &columnSelector{b.read(f), x.exactType()}
-	// Hide the writetime or TTL of a part of a masked column from clients without UNMASK, because it would reveal which elements exist.
+	// The writetime or TTL of an element or field would reveal which parts of a masked column exist. So hide it from clients that lack the
+	// UNMASK permission.
 	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) {
 		return unmaskedOnly{read}, nil
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// What is the kind of data read from a column.
+// What is an enumeration of the data that can be read from a column: its value, or the writetimes or TTLs of its cells.
 type What uint8
 
 // The kinds: a value, or the times of its cells.
@@ -20,7 +20,8 @@ const (
 	FetchTTL               // int, remaining seconds; for a multi-cell column a list
 )
 
-// Part is the part of a column that is needed. FetchValue may return more.
+// Part says which part of a column a selection needs. When the column's value is read (FetchValue), the result may contain more than that
+// part.
 type Part uint8
 
 // The parts.
@@ -31,12 +32,13 @@ const (
 	PartField
 )
 
-// Fetch is a piece of data to read from each row. It is comparable, and equal ones are only read once.
+// Fetch describes a piece of data to read from each row. Values of this type can be compared, so that the same data is read only once.
 type Fetch struct {
 	Column *schema.Column
 	What   What
 	Part   Part
-	// Key is for PartElement; From and To are for PartSlice, nil if open; Field is for PartField.
+	// These fields identify the part of the column. PartElement uses the field Key. PartSlice uses the fields From and To, which are nil
+	// for an open bound. PartField uses the number in Field.
 	Key, From, To Term
 	Field         int
 }
@@ -98,7 +100,7 @@ func (x *termSelector) Eval(_ *Input, env *Env) ([]byte, error) {
 	return v, err
 }
 
-// typedSelector returns a value with another type that has the same encoding.
+// typedSelector returns the value of another selector unchanged, but declares a different type for it. Both types have the same encoding.
 type typedSelector struct {
 	Selector
 	typ *types.Type
@@ -162,7 +164,8 @@ func (x *elementSelector) Eval(in *Input, env *Env) ([]byte, error) {
 	return nil, err
 }
 
-// SelectionKey evaluates the key of a selected element. what is "element" or "slice".
+// SelectionKey evaluates the key of a selected element, and refuses a key that is null or unset. The two strings are for the error
+// message. The first is "element" or "slice", and the second names the collection.
 func SelectionKey(key Term, env *Env, what, name string) ([]byte, error) {
 	k, unset, err := key.Eval(env)
 	switch {
@@ -285,8 +288,8 @@ func (x *collectionSelector) Eval(in *Input, env *Env) ([]byte, error) {
 	return x.typ.AppendCollection(nil, values), nil
 }
 
-// sortByKey sorts the elements of a set (width 1) or the entries of a map (width 2) and removes duplicates. Of equal
-// keys the last entry remains.
+// sortByKey sorts the elements of a set (width 1) or the entries of a map (width 2), and removes duplicates. If several keys are equal,
+// the last entry is kept.
 func sortByKey(key *types.Type, values [][]byte, width int) [][]byte {
 	at := make([]int, 0, len(values)/width)
 	for i := 0; i < len(values); i += width {

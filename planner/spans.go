@@ -47,9 +47,9 @@ func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
 	return dst
 }
 
-// fixedPath returns the value of t for use as a bound of the range of cells to read, if t is a constant or a bind marker. Otherwise it
-// returns nil, which leaves that side of the range open. It does not evaluate a function call, because the function might return another
-// value later, when the selector runs. It also returns nil on an error, which the selector reports later.
+// fixedPath evaluates t as a bound for the range of cells to read. It does so only if t is a constant or a bind marker. Otherwise it
+// returns nil, which leaves that side of the range open. A function call is not evaluated, because it might return another value later,
+// when the selector runs. An error also gives nil, and the selector reports that error later.
 func fixedPath(t Term, env *Env) []byte {
 	switch t.(type) {
 	case *literalTerm, *markerTerm:

@@ -69,8 +69,8 @@ type nullTerm struct{ typ *types.Type }
 func (t *nullTerm) Type() *types.Type               { return t.typ }
 func (t *nullTerm) Eval(*Env) ([]byte, bool, error) { return nil, false, nil }
 
-// literalTerm is a constant. The field text is the constant as written in the planned statement, and value is its encoding. If the plan is
-// reused for a statement that differs only in its literals, that statement's constant is parsed at execution.
+// literalTerm is a constant. The field "text" is the constant as written in the planned statement, and the field "value" is its encoding.
+// The plan may be reused for a statement that differs only in its literals. That statement's constant is then parsed at execution.
 type literalTerm struct {
 	typ   *types.Type
 	kind  ast.LiteralKind
@@ -132,7 +132,8 @@ func literalRaw(e *ast.Literal) string {
 	return e.Text
 }
 
-// hint prepares (type)x, which does not convert the value. Source: org.apache.cassandra.cql3.TypeCast.
+// hint prepares an expression with a type hint, such as (int)x. A type hint does not convert the value. Source:
+// org.apache.cassandra.cql3.TypeCast.
 func (s *scope) hint(e *ast.TypeHint, recv Spec) (Term, error) {
 	t, err := s.resolveType(e.Type)
 	if err != nil {

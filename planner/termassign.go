@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// assignable says how well the expression e fits the expected type in recv, without preparing e. It returns only the two errors that
-// Cassandra also reports at this point: an unknown type in a type hint, and a list literal where neither a list nor a vector is expected.
-// Source: org.apache.cassandra.cql3.Term.Raw.testAssignment.
+// assignable says how well the expression e fits the type that recv expects, without preparing e. Like Cassandra, it returns only two
+// errors at this point. One is for an unknown type in a type hint. The other is for a list literal where neither a list nor a vector is
+// expected. Source: org.apache.cassandra.cql3.Term.Raw.testAssignment.
 func (s *scope) assignable(e ast.Expr, recv Spec) (types.Assignability, error) {
 	switch e := e.(type) {
 	case *ast.Literal:
@@ -106,7 +106,7 @@ func hintMatch(t, recv *types.Type) types.Assignability {
 	return types.NotAssignable
 }
 
-// literalMatch says how well a constant fits t. The match is exact if t is the type that the constant has on its own.
+// literalMatch says how well a constant fits t. The match is exact if t is the constant's default type.
 func literalMatch(e *ast.Literal, t *types.Type) types.Assignability {
 	switch {
 	case !literalFits(e, t):
@@ -123,8 +123,8 @@ func literalFits(e *ast.Literal, t *types.Type) bool {
 	return t.AcceptsConstant(types.ConstKind(e.Kind)) != types.NotAssignable
 }
 
-// preferredType returns the type that a constant has on its own, which matters for resolving calls. Source:
-// org.apache.cassandra.cql3.Constants.Type.getPreferedTypeFor.
+// preferredType returns the default type of a constant, which is the type that it has without any context. That type matters for choosing
+// between overloaded functions. Source: org.apache.cassandra.cql3.Constants.Type.getPreferedTypeFor.
 func preferredType(e *ast.Literal) *types.Type {
 	switch e.Kind {
 	case ast.StringLiteral:
@@ -159,7 +159,7 @@ func preferredType(e *ast.Literal) *types.Type {
 	return types.TEmpty
 }
 
-// exactDouble reports whether the double closest to a decimal prints as the same number.
+// exactDouble reports whether a decimal number stays the same when it is converted to a double and printed again.
 func exactDouble(text string) bool {
 	want, ok := types.ParseDecimal(text)
 	f, err := strconv.ParseFloat(text, 64)

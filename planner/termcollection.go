@@ -8,23 +8,24 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// valueOf returns the Spec of an element of the list, set or vector recv, or of a value of the map recv.
+// valueOf returns the Spec for one element of a list, set or vector, or for one value of a map. The parameter describes the whole
+// collection.
 func valueOf(recv Spec) Spec {
 	return recv.part("value("+recv.Name+")", recv.Type.Elems[len(recv.Type.Elems)-1])
 }
 
-// keyOf returns the Spec of a key of the map recv.
+// keyOf returns the Spec for one key of a map. The parameter describes the whole map.
 func keyOf(recv Spec) Spec {
 	return recv.part("key("+recv.Name+")", recv.Type.Elems[0])
 }
 
-// indexOf returns the Spec of an index into the list recv.
+// indexOf returns the Spec for an index into a list. The parameter describes the whole list.
 func indexOf(recv Spec) Spec {
 	return recv.part("idx("+recv.Name+")", types.TInt)
 }
 
-// collectionTerm is a literal list, set or map without bind markers. items are the elements; for a map, keys and values
-// alternate.
+// collectionTerm is a list, set or map literal without bind markers. The field "items" holds the elements. For a map, keys and values
+// alternate in it.
 type collectionTerm struct {
 	typ   *types.Type
 	items []Term
@@ -59,7 +60,8 @@ func (t *collectionTerm) join(env *Env) ([]byte, error) {
 	return t.typ.AppendCollection(nil, elems), nil
 }
 
-// collection prepares the elements of a literal. Like Cassandra, it rejects nulls here if all elements are constants.
+// collection prepares the elements of a collection literal. If all elements are constants, it rejects nulls already at this point, as
+// Cassandra does.
 func (s *scope) collection(word string, recv Spec, items []ast.Expr, recvs ...Spec) (Term, error) {
 	t := &collectionTerm{recv.Type, make([]Term, len(items))}
 	constant := true
@@ -183,7 +185,7 @@ func (s *scope) checkItems(word, part string, recv Spec, items []ast.Expr, spec 
 	return nil
 }
 
-// setLiteral prepares {a, b}. {} can also be an empty map.
+// setLiteral prepares a set literal, such as {a, b}. The empty literal {} can also be a map.
 func (s *scope) setLiteral(e *ast.Set, recv Spec) (Term, error) {
 	if recv.Type.Kind == types.Map && len(e.Items) == 0 {
 		return &collectionTerm{typ: recv.Type}, nil

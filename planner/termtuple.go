@@ -12,12 +12,12 @@ import (
 // isTuple reports whether a tuple literal can have type t. User types are tuples too.
 func isTuple(t *types.Type) bool { return t.Kind == types.Tuple || t.Kind == types.UDT }
 
-// componentOf returns the Spec of component i of the tuple recv.
+// componentOf returns the Spec for component i of a tuple. The parameter recv describes the whole tuple.
 func componentOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"["+strconv.Itoa(i)+"]", recv.Type.Elems[i])
 }
 
-// fieldOf returns the Spec of field i of the user type recv.
+// fieldOf returns the Spec for field i of a user type. The parameter recv describes the whole value.
 func fieldOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"."+recv.Type.Fields[i], recv.Type.Elems[i])
 }
@@ -65,7 +65,7 @@ func Fields(t Term) []Term {
 	return nil
 }
 
-// tupleLiteral prepares (a, b). With one item it can also be an expression in parentheses.
+// tupleLiteral prepares a tuple literal, such as (a, b). A single item in parentheses can also be a plain expression.
 func (s *scope) tupleLiteral(e *ast.Tuple, recv Spec) (Term, error) {
 	if len(e.Items) == 1 && !isTuple(recv.Type) {
 		return s.term(e.Items[0], recv)

@@ -13,10 +13,10 @@ import (
 // 6.0.
 type TransactionPlan struct {
 	Lets []Let
-	// Sources lists the columns that the transaction's references read from the rows of Lets.
+	// Sources lists the columns that the transaction refers to in the rows that its LET statements read.
 	Sources []Source
-	// Select and Returns determine the transaction's result: the rows of Select, or one row with the values of Returns. If neither is set,
-	// there are no result rows. Result describes the result's columns.
+	// The fields Select and Returns determine the transaction's result. With Select, the result is the rows of that SELECT. With Returns,
+	// it is one row with the listed values. If neither is set, there are no result rows. The field Result describes the result's columns.
 	Select  *Plan
 	Returns []*Reference
 	Result  []Spec
@@ -32,12 +32,13 @@ func (*TransactionPlan) planBody() {}
 // Let is a read of at most one row.
 type Let struct {
 	*Plan
-	// ManyRows is nil if the WHERE clause selects a single row. Otherwise the LET must have LIMIT 1, and ManyRows is the error to return
-	// if it does not.
+	// ManyRows is nil if the WHERE clause selects a single row. Otherwise the LET needs LIMIT 1, and ManyRows holds the error to return if
+	// the limit is not 1.
 	ManyRows error
 }
 
-// Test is a condition of a transaction. Without Condition.Value it tests whether Of is null (OpEQ) or not (OpNEQ).
+// Test is a condition of a transaction. The field Of is the value that it tests. If Condition.Value is nil, the operator OpEQ means IS
+// NULL, and OpNEQ means IS NOT NULL.
 type Test struct {
 	Of *Reference
 	Condition
@@ -74,8 +75,8 @@ func (s *scope) prepareTransaction(st *ast.Transaction) (*Plan, error) {
 	return &Plan{Kind: KindOther, Body: t, Result: t.Result, PKIndexes: s.routing(), CallsUsers: slices.ContainsFunc(t.Masks, (*Masks).callsUsers)}, nil
 }
 
-// enter makes the named table and its masks current for the next statement of a transaction. The parameter what describes that statement
-// and its position, for an error message.
+// enter switches the scope to the named table and its masks, before the next statement of a transaction is planned. The string parameter
+// describes that statement and its position, for an error message.
 func (s *scope) enter(name ast.Name, what string) (err error) {
 	if s.table, err = s.tableOf(name); err != nil {
 		return err

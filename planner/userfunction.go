@@ -88,8 +88,8 @@ func (s *scope) initialState(e ast.Expr, t *types.Type) ([]byte, error) {
 	return s.constant(e, Spec{Keyspace: s.keyspace, Table: "--dummy--", Name: "(dummy)", Type: t}, errInitial)
 }
 
-// constant evaluates e to a value that will be stored in the schema. It returns the error varies if e could have another value at another
-// time.
+// constant evaluates e to a value that will be stored in the schema. If e could have another value at another time, the function returns
+// the given error.
 func (s *scope) constant(e ast.Expr, recv Spec, varies error) ([]byte, error) {
 	term, err := s.term(e, recv)
 	if err != nil {
@@ -119,7 +119,8 @@ func (s *scope) existing(ks, name string, args ...*ast.TypeName) *schema.Functio
 	return s.snap.Keyspaces.At(ks).Function(name, resolved)
 }
 
-// functionNeeds returns the permissions for a statement about a function or aggregate; ok is false for others.
+// functionNeeds returns the permissions that a statement about a function or aggregate requires. The result ok is false for any other
+// statement.
 func (s *scope) functionNeeds(st ast.Statement) (needs []auth.Need, ok bool) {
 	add := func(p auth.Permission, f *schema.Function) {
 		if f != nil {

@@ -103,7 +103,7 @@ func (s *scope) viewFilters(r *ast.Relation) ([]schema.ViewFilter, error) {
 		return nil, err
 	}
 	if len(x.columns) == 1 {
-		// A relation on a tuple of one column, such as (a) > (1), means the same as a > 1.
+		// A relation on a tuple of one column, such as "(c) > (1)", means the same as "c > 1".
 		x.multi = false
 	}
 	var out []schema.ViewFilter

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// whereKind is the kind of statement with the WHERE clause, named as by Cassandra. Source:
+// whereKind is the kind of statement that a WHERE clause belongs to, spelled as Cassandra spells it. Source:
 // org.apache.cassandra.cql3.statements.StatementType.
 type whereKind string
 
@@ -40,9 +40,11 @@ type whereOptions struct {
 type Restrictions struct {
 	// Table is the statement's table, without the indexes that the statement's index hints rule out.
 	Table *schema.Table
-	// KeyRange says that the partition key is not given, so partitions are determined by Range, not by AppendKeys.
+	// KeyRange is true if the statement does not give complete partition keys, and so reads a token range. The caller then uses the method
+	// Range instead of AppendKeys.
 	KeyRange bool
-	// Index is the classic index that finds the rows of a KeyRange, or nil.
+	// Index is the classic secondary index that finds the rows if the statement reads a token range (see KeyRange). It is nil if no such
+	// index is used.
 	Index *schema.Index
 	// usesIndex says whether Cassandra considers the statement to use an index. Some checks depend on it.
 	usesIndex bool
@@ -197,8 +199,9 @@ func lastRestriction(list []*restriction) *restriction {
 	return nil
 }
 
-// supporting returns an index that supports x, a regular one if possible, or nil. Regular indexes only support
-// equality, CONTAINS, CONTAINS KEY and map entries. Source: SecondaryIndexManager, CassandraIndex.supportsExpression.
+// supporting returns an index that supports x, or nil if there is none. It prefers a classic or SASI index to a storage-attached one.
+// Classic indexes support only equality, CONTAINS, CONTAINS KEY and map entries. Source: SecondaryIndexManager,
+// CassandraIndex.supportsExpression.
 func (r *Restrictions) supporting(x *restriction) *schema.Index {
 	if index := lists.Find(r.Table.Indexes, x.servedBy); index != nil {
 		return index

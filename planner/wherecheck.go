@@ -15,7 +15,7 @@ import (
 const filteringText = "Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. " +
 	"If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING"
 
-// mustAllow reports whether filtering t requires ALLOW FILTERING. Source:
+// mustAllow reports whether a statement that filters the rows of table t must say ALLOW FILTERING. Source:
 // StatementRestrictions.requiresAllowFilteringIfNotSpecified.
 func mustAllow(t *schema.Table) bool {
 	return !t.Virtual || t.Keyspace == "system_views" && t.Name == "system_logs"
@@ -282,7 +282,7 @@ func (r *Restrictions) plan() {
 	}
 }
 
-// searchable reports whether a storage-attached or SASI index finds the rows of a restriction on one column.
+// searchable reports whether x restricts a single column, and a storage-attached or SASI index can find the matching rows.
 func (r *Restrictions) searchable(x *restriction) bool {
 	bySASI := func(index *schema.Index) bool { return index.SASI != nil && x.servedBy(index) }
 	return len(x.columns) == 1 && (r.attachedTo(x) != nil || slices.ContainsFunc(r.Table.Indexes, bySASI))

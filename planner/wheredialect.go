@@ -18,7 +18,8 @@ var negations = map[request.Op]request.Op{
 	request.OpContainsKey: request.OpNotContainsKey, request.OpMapEntry: request.OpNotMapEntry,
 }
 
-// addedRelation prepares BETWEEN, !=, NOT IN or NOT CONTAINS of the dialect 6.0, by building on the relations of the dialect 5.0.
+// addedRelation prepares a relation with an operator that the dialect 6.0 adds: BETWEEN, !=, NOT IN or NOT CONTAINS. It builds on the
+// relations of the dialect 5.0.
 func (s *scope) addedRelation(rel *ast.Relation) (*restriction, error) {
 	plain := *rel
 	if rel.Op == ast.Between {
@@ -50,7 +51,7 @@ func (s *scope) addedRelation(rel *ast.Relation) (*restriction, error) {
 	return &restriction{kind: isSlice, columns: x.columns, multi: x.multi, except: []*restriction{x}}, nil
 }
 
-// exceptFilters returns the filters that reject the values that x excludes with != or NOT IN.
+// exceptFilters returns the row filters for the != and NOT IN relations in x. Each filter rejects the values that its relation excludes.
 func (x *restriction) exceptFilters() (list []filterTerm) {
 	for _, e := range x.except {
 		for _, f := range e.asFilters() {
@@ -61,7 +62,8 @@ func (x *restriction) exceptFilters() (list []filterTerm) {
 	return list
 }
 
-// cutOut splits the slices in dst[first:] so that they leave out the rows whose clustering begins with prefix followed by one of values.
+// cutOut splits the slices in dst[first:] so that they leave out the excluded rows. A row is excluded if its clustering begins with the
+// given prefix and continues with one of the given values.
 func (r *Restrictions) cutOut(dst []row.Slice, first int, prefix [][]byte, values [][][]byte) []row.Slice {
 	whole := slices.Clone(dst[first:])
 	dst = dst[:first]
@@ -117,7 +119,7 @@ func (s *scope) like(r *Restrictions, rel *ast.Relation, kind whereKind, o where
 	return nil
 }
 
-// likesOn reports whether LIKE restricts a column of a kind.
+// likesOn reports whether a LIKE relation restricts any column of the given kind.
 func (r *Restrictions) likesOn(kind schema.ColumnKind) bool {
 	return slices.ContainsFunc(r.likes, func(f filterTerm) bool { return f.column.Kind == kind })
 }

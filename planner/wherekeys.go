@@ -20,9 +20,8 @@ const maxCombinations = 1 << 20
 // org.apache.cassandra.utils.FBUtilities.MAX_UNSIGNED_SHORT.
 const maxKeyBytes = 1<<16 - 1
 
-// AppendKeys appends the partition keys that the statement specifies, in the order of the key's types and without
-// duplicates. They must still be validated with CheckKeys. A key may share memory with env. Do not call it for a
-// KeyRange.
+// AppendKeys appends the partition keys that the statement specifies, sorted by value and without duplicates. The caller must still
+// validate the keys with CheckKeys. A key may share memory with env. Do not call this method if r.KeyRange is set.
 func (r *Restrictions) AppendKeys(dst [][]byte, env *Env) ([][]byte, error) {
 	start := len(dst)
 	if !r.KeyIN() {
@@ -91,9 +90,8 @@ func longKey(n int) error {
 	return cql.Invalidf("Key length of %d is longer than maximum of %d", n, maxKeyBytes)
 }
 
-// compositeKey returns a partition key with several columns: for each a uint16 length, the value and a zero byte. The
-// total length of the values must not exceed the maximum key length. Source:
-// org.apache.cassandra.db.marshal.CompositeType.
+// compositeKey encodes a partition key of several columns. Each column becomes a uint16 length, the value and a zero byte. The total
+// length of the values must not exceed the maximum key length. Source: org.apache.cassandra.db.marshal.CompositeType.
 func compositeKey(values [][]byte) ([]byte, error) {
 	n := 0
 	for _, v := range values {
@@ -237,9 +235,9 @@ func (r *Restrictions) Range(env *Env) (rng request.KeyRange, ok bool, err error
 	return rng, c < 0 || c == 0 && rng.Start.Inclusive && rng.End.Inclusive, nil
 }
 
-// tokenBounds evaluates the bounds of a restriction on token(). The parameter ring is true for a range scan. A bound that equals the
-// minimum token then means no bound, so as an upper bound it stands for the end of the ring. ring is false if the statement lists complete
-// keys, which are compared with the bounds one by one. The minimum token then has no special meaning.
+// tokenBounds evaluates the bounds of a restriction on token(). The boolean parameter is true for a range scan. In a range scan, a bound
+// that equals the minimum token means no bound, so as an upper bound it stands for the end of the ring. The parameter is false if the
+// statement lists complete keys, which are compared with the bounds one by one. The minimum token then has no special meaning.
 func (r *Restrictions) tokenBounds(env *Env, ring bool) (rng request.KeyRange, err error) {
 	x := r.token
 	start, end := x.start, x.end
@@ -296,7 +294,7 @@ func inRange(r *request.KeyRange, t token.Token) bool {
 // RowFilter.Expression.validateForIndexing.
 const maxIndexed = 1<<16 - 1
 
-// IndexTerm returns the value to look up in Index.
+// IndexTerm returns the value to look up in the classic secondary index r.Index.
 func (r *Restrictions) IndexTerm(env *Env) ([]byte, error) {
 	f, err := r.indexTerm.eval(env)
 	if err != nil {

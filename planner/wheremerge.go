@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// mergeAt stores x at the positions of its columns in list, merged with existing restrictions. Source:
-// org.apache.cassandra.cql3.restrictions.RestrictionSet.
+// mergeAt adds the restriction x to a list that is indexed by column position. It first merges x with any restrictions that its columns
+// already have. Source: org.apache.cassandra.cql3.restrictions.RestrictionSet.
 func mergeAt(list []*restriction, x *restriction) error {
 	var seen []*restriction
 	for _, c := range x.columns {
@@ -30,8 +30,8 @@ func mergeAt(list []*restriction, x *restriction) error {
 	return nil
 }
 
-// merge combines two restrictions that have columns in common; old comes first in the statement. It returns an error if
-// they contradict each other. Source: mergeWith of SingleColumnRestriction and MultiColumnRestriction.
+// merge combines two restrictions that have columns in common. The first parameter is the one that comes earlier in the statement. merge
+// returns an error if the two contradict each other. Source: mergeWith of SingleColumnRestriction and MultiColumnRestriction.
 func merge(old, x *restriction) (*restriction, error) {
 	if old.kind == isContains && old.terms[0].like != nil {
 		return nil, cql.Invalidf("%s cannot be restricted by more than one relation if it includes a LIKE", old.columns[0].Name)
@@ -86,7 +86,8 @@ func mergeToken(old, x *restriction) (*restriction, error) {
 	return m, mergeBounds(m, old, x, names)
 }
 
-// mergeBounds gives m the bounds of the ranges old and x, which must not both have a bound on the same side.
+// mergeBounds combines the bounds of two range restrictions, and stores them in m. It returns an error if both restrictions have a lower
+// bound, or both have an upper bound.
 func mergeBounds(m, old, x *restriction, name func() string) error {
 	switch {
 	case old.start != nil && x.start != nil:

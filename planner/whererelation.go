@@ -16,7 +16,7 @@ import (
 // restrictionKind is the kind of a restriction.
 type restrictionKind uint8
 
-// The kinds: a single value, a list, a range, and CONTAINS.
+// A restriction allows a single value, a list of values or a range, or it tests the content of a column, as CONTAINS does.
 const (
 	isEQ restrictionKind = iota
 	isIN
@@ -36,7 +36,8 @@ type restriction struct {
 	start   *bound
 	end     *bound
 	terms   []filterTerm // for isContains
-	// except holds the values that != and NOT IN exclude from the range. Each entry is the opposite restriction, an equality or an IN.
+	// except holds the != and NOT IN relations that exclude values from the range. Each entry is stored in its positive form, as an
+	// equality or an IN.
 	except  []*restriction
 	between bool // written as BETWEEN, whose bounds cannot be null
 }
@@ -48,7 +49,8 @@ type bound struct {
 	inclusive bool
 }
 
-// tupleValue holds one value per column of a restriction, either in items or as a single tuple value.
+// tupleValue holds one value for each column of a restriction. The values are either separate terms, in the field "items", or a single
+// term for the entire tuple, in the field "whole".
 type tupleValue struct {
 	items []Term
 	whole Term
@@ -73,8 +75,8 @@ func (s *scope) relation(rel *ast.Relation) (*restriction, error) {
 	return s.plainRelation(rel, rel.Op)
 }
 
-// plainRelation prepares a relation whose operator exists in Cassandra 5.0. rel may have been derived from a relation with a newer
-// operator, so the parameter written gives the statement's own operator for error messages.
+// plainRelation prepares a relation whose operator exists in Cassandra 5.0. The relation may have been derived from one with a newer
+// operator. So the last parameter gives the operator that the statement really has, for error messages.
 func (s *scope) plainRelation(rel *ast.Relation, written ast.Operator) (*restriction, error) {
 	switch {
 	case rel.Token:

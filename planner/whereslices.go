@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// AppendSlices appends the row slices that satisfy the restrictions on clustering columns. They are disjoint and in
-// stored order. If all rows satisfy them, it appends nothing and all is true. If it appends nothing and all is false,
-// no row does. Source: ClusteringColumnRestrictions.boundsAsClustering, MultiCBuilder.
+// AppendSlices appends the row slices that satisfy the restrictions on clustering columns. The slices are disjoint and in stored order. If
+// every row satisfies the restrictions, it appends nothing and returns true. If no row can satisfy them, it appends nothing and returns
+// false. Source: ClusteringColumnRestrictions.boundsAsClustering, MultiCBuilder.
 func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice, all bool, err error) {
 	if len(r.slices) == 0 {
 		return dst, true, nil
@@ -59,8 +59,8 @@ func (r *Restrictions) AppendClusterings(dst [][][]byte, env *Env) ([][][]byte, 
 	return append(dst, prefixes...), err
 }
 
-// prefixes returns the combinations of values from equality and IN restrictions, in stored order, and the range
-// restriction that follows, if any.
+// prefixes returns the clustering prefixes that the equality and IN restrictions allow, in stored order. If a range restriction follows
+// those restrictions, it returns that restriction too.
 func (r *Restrictions) prefixes(env *Env) (list [][][]byte, last *restriction, err error) {
 	if env.Guard.On(guardrail.CartesianProduct) && r.FullClustering() && r.ClusteringIN() {
 		if err := guardProduct(r.slices, "clustering key", env); err != nil {
@@ -266,9 +266,9 @@ func (x *restriction) evalBound(b *bound, env *Env) (*limit, error) {
 	return l, nil
 }
 
-// appendInterval appends the slices for the rows whose clustering begins with prefix, and whose next columns lie between start and end.
-// One slice is enough if all those columns are stored in the same direction. If some are ascending and others descending, the rows are not
-// adjacent in stored order, and several slices are needed.
+// appendInterval appends the slices for a range of rows. The clustering of these rows begins with the given prefix, and their next columns
+// lie between the two given bounds. One slice is enough if all those columns are stored in the same direction. If some are ascending and
+// others descending, the rows are not adjacent in stored order, and several slices are needed.
 func (r *Restrictions) appendInterval(dst []row.Slice, prefix [][]byte, columns []*schema.Column, start, end *limit) []row.Slice {
 	if mixed(columns) {
 		return r.appendMixed(dst, prefix, columns, start, end)
@@ -301,7 +301,7 @@ func mixed(columns []*schema.Column) bool {
 	return slices.ContainsFunc(columns[1:], func(c *schema.Column) bool { return c.Desc != columns[0].Desc })
 }
 
-// edge returns the bound of a slice, which is prefix followed by the values of l. If l is nil, the bound is prefix alone.
+// edge returns a bound of a slice. The bound consists of the given prefix, followed by the values of l unless l is nil.
 func edge(prefix [][]byte, l *limit) row.Bound {
 	if l == nil {
 		return row.Bound{Values: prefix, Inclusive: true}
@@ -338,7 +338,8 @@ func (r *Restrictions) appendMixed(dst []row.Slice, prefix [][]byte, columns []*
 	return dst
 }
 
-// pieces returns the slices that contain the tuples greater than l if above is set, and otherwise the tuples less than l.
+// pieces returns the slices that contain all tuples on one side of the bound l. These are the greater tuples if the boolean parameter is
+// true, and otherwise the lesser ones.
 func pieces(prefix [][]byte, columns []*schema.Column, l *limit, above bool) []row.Slice {
 	var list []row.Slice
 	for p := range l.values {
@@ -354,7 +355,7 @@ func pieces(prefix [][]byte, columns []*schema.Column, l *limit, above bool) []r
 	return list
 }
 
-// compareEdges orders two bounds of the same side in stored order.
+// compareEdges compares two start bounds or two end bounds of slices, in stored order. The boolean parameter is true for start bounds.
 func compareEdges(t *schema.Table, a, b row.Bound, start bool) int {
 	if c := row.CompareClustering(t, a.Values, b.Values); c != 0 {
 		return c

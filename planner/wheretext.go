@@ -36,7 +36,7 @@ func errLike(rel *ast.Relation) error {
 	return cql.Invalidf("LIKE restriction is only supported on properly indexed columns. %s is not valid.", relationText(rel))
 }
 
-// likeIndexes returns the SASI indexes that serve some patterns on a column.
+// likeIndexes returns the SASI indexes on column c that can serve LIKE. Each of them may support only some kinds of pattern.
 func likeIndexes(t *schema.Table, c *schema.Column) (list []*schema.Index) {
 	return lists.Filter(t.Indexes, func(x *schema.Index) bool {
 		return x.Column == c && x.SASI != nil && x.SASI.Literal && c.Type.IsString()
@@ -88,7 +88,8 @@ func (x *restriction) servedBy(index *schema.Index) bool {
 	return x.kind == isContains && slices.Contains(x.terms[0].like, index)
 }
 
-// analyze makes an equality compare texts as the column's index does.
+// analyze adapts an equality or CONTAINS filter to an index with an analyzer, if the column has one. The filter then compares texts in the
+// same way as that index.
 func (f *filterTerm) analyze(t *schema.Table) {
 	for _, x := range t.Indexes {
 		if x.Column != f.column || x.Analysis == nil || x.Analysis.Splits() {

@@ -28,11 +28,12 @@ type Options struct {
 	auth.Settings
 	// Datacenter is the name of this node's data center.
 	Datacenter string
-	// Log is required with CheckCIDRs.
+	// Log is the logger. It must not be nil if CheckCIDRs is set.
 	Log *slog.Logger
 	// Datacenters returns the names of the existing data centers.
 	Datacenters func() []string
-	// First is the initial superuser. If it has a password, it is created instead of the default account cassandra.
+	// First holds the name and password of the initial superuser. If the password is set, that role is created in place of the default
+	// account "cassandra".
 	First FirstRole
 }
 
@@ -70,7 +71,7 @@ func New(o Options) *Manager {
 	return m
 }
 
-// Login returns a role for checking a password; ok is false if there is none.
+// Login returns the named role, so that the caller can check a password against it. The result ok is false if the role does not exist.
 func (m *Manager) Login(name string) (r auth.Role, ok bool, err error) {
 	x, err := m.credentials.get(context.Background(), name)
 	if err != nil || x == nil {
@@ -87,7 +88,8 @@ func (m *Manager) readCredentials(ctx context.Context, name string) (*auth.Role,
 	return &r.Role, err
 }
 
-// Identity returns the role of the identity in a certificate; name is "" if it has none.
+// Identity returns the name and the properties of the role that a certificate's identity is mapped to. The name is "" if the identity has
+// no role.
 func (m *Manager) Identity(identity string) (name string, r auth.Role, err error) {
 	found, err := m.identities.get(context.Background(), identity)
 	if err != nil || found == nil {
@@ -117,9 +119,9 @@ var errDefaultPassword = cql.Invalidf("the role cassandra has its default passwo
 	"while the node listens on loopback only, or set superuser_password")
 
 // EnsureSuperuser creates the default account if there are no roles. It returns an error if this account has its default password, unless
-// loopback is set. The caller sets loopback if clients can connect only from this machine, or if the operator has allowed the default
-// password. done is false if other nodes that hold the roles did not answer; the caller must then try again later. Source:
-// CassandraRoleManager.setupDefaultRole.
+// the boolean parameter allows that. The caller passes true if clients can connect only from this machine, or if the operator has allowed
+// the default password. The boolean result is false if other nodes that hold the roles did not answer. The caller must then try again
+// later. Source: CassandraRoleManager.setupDefaultRole.
 func (m *Manager) EnsureSuperuser(ctx context.Context, loopback bool) (done bool, err error) {
 	err = m.ensureSuperuser(ctx, loopback)
 	if e, ok := errors.AsType[*cql.Error](err); ok {
@@ -157,9 +159,8 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool) error {
 	return err
 }
 
-// SchemaChanged updates permissions after a schema change by user: the creator of an object gets all permissions on it,
-// and permissions on dropped objects are removed. Source: SchemaAlteringStatement.grantPermissionsToCreator,
-// AuthSchemaChangeListener.
+// SchemaChanged updates permissions after the given user has changed the schema. The user gets all permissions on each created object, and
+// the permissions on dropped objects are removed. Source: SchemaAlteringStatement.grantPermissionsToCreator, AuthSchemaChangeListener.
 func (m *Manager) SchemaChanged(ctx context.Context, user string, res *schema.Result) error {
 	if !m.o.Authorize {
 		return nil

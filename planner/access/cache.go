@@ -36,7 +36,7 @@ type cache[V any] struct {
 type entry[V any] struct {
 	value *V
 	read  time.Time
-	// wanted is true if the entry was used after the update interval had passed, and so should be reloaded.
+	// wanted marks an entry that should be reloaded. It is set when the entry is used although it is older than the update interval.
 	wanted atomic.Bool
 }
 
@@ -115,7 +115,7 @@ func (c *cache[V]) refresh(ctx context.Context) time.Duration {
 	return interval / 4
 }
 
-// invalidate removes some entries, or all without names.
+// invalidate removes the entries with the given names. If no name is given, it removes all entries.
 func (c *cache[V]) invalidate(names ...string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,9 +127,9 @@ func (c *cache[V]) invalidate(names ...string) {
 	}
 }
 
-// amend calls change, which writes to system_auth, and then applies edit to each cached entry, so that the entries need not be read again.
-// If change fails, amend clears the cache instead. It also clears the cache if another change or an invalidation ran concurrently, because
-// the order of the two is then unknown.
+// amend changes system_auth and updates the cache in place, so that the entries need not be read again. The first callback writes to
+// system_auth, and the second is then applied to each cached entry. If the write fails, amend clears the cache instead. It also clears the
+// cache if another change or an invalidation ran concurrently, because the order of the two is then unknown.
 func (c *cache[V]) amend(change func() error, edit func(V) V) error {
 	epoch := c.epoch.Load()
 	err := change()

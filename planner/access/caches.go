@@ -17,7 +17,8 @@ type anyCache interface {
 	setPolicy(auth.CachePolicy)
 }
 
-// caches returns all caches. The first ones are in the order of auth.Cache.
+// caches returns all caches. The list begins with the caches that have an auth.Cache constant, so that such a constant can be used as an
+// index.
 func (m *Manager) caches() []anyCache {
 	return []anyCache{m.profiles, m.permissions, m.credentials, m.identities, m.networks}
 }
@@ -46,7 +47,7 @@ func (m *Manager) Forget() {
 	}
 }
 
-// Invalidate removes some roles from a cache, or all without names.
+// Invalidate removes the given roles from a cache. If no role is given, it clears the cache.
 func (m *Manager) Invalidate(c auth.Cache, roles ...string) {
 	m.caches()[c].invalidate(roles...)
 	if c == auth.CredentialsCache {

@@ -16,7 +16,7 @@ import (
 // networks finds the CIDR groups of an address. It is immutable.
 type networks struct {
 	groups map[netip.Prefix][]string
-	// lengths lists the lengths of the prefixes in groups, in ascending order.
+	// lengths lists the prefix lengths that occur in the CIDR groups, in ascending order.
 	lengths []int
 }
 
@@ -38,7 +38,8 @@ func (m *Manager) readNetworks(ctx context.Context, _ string) (*networks, error)
 	return n, nil
 }
 
-// GroupsOf returns the CIDR groups with the longest prefix that contains an address. The caller must not change them.
+// GroupsOf finds the longest prefix that contains the address, and returns the CIDR groups that have this prefix. The caller must not
+// change the result.
 func (m *Manager) GroupsOf(ctx context.Context, a netip.Addr) ([]string, error) {
 	n, err := m.networks.get(ctx, "")
 	if err != nil {
@@ -99,7 +100,7 @@ func (m *Manager) SetCIDRGroup(ctx context.Context, name string, cidrs []string)
 	return err
 }
 
-// DropCIDRGroup removes a CIDR group. Roles that name it lose its addresses.
+// DropCIDRGroup removes a CIDR group. Roles that are restricted to the group can then no longer connect from its addresses.
 func (m *Manager) DropCIDRGroup(ctx context.Context, name string) error {
 	groups, err := m.CIDRGroups(ctx)
 	if _, ok := groups[name]; !ok {

@@ -15,7 +15,7 @@ type cidrStats struct {
 	mu       sync.Mutex // guards the fields below
 	accesses map[verdict]int64
 	logged   map[visitor]bool
-	// since is the time from which the entries of logged were collected.
+	// since is the start time of the current one-minute window. The map "logged" holds the accesses that were logged in that window.
 	since time.Time
 }
 
@@ -43,8 +43,8 @@ func (s *cidrStats) count(groups []string, accepted bool) {
 	}
 }
 
-// firstInMinute reports whether an access by role from an address should be logged. Each pair of role and address is logged at most once a
-// minute, and at most 100 pairs are logged in a minute.
+// firstInMinute reports whether an access by the given role from the given address should be logged. Each pair of role and address is
+// logged at most once a minute, and at most 100 pairs are logged in a minute.
 func (s *cidrStats) firstInMinute(role string, from netip.Addr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -45,8 +45,8 @@ func (m *Manager) logCreated(name string, failed error) {
 	}
 }
 
-// PutRole creates a role or changes it, on behalf of the node's operator. It writes nothing if the role is as asked,
-// so it may be called again and again.
+// PutRole creates a role or changes it, on behalf of the node's operator. It writes nothing if the role already has the requested
+// properties, so it is safe to call repeatedly.
 func (m *Manager) PutRole(ctx context.Context, name, password string, login, superuser bool) error {
 	r, ok, err := m.role(ctx, name)
 	if err != nil || ok && r.CanLogin == login && r.Superuser == superuser && auth.IsHashOf(r.SaltedHash, password) {

@@ -22,7 +22,8 @@ type granted struct {
 	permissions auth.Permissions
 }
 
-// grants returns the permissions granted directly to a role, or to all roles if role is "".
+// grants returns the permissions that are granted directly to the named role. If the name is "", it returns the direct permissions of all
+// roles.
 func (m *Manager) grants(ctx context.Context, role string) ([]granted, error) {
 	var rows [][][]byte
 	var err error
@@ -253,8 +254,8 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 	return nil
 }
 
-// covers reports whether the resource on equals r. If above is set, it is also true if on is an ancestor of r. It is always true if r is
-// "".
+// covers reports whether the first resource is the same as r. If the boolean parameter is true, the first resource may also be an ancestor
+// of r. The result is always true if r is "".
 func covers(on, r auth.Resource, above bool) bool {
 	if r == "" || on == r {
 		return true
@@ -267,7 +268,7 @@ func covers(on, r auth.Resource, above bool) bool {
 	return false
 }
 
-// specs describes text columns.
+// specs returns the descriptions of result columns with the given names, all of type text.
 func specs(table string, names ...string) []planner.Spec {
 	return lists.Map(names, func(name string) planner.Spec {
 		return planner.Spec{Keyspace: "system_auth", Table: table, Name: name, Type: types.TText}

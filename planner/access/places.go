@@ -16,7 +16,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Admit returns an error if a role may not use this data center, or not from an address. The zero address stands for a
+// Admit returns an error if a role may not use this data center, or may not connect from the given address. The zero address stands for a
 // client in this process. Source: ClientState.validateLogin.
 func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) error {
 	if !m.o.CheckDatacenters && !m.o.CheckCIDRs {
@@ -35,8 +35,8 @@ func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) error
 	return m.admitAddress(ctx, p, from)
 }
 
-// allows reports whether the role can log in and list contains one of places. list holds the data centers or CIDR groups that the role is
-// restricted to, and an empty list allows all.
+// allows reports whether the role can log in from at least one of the given places, which are data centers or CIDR groups. The first
+// parameter lists the places that the role is restricted to. If that list is empty, every place is allowed.
 func (p *profile) allows(list []string, places ...string) bool {
 	return p.canLogin && (len(list) == 0 || slices.ContainsFunc(places, func(s string) bool { return slices.Contains(list, s) }))
 }
@@ -125,7 +125,7 @@ func (c *call) dropPlaces(name string) error {
 	return err
 }
 
-// datacentersText returns the column datacenters of LIST ROLES.
+// datacentersText returns the text that LIST ROLES shows for a role in its column "datacenters".
 func (c *call) datacentersText(name string) (string, error) {
 	if !c.o.CheckDatacenters {
 		return "ALL", nil

@@ -35,8 +35,8 @@ func (m *Manager) role(ctx context.Context, name string) (r role, ok bool, err e
 	return r, true, err
 }
 
-// rolesOf returns the role called name, followed by the roles that it is a direct member of. If all is true, the roles that it is an
-// indirect member of follow too. Dropped roles are left out.
+// rolesOf returns the named role, followed by the roles that have been granted to it directly. If the boolean parameter is true, the roles
+// that it inherits indirectly follow too. Dropped roles are left out.
 func (m *Manager) rolesOf(ctx context.Context, name string, all bool) ([]role, error) {
 	first, ok, err := m.role(ctx, name)
 	if err != nil || !ok {
@@ -73,7 +73,7 @@ func (m *Manager) hasRole(ctx context.Context, name string) (bool, error) {
 	return len(rows) > 0, err
 }
 
-// isMember reports whether member is the role called of, or a member of it, also through other roles.
+// isMember reports whether the first role is a direct or indirect member of the second. A role also counts as a member of itself.
 func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error) {
 	if may, err := m.mayHaveMember(ctx, of, member); !may || err != nil {
 		return false, err
@@ -82,12 +82,12 @@ func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error)
 	return slices.ContainsFunc(list, func(r role) bool { return r.name == of }), err
 }
 
-// fewMembers is the maximum number of a role's direct and indirect members that mayHaveMember reads.
+// fewMembers is a limit for mayHaveMember, which stops searching once it has read this many direct and indirect members of a role.
 const fewMembers = 32
 
-// mayHaveMember is a cheap test for whether member is a direct or indirect member of role. It reads the members of role, so that the
-// caller often need not read the roles of member, which may be many. A result of false is certain. A result of true is not: role may have
-// too many members to check, or a failed statement may have left a stale row in role_members.
+// mayHaveMember is a cheap test for whether the first role has the second as a direct or indirect member. It searches down from the first
+// role. That often saves the caller from reading all roles of the second, which may be many. A result of false is certain. A result of
+// true is not: the first role may have too many members to check, or a failed statement may have left a stale row in role_members.
 func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool, error) {
 	below := []string{role}
 	for i := 0; i < len(below); i++ {
@@ -125,7 +125,7 @@ type rights struct {
 	granted grantSet
 }
 
-// rightsOf returns the rights of the logged-in role; "" means nobody.
+// rightsOf returns the rights of the logged-in role with the given name. The name is "" if nobody is logged in.
 func (m *Manager) rightsOf(ctx context.Context, name string) (rights, error) {
 	p, err := m.profiles.get(ctx, name)
 	if err != nil || p.superuser || !m.o.Authorize {
@@ -244,9 +244,9 @@ func (m *Manager) Superuser(ctx context.Context, user string) bool {
 	return err == nil && r.superuser
 }
 
-// Unmask reports whether a role sees the stored values of a table's masked columns. tested lists the masked columns that the statement has
-// conditions on. Unmask returns an error if there are any and the role has neither UNMASK nor SELECT_MASKED. Source:
-// SelectStatement.authorize.
+// Unmask reports whether a role may see the masked columns of a table without their masks. The last parameter lists the masked columns
+// that the statement has conditions on. If that list is not empty, the role needs UNMASK or SELECT_MASKED, and Unmask returns an error if
+// it has neither. Source: SelectStatement.authorize.
 func (m *Manager) Unmask(ctx context.Context, user string, t *schema.Table, tested []string) (bool, error) {
 	if !m.o.Authorize {
 		return true, nil

@@ -24,8 +24,8 @@ type call struct {
 	rights rights
 }
 
-// Run executes a statement about roles, permissions or identities. user is the logged-in role, or "". The checks are in
-// Cassandra's order: first permissions, then whether objects exist.
+// Run executes a statement about roles, permissions or identities. The parameter user names the logged-in role, and is "" without a login.
+// As in Cassandra, Run checks the permissions first, and then whether the objects exist.
 func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, sink exec.Sink) (exec.Result, error) {
 	c := &call{Manager: m, ctx: ctx, user: user}
 	var err error
@@ -174,7 +174,8 @@ func (c *call) alterRole(st *ast.Role) error {
 	return c.storePlaces(st)
 }
 
-// hashOf returns the hash of the password in a statement, or unset if it has none.
+// hashOf returns the hash of the password that a statement gives. If the statement gives no password, it returns the special value
+// "unset", which leaves the column unchanged.
 func hashOf(o *ast.RoleOptions) ([]byte, error) {
 	switch {
 	case o.HashedPassword != nil:
@@ -295,7 +296,7 @@ func (c *call) changeMember(st *ast.Member) error {
 	return c.setMember(st.Role, st.Member, true)
 }
 
-// setMember stores whether a role has a member.
+// setMember adds a member to a role if the boolean parameter is true, and otherwise removes the member.
 func (c *call) setMember(role, member string, is bool) error {
 	defer c.Forget()
 	list := func(text string) error {

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// BatchItem is a statement of a BATCH message with its bound values. Only the literals and the values of Env are used. Batch fills in the
-// other fields of Env from the request.
+// BatchItem is a statement of a BATCH message with its bound values. The caller sets only the literals and the values in the field Env.
+// The method Modifier.Batch fills in the rest of Env from the request.
 type BatchItem struct {
 	Plan *planner.Plan
 	Env  *planner.Env
@@ -60,7 +60,8 @@ func (m *Modifier) BatchText(ctx context.Context, p *planner.BatchPlan, env *pla
 	return m.batch(ctx, p.Kind, list, p.Timestamp, env, o, sink)
 }
 
-// batch executes the statements of a batch. timestamp is the USING TIMESTAMP clause of the whole batch, or nil if there is none.
+// batch executes the statements of a batch. The parameter timestamp is the USING TIMESTAMP clause of the whole batch, or nil if there is
+// none.
 func (m *Modifier) batch(
 	ctx context.Context, kind cql.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
 	sink Sink,
@@ -113,14 +114,14 @@ func (m *Modifier) batch(
 	return res, m.write(ctx, st, ms, t, o)
 }
 
-// BatchSizes returns the distribution of the number of partitions in non-conditional batches of a kind. Source:
+// BatchSizes returns a histogram of partitions per batch, for the non-conditional batches of the given kind. Source:
 // org.apache.cassandra.metrics.BatchMetrics.
 func (m *Modifier) BatchSizes(kind cql.BatchKind) latency.Distribution {
 	return m.sizes[kind].Distribution()
 }
 
-// checkBatch returns an error if the statements cannot stand together in a batch of this kind, or if the plan of a statement holds a
-// refusal. timestamp says that the batch has a USING TIMESTAMP clause.
+// checkBatch returns an error if the statements cannot be combined in a batch of this kind. It also returns any error that a statement's
+// plan has deferred until execution. The boolean parameter is true if the batch has a USING TIMESTAMP clause.
 func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error {
 	plans := make([]*planner.ModificationPlan, len(list))
 	for i := range list {
@@ -182,7 +183,7 @@ func graceWarning(kind cql.BatchKind, list []batchStatement) []string {
 		"batchlog entries to expire before being replayed.", plural(len(tables)), tableNames(tables))}
 }
 
-// hasTable reports whether tables contains t. It compares IDs, so another schema version of t also counts.
+// hasTable reports whether the list contains the table t. It compares IDs, so another schema version of t also counts.
 func hasTable(tables []*schema.Table, t *schema.Table) bool {
 	return slices.ContainsFunc(tables, func(x *schema.Table) bool { return x.ID == t.ID })
 }

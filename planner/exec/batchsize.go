@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// BatchLimits are the sizes from which batches cause a warning or an error; 0 means no limit. Source: cassandra.yaml
-// batch_size_warn_threshold, batch_size_fail_threshold, unlogged_batch_across_partitions_warn_threshold.
+// BatchLimits holds the size thresholds at which a batch causes a warning or an error. A threshold of 0 means no limit. Source:
+// cassandra.yaml batch_size_warn_threshold, batch_size_fail_threshold, unlogged_batch_across_partitions_warn_threshold.
 type BatchLimits struct {
 	WarnBytes, FailBytes, UnloggedPartitions int
 }
@@ -57,8 +57,8 @@ func (m *Modifier) checkSize(st *writeState, kind cql.BatchKind) (warnings []str
 
 func over(n, limit int) bool { return limit > 0 && n > limit }
 
-// batchSize returns the size of a batch as Cassandra computes it. To save that work for small batches, it returns 0 if the batch is
-// certainly below the limits. That is known from the encoded size, because Cassandra's size is at most maxGrowth times the encoded size.
+// batchSize returns the size of a batch as Cassandra computes it. For a batch that is certainly below the limits, it skips that work and
+// returns 0. It recognizes such a batch by its encoded size, because Cassandra's size is at most maxGrowth times as large.
 func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	encoded, size := 0, 0
 	for i := range ms {
@@ -152,7 +152,8 @@ func valuesSize(values [][]byte) (n int) {
 	return n
 }
 
-// bodySize returns the size that Cassandra counts for the cells of a row, for its collections, and for the expiry time of its row marker.
+// bodySize returns the size that Cassandra counts for the content of a row. That content is the cells, the collections and the expiry time
+// of the row marker.
 func bodySize(r *row.Row) (n int) {
 	if r.Liveness.TTL > 0 {
 		n += sizeExpiry

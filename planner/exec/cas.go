@@ -99,7 +99,7 @@ type casRequest struct {
 	static *rowCondition
 	// rows holds the conditions on regular rows, in clustering order.
 	rows []*rowCondition
-	// exists says that a statement has IF EXISTS or IF NOT EXISTS. Then the result shows all columns.
+	// exists is true if a statement has IF EXISTS or IF NOT EXISTS. The result then shows all columns.
 	exists bool
 	// shown lists the columns that have conditions, in the order of the statements. The result shows them if a condition is not met.
 	shown      []*schema.Column
@@ -108,10 +108,10 @@ type casRequest struct {
 	reads [][][]byte
 	// updatesRows says that a statement writes regular rows. updatesStatic says that a statement writes static columns.
 	updatesRows, updatesStatic bool
-	// found holds the rows read in the last call of Decide.
+	// found holds the rows that were read for the last call of Decide.
 	found readRows
-	// warned is the number of guardrail warnings before the first call of Decide. Each call drops the later warnings, so that a repeated
-	// Paxos round does not repeat them.
+	// warned is the number of guardrail warnings that existed before the first call of Decide. Each call drops any warnings beyond that
+	// number, so that a repeated Paxos round does not produce duplicates.
 	warned int
 }
 
@@ -184,7 +184,8 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	return c.addConditions(p, env, clustering, static)
 }
 
-// addConditions adds the conditions of a statement on a row or, with static set, on the static row.
+// addConditions adds the conditions of a statement. They apply to the row with the given clustering, or to the static row if the boolean
+// parameter is true.
 func (c *casRequest) addConditions(p *planner.ModificationPlan, env *planner.Env, clustering [][]byte, static bool) error {
 	if len(p.If.Columns) == 0 {
 		c.exists = true
@@ -227,7 +228,8 @@ func (c *casRequest) show(col *schema.Column) {
 	c.shown = append(c.shown, col)
 }
 
-// condition returns the conditions on a row or on the static row. isNew says that they were created by this call.
+// condition returns the entry that collects the conditions on a row or on the static row. It creates the entry if there is none, and
+// reports whether it did.
 func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowCondition, isNew bool) {
 	if static {
 		if c.static == nil {
@@ -244,9 +246,9 @@ func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowConditio
 	return c.rows[i], !found
 }
 
-// Read returns the read of the rows that the conditions and the operations need. If all conditions are on the static row, the result
-// depends on whether the partition has any row, so the read asks for the first row. If operations also need stored values in that case,
-// the read asks for all rows.
+// Read returns the read request for the rows that the conditions and the operations need. If all conditions are on the static row, the
+// result depends on whether the partition has any row, so the request asks for the first row. If operations also need stored values in
+// that case, the request asks for all rows.
 func (c *casRequest) Read() *request.Read {
 	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Memory: c.env.Memory.Account()}
 	if len(c.table.Clustering) == 0 {
@@ -297,8 +299,8 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	return st.mutations(), true, nil
 }
 
-// conditionalStatement adds the changes of a statement whose conditions are met. They get the ballot's timestamp,
-// whatever the statement specifies.
+// conditionalStatement adds the changes of a statement whose conditions are met. The changes get the ballot's timestamp, whatever the
+// statement specifies.
 func (st *writeState) conditionalStatement(s casStatement, key []byte, before map[string]readRows) error {
 	p, t := s.plan, s.target
 	if t == nil {
@@ -318,7 +320,7 @@ func (st *writeState) conditionalStatement(s casStatement, key []byte, before ma
 	return st.change(p, key, t)
 }
 
-// holds tests all conditions on the rows found.
+// holds reports whether the rows that were read meet all conditions.
 func (c *casRequest) holds() (bool, error) {
 	if c.static != nil {
 		if ok, err := c.static.holds(c.found.static); err != nil || !ok {

@@ -13,7 +13,7 @@ import (
 // errUnsetCondition is the error for an unset value in a condition.
 var errUnsetCondition = cql.Invalidf("Invalid 'unset' value in condition")
 
-// holds tests a condition on a row, which is nil if it does not exist. Source:
+// holds reports whether a row meets the condition. The argument is nil if the row does not exist. Source:
 // org.apache.cassandra.cql3.conditions.ColumnCondition.Bound.appliesTo.
 func (c *boundCondition) holds(found *row.Row) (bool, error) {
 	current, err := c.current(found)
@@ -127,7 +127,8 @@ func (c *boundCondition) element(found *row.Row) ([]byte, error) {
 	return planner.ElementAt(c.Column.Type, v, key)
 }
 
-// compare reports whether the comparison "current op value" is true. A nil slice stands for null.
+// compare applies the operator to two values. The first is the stored value, and the second is the right side of the condition. A nil
+// slice stands for null.
 func (c *boundCondition) compare(op request.Op, current, value []byte) (bool, error) {
 	if value == nil {
 		switch op {

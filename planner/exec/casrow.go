@@ -19,9 +19,9 @@ func (c *casRequest) looksAt(col *schema.Column) bool {
 	return slices.Contains(c.shown, col)
 }
 
-// foundRows returns the rows that the result shows if the conditions are not met, each with the values of the given columns. The result
-// shows the rows that have conditions and exist. If there is no such row, it shows the static row, provided that the static row has a
-// value to show.
+// foundRows returns the result rows for a write whose conditions are not met. Each row has the values of the given columns. The result
+// consists of the existing rows that have conditions. If there is no such row, the result is the static row, provided that the static row
+// has a value to show.
 func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	found := c.found.rows
 	if len(c.rows) > 0 {
@@ -34,8 +34,8 @@ func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	} else if len(found) > 0 {
 		found = found[:1]
 		if !c.updatesRows && !found[0].Liveness.IsLive(c.env.Now) {
-			// The statement writes no regular row, so Cassandra reads no regular column. Cassandra then sees the row only if the row has
-			// the live row marker of an INSERT.
+			// The statement writes no regular row, so Cassandra reads no regular column. Cassandra therefore sees a row only if an INSERT
+			// has given it a row marker that is still live.
 			found = nil
 		}
 	}
@@ -46,7 +46,7 @@ func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	return rows
 }
 
-// showsStatic reports whether the static row has a cell in the columns that the conditions read.
+// showsStatic reports whether the static row has a cell in any column that is read to test the conditions.
 func (c *casRequest) showsStatic() bool {
 	if c.found.static == nil {
 		return false

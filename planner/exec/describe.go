@@ -24,8 +24,8 @@ var describeSpecs = []planner.Spec{
 var errDescribeChanged = cql.Invalidf("The schema has changed since the previous page of the DESCRIBE statement result. " +
 	"Please retry the DESCRIBE statement.")
 
-// Describe executes DESCRIBE. current is the keyspace in use or "". The paging state consists of the schema version and
-// the number of rows already returned. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
+// Describe executes DESCRIBE. The string parameter is the session's current keyspace, or "" if there is none. The paging state consists of
+// the schema version and the number of rows already returned. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
 func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current string, o *Options, sink Sink) (Result, error) {
 	def := p.Def
 	def.Current = current

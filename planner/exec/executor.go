@@ -30,7 +30,8 @@ type Options struct {
 	HasTimestamp bool
 	// Now is the time when the request arrived, in Unix microseconds.
 	Now int64
-	// FixedNow says that the client has set the current time that decides which cells have expired. That time is in Env.Now.
+	// FixedNow is true if the client has supplied the current time for this request. That time is in Env.Now, and determines which cells
+	// count as expired.
 	FixedNow bool
 	// ReadLimits holds the limits on the size of a result. It is nil if there are no limits.
 	ReadLimits *ReadLimits
@@ -42,8 +43,9 @@ type Options struct {
 
 // Sink receives the rows of a result while they are computed.
 type Sink interface {
-	// Begin is called before the first row. columns is the Result of the plan, unless the columns are only known at execution. Each
-	// attempt of a transaction calls Begin again, and the sink must then discard the rows that it has received.
+	// Begin is called before the first row, with the descriptions of the result columns. They come from Plan.Result, unless the columns
+	// are known only at execution. Each attempt of a transaction calls Begin again, and the sink must then discard the rows that it has
+	// received.
 	Begin(columns []planner.Spec) error
 	// Row receives a row with one cell per column, nil for null. The cells are only valid during the call.
 	Row(cells [][]byte) error
@@ -54,6 +56,6 @@ type Result struct {
 	// PagingState is nil if there are no more pages.
 	PagingState []byte
 	Warnings    []string
-	// Forget says that cached roles must be read again.
+	// Forget is true if the caller must clear the caches of roles and permissions.
 	Forget bool
 }

@@ -9,13 +9,12 @@ import (
 // These constants are times of version 1 UUIDs, which count units of 100 ns since 1582.
 const (
 	unixEpoch = 0x01b21dd213814000
-	// referenceTime is 2010-01-01. The cell path of a prepended list element holds the time of the write, mirrored at referenceTime: the
-	// later the write, the earlier the time in the path. So later prepends sort first. Source:
-	// org.apache.cassandra.cql3.Lists.PrecisionTime.
+	// referenceTime is 2010-01-01. It is used for the cell path of a prepended list element. The time in that path lies as far before
+	// referenceTime as the write lies after it. So later prepends sort first. Source: org.apache.cassandra.cql3.Lists.PrecisionTime.
 	referenceTime = 1262304000000*10000 + unixEpoch
 )
 
-// listPath returns the cell path of a new list element. The path sorts after all earlier paths or, if front is set, before them. A
+// listPath returns the cell path of a new list element. The path sorts after all existing paths, or before them if the argument is true. A
 // conditional write derives the path from its ballot, so that the list follows the order of the Paxos rounds even if the clocks of the
 // nodes differ. Source: org.apache.cassandra.cql3.statements.CQL3CasRequest.CASUpdateParameters.
 func (st *writeState) listPath(front bool) (id schema.UUID) {

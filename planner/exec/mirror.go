@@ -20,13 +20,13 @@ type Mirror interface {
 	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on them, and the origin
 	// tests all conditions.
 	OriginDecides() bool
-	// Write sends w to the origin (the cluster being migrated from), and calls the function here to apply w in this cluster. The cluster
-	// that currently answers the clients gets the write first. For a conditional write, the function here also fills in w.Statements.
+	// Write sends w to the origin (the cluster being migrated from), and calls the given callback to apply w in this cluster. The cluster
+	// that currently answers the clients gets the write first. For a conditional write, the callback also fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
 	// EarliestBallot returns a lower bound for the timestamp that the origin will give its next conditional write, or 0 if none is known.
 	EarliestBallot() int64
 	// Decide runs a conditional write at the origin (the cluster being migrated from) and returns the origin's result. If the origin has
-	// applied the write and the function here is not nil, Decide calls that function to apply the write in this cluster too.
+	// applied the write, Decide calls the given callback to apply it in this cluster too. The callback may be nil.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 
@@ -35,14 +35,15 @@ type Mirrored struct {
 	Statements    []Statement
 	Kind          cql.WriteType
 	Level, Serial cql.Consistency
-	// Now is the time from which TTLs count, in Unix seconds.
+	// Now is the time at which the write's TTLs start, in Unix seconds.
 	Now int64
 	// Table and Key identify the partition of a conditional write.
 	Table *schema.Table
 	Key   []byte
-	// Batch says that a conditional write is a batch, whose result has other columns than the result of a single statement.
+	// Batch is true if a conditional write is a batch. This matters because a batch returns different result columns than a single
+	// statement.
 	Batch bool
-	// Earlier holds the statements that other Paxos rounds of the same conditional write have proposed.
+	// Earlier is the list of statements that other Paxos rounds of the same conditional write have proposed.
 	Earlier []Statement
 }
 
@@ -118,9 +119,9 @@ func (j joinedFields) Eval(env *planner.Env) (out []byte, unset bool, err error)
 	return out, false, nil
 }
 
-// fixAll evaluates the operations in list and adds them to s, the statement that a live migration sends to its origin cluster. It returns
-// the operations to run in this cluster, with the same values. As long as this cluster's rows may be incomplete (st.blind), the result
-// leaves out the operations that depend on stored values.
+// fixAll evaluates the given operations and adds them to s, the statement that a live migration sends to its origin cluster. It returns
+// the operations to run in this cluster, with the same values. While this cluster's rows may still be incomplete, the result leaves out
+// the operations that depend on stored values.
 func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []planner.Operation, err error) {
 	for _, o := range list {
 		a := Assignment{Kind: o.Kind, Column: o.Column, Field: o.Field}
@@ -148,8 +149,8 @@ func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []pla
 	return here, nil
 }
 
-// noteSum stores the result of a computation such as c = c + 1 in the last recorded statement, so that the origin gets the result as a
-// plain write.
+// noteSum stores the result of a computation such as c = c + 1 in the last statement that was recorded for a live migration. The origin
+// cluster then gets the result as a plain write.
 func (st *writeState) noteSum(c *schema.Column, sum []byte) {
 	list := st.statements[len(st.statements)-1].Assignments
 	for i := range list {
@@ -159,8 +160,8 @@ func (st *writeState) noteSum(c *schema.Column, sum []byte) {
 	}
 }
 
-// record adds the change of one partition to st.statements, which go to the origin. It returns a plan that makes the same change in this
-// cluster, with the same values.
+// record converts the change of one partition to statements for the origin cluster of a live migration, and adds them to st.statements. It
+// returns a plan that makes the same change in this cluster, with the same values.
 func (st *writeState) record(p *planner.ModificationPlan, key []byte, t *target) (_ *planner.ModificationPlan, err error) {
 	s, here := Statement{Table: p.Table, Verb: p.Verb, Key: bytes.Clone(key), Timestamp: st.params.timestamp}, *p
 	if st.params.ttl > 0 {
@@ -274,11 +275,10 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 }
 
 // atOrigin runs a conditional write during a live migration, while the origin cluster still tests the conditions. It passes the origin's
-// result to sink, with this client's masks applied.
+// result to the sink, with this client's masks applied.
 //
-// atOrigin also applies the write in this cluster, with a timestamp just before the origin's timestamp. It cannot rely on the migration's
-// later comparison of both clusters to copy the write, because that comparison reads through CQL, which shows neither deletions nor row
-// markers.
+// It also applies the write in this cluster, with a timestamp just before the origin's timestamp. The migration compares both clusters
+// later, but that comparison cannot be relied on to copy the write. It reads through CQL, which shows neither deletions nor row markers.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
 	ballot := to.EarliestBallot()
 	c.st.again(c.env, ballot)

@@ -115,8 +115,8 @@ func checkWriteLevel(t *schema.Table, cl cql.Consistency) error {
 	return nil
 }
 
-// writeState holds the working memory for executing a modification. States are pooled, so the method end drops all references to other
-// objects, except to tables.
+// writeState holds the working memory for executing a modification. Values of this type are pooled. So when an execution ends, all
+// references to other objects are dropped, except references to tables.
 type writeState struct {
 	w        Writer
 	overflow OverflowPolicy
@@ -127,7 +127,7 @@ type writeState struct {
 	level    cql.Consistency
 	// timestamp is the default timestamp of the request in microseconds.
 	timestamp int64
-	// conditional says that timestamp comes from a Paxos ballot or from a transaction.
+	// conditional is true if the field timestamp comes from a Paxos ballot or from a transaction.
 	conditional bool
 	// elements counts the list elements that a conditional write has added. listPath uses the count to keep them in order.
 	elements uint64
@@ -142,10 +142,10 @@ type writeState struct {
 	rows        [][][]byte
 	fields      [2]byte
 	index       map[partitionID]*partition
-	// built charges the request's memory account for the mutations, and for the rows that were read before the write.
+	// built is the part of the request's memory account that covers the mutations, and the rows that were read before the write.
 	built ram.Tab
-	// mirrored is true during a live migration. The changes are then also recorded in the field statements, to be sent to the origin
-	// cluster. blind is true while this cluster's rows may still be incomplete. Everything that depends on stored rows is then left to the
+	// mirrored is true during a live migration. The changes are then also recorded as statements, to be sent to the origin cluster. The
+	// flag "blind" is true while this cluster's rows may still be incomplete. Everything that depends on stored rows is then left to the
 	// origin.
 	mirrored, blind bool
 	statements      []Statement
@@ -169,7 +169,8 @@ func (st *writeState) begin(ctx context.Context, env *planner.Env, cl cql.Consis
 	st.built = env.Memory.Account().Tab()
 }
 
-// again discards the changes collected so far, and begins a new attempt whose writes get the timestamp ballot.
+// again discards the changes collected so far, and begins a new attempt. The writes of that attempt use the given ballot as their
+// timestamp.
 func (st *writeState) again(env *planner.Env, ballot int64) {
 	ctx, level := st.ctx, st.level
 	st.end()

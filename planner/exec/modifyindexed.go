@@ -6,15 +6,15 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// A value of maxIndexed bytes or more is too long for an index. entryBytes is the overhead that an index on map entries adds to the key
-// and the value of an entry.
+// maxIndexed is the length in bytes at which a value becomes too long for an index. entryBytes is the overhead that an index on map
+// entries adds to each entry, on top of its key and value.
 const (
 	maxIndexed = 1<<16 - 1
 	entryBytes = 6
 )
 
-// checkIndexes returns an error for a cell, even a deletion, whose value is too long for an index on its column.
-// Source: org.apache.cassandra.index.internal.CassandraIndex.validateIndexedValue.
+// checkIndexes returns an error if a cell is too long for an index on its column. Cell tombstones are checked too. Source:
+// org.apache.cassandra.index.internal.CassandraIndex.validateIndexedValue.
 func checkIndexes(t *schema.Table, c *schema.Column, path, v []byte) error {
 	for _, x := range t.Indexes {
 		if x.Column != c || !x.IsClassic() {
@@ -28,7 +28,7 @@ func checkIndexes(t *schema.Table, c *schema.Column, path, v []byte) error {
 	return nil
 }
 
-// indexedSize returns the size of the part of a cell that x indexes.
+// indexedSize returns how many bytes of a cell the index x stores.
 func indexedSize(x *schema.Index, path, v []byte) int {
 	switch {
 	case x.Target == schema.TargetKeys, x.Target == schema.TargetValues && x.Column.Type.Kind == types.Set:

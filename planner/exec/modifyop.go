@@ -26,7 +26,8 @@ func (p *writeParams) operations(list []planner.Operation, b *request.Builder, k
 		if err := p.operation(&list[i], b, key, clustering); err != nil {
 			return err
 		}
-		// Release the memory of the evaluated value, unless rows were read before the write: those rows may now refer to the value.
+		// Release the memory of the evaluated value. This is skipped if rows were read before the write, because those rows may now refer
+		// to the value.
 		if len(p.before) == 0 && p.pending == nil {
 			values.Rewind(mark)
 		}
@@ -137,7 +138,7 @@ func (p *writeParams) fieldPath(field int) []byte {
 	return p.st.fields[:]
 }
 
-// fields replaces a user type by the given fields. Unset fields get no cell.
+// fields overwrites the value of a user type column with the given fields. Unset fields get no cell.
 func (p *writeParams) fields(o *planner.Operation, fields []planner.Term, b *request.Builder) error {
 	b.DeleteComplex(o.Column.ID, p.overwrite())
 	for i, f := range fields {
@@ -152,7 +153,7 @@ func (p *writeParams) fields(o *planner.Operation, fields []planner.Term, b *req
 	return nil
 }
 
-// add adds the elements, entries or fields in v, which may be nil.
+// add adds a cell for each element, entry or field in v. The value v may be nil.
 func (p *writeParams) add(o *planner.Operation, v []byte, b *request.Builder) error {
 	if v == nil {
 		return nil
@@ -200,7 +201,7 @@ func (p *writeParams) add(o *planner.Operation, v []byte, b *request.Builder) er
 // errNullElement is the error for null in a bound list, where Cassandra fails with a NullPointerException.
 var errNullElement = cql.Invalidf("null is not supported inside collections")
 
-// eachElement calls f with each element of a list or set, which may be nil.
+// eachElement calls f with each element of the list or set v. If v is nil, it does nothing.
 func eachElement(v []byte, f func(e []byte) error) error {
 	if v == nil {
 		return nil

@@ -14,8 +14,8 @@ import (
 // maxTTL is the maximum TTL in seconds: 20 years. Source: org.apache.cassandra.cql3.Attributes.MAX_TTL.
 const maxTTL = 20 * 365 * 24 * 60 * 60
 
-// writeParams holds the times for the cells of a statement, and the data that was read before. Source:
-// org.apache.cassandra.cql3.UpdateParameters.
+// writeParams holds what is needed to build the cells of one statement: the timestamp, the TTL, the current time, and the rows that were
+// read before the write. Source: org.apache.cassandra.cql3.UpdateParameters.
 type writeParams struct {
 	// constraints are the column constraints that the statement's values must meet.
 	constraints planner.Constraints
@@ -24,9 +24,9 @@ type writeParams struct {
 	timestamp   int64 // microseconds
 	ttl         int32 // seconds; 0 if cells do not expire
 	now         int64 // seconds
-	// latest caches Writer.LatestExpiry. It is 0 until a time after 2038 has to be checked.
+	// latest is the cached result of Writer.LatestExpiry. It stays 0 until a time after 2038 has to be checked.
 	latest int64
-	// before holds the rows that were read for operations that depend on stored values.
+	// before is a map of the rows that were read ahead of the write, for the operations that depend on stored values.
 	before map[string]readRows // by partition key
 	// pending is a copy of the current row, to which each list operation is applied so that later operations of the statement see its
 	// effect. It is nil unless an operation reads a list that an earlier operation changes.
@@ -47,7 +47,7 @@ func (p *writeParams) times(m *planner.ModificationPlan, env *planner.Env, times
 	return err
 }
 
-// timestampOf evaluates USING TIMESTAMP. It returns standard if the clause is missing or its value is unset. Source:
+// timestampOf evaluates USING TIMESTAMP. It returns the given default if the clause is missing or its value is unset. Source:
 // Attributes.getTimestamp.
 func timestampOf(term planner.Term, env *planner.Env, standard int64) (int64, error) {
 	if term == nil {
@@ -141,7 +141,7 @@ func (p *writeParams) rowDeletion() row.Deletion {
 	return p.deletion()
 }
 
-// overwrite returns the deletion for replacing a whole collection, which deletes everything older than the statement.
+// overwrite returns the tombstone that is written when a whole collection is replaced. It deletes everything older than the statement.
 func (p *writeParams) overwrite() row.Deletion {
 	return row.Deletion{Timestamp: p.timestamp - 1, Local: p.deletedAt()}
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// readRows is what a statement has read of a partition before it writes. The rows are in stored order.
+// readRows holds the rows of one partition that a statement has read before it writes. The rows are in stored order.
 type readRows struct {
 	static *row.Row
 	rows   []*row.Row
 }
 
-// row returns the row with a clustering, or nil.
+// row returns the row with the given clustering, or nil if there is none.
 func (f *readRows) row(t *schema.Table, clustering [][]byte) *row.Row {
 	i, found := slices.BinarySearchFunc(f.rows, clustering, func(r *row.Row, at [][]byte) int { return row.CompareClustering(t, r.Clustering, at) })
 	if !found {
@@ -55,7 +55,7 @@ func (st *writeState) readBefore(p *planner.ModificationPlan, keys [][]byte, t *
 	return cmp.Or(rd.Memory.Err(), it.Err())
 }
 
-// readFor returns a read, without keys, of the columns that a statement's operations need.
+// readFor returns a read request for the columns that a statement's operations need. The caller must fill in the partition keys.
 func readFor(p *planner.ModificationPlan, t *target, env *planner.Env) *request.Read {
 	rd := &request.Read{Table: p.Table, Now: env.Now, Slices: rowSlices(p.Table, t.clusterings), Memory: env.Memory.Account()}
 	for _, list := range [][]planner.Operation{p.Static, p.Regular} {
@@ -83,7 +83,7 @@ func rowSlices(t *schema.Table, clusterings [][][]byte) []row.Slice {
 	return slices
 }
 
-// keep copies the static row and up to limit rows of the iterator's current partition.
+// keep copies the static row and the first rows of the iterator's current partition. The integer parameter limits the number of rows.
 func (st *writeState) keep(it row.Iterator, limit int) (kept readRows, err error) {
 	if s := it.Static(); s != nil {
 		if kept.static, err = st.clone(s); err != nil {
@@ -117,7 +117,7 @@ func (p *writeParams) stored(o *planner.Operation, key []byte, clustering [][]by
 	return nil
 }
 
-// readsOwnList reports whether an operation reads a list that an earlier one has changed.
+// readsOwnList reports whether an operation reads a list that an earlier operation of the same statement has changed.
 func readsOwnList(list []planner.Operation) bool {
 	for i := range list {
 		if o := &list[i]; o.NeedsRead() && o.Column.Type.Kind == types.List &&

@@ -11,15 +11,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// target says what a statement changes in each of its partitions: the rows in clusterings, the ranges in slices, or the whole partition if
-// all is set. A statement may change the static row as well, or only the static row.
+// target says what a statement changes in each of its partitions. That is a list of rows (the field clusterings), a list of ranges (the
+// field slices), or the whole partition (the flag "all"). A statement may change the static row as well, or only the static row.
 type target struct {
 	plan *planner.ModificationPlan
 	// clusterings lists the rows. In a table without clustering columns it has a single nil element.
 	clusterings [][][]byte
 	slices      []row.Slice
 	all         bool
-	// none says that there is nothing to do, because of an IN without values.
+	// none is a flag that is set if the statement changes nothing, because it has an IN without values.
 	none bool
 	// refusal is an error that the statement returns as soon as it changes any partition.
 	refusal error
@@ -89,7 +89,7 @@ func (st *writeState) manyRows(t *target) error {
 			c = append(slices.Clip(c), make([][]byte, len(p.Table.Clustering)-len(c))...)
 		}
 		if len(c) < len(p.Table.Clustering) {
-			// A bound tuple with fewer values than there are columns specifies a range.
+			// A tuple from a bind marker specifies a range of rows if it has fewer values than there are columns.
 			if !p.Rows() {
 				return cql.Invalidf("Invalid null value in condition for column %s", p.Table.Clustering[len(c)].Name)
 			}
@@ -216,8 +216,8 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 	if err := params.operations(p.Static, &part.b, key, nil); err != nil || len(t.clusterings) < 2 {
 		return err
 	}
-	// Static operations are repeated for each row, as in Cassandra, so counters are incremented and lists extended
-	// several times. Operations that depend on a read value have the same result each time, so once is enough.
+	// As in Cassandra, operations on static columns are repeated for each row. So a counter is incremented several times, and a list is
+	// extended several times. An operation that depends on a stored value would give the same result each time, so it runs only once.
 	again := slices.DeleteFunc(slices.Clone(p.Static), func(o planner.Operation) bool { return o.NeedsRead() })
 	for range t.clusterings[1:] {
 		if err := params.operations(again, &part.b, key, nil); err != nil {

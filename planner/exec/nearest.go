@@ -41,8 +41,8 @@ func (s *selecting) search(warnings *[]string) (cql.Consistency, error) {
 	return cl, err
 }
 
-// keepNear keeps a row for sorting if it may be among the nearest to the query vector. The last cell of the row holds the row's vector,
-// and keepNear replaces it with the similarity.
+// keepNear keeps a row for sorting if it may be among the nearest to the query vector. The row's last cell holds its vector, and keepNear
+// replaces that vector with its similarity to the query.
 func (s *selecting) keepNear(cells [][]byte) error {
 	last := len(cells) - 1
 	near := s.plan.Nearest.Similarity(cells[last], s.query)

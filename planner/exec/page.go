@@ -40,8 +40,8 @@ type page struct {
 	// unread says that no row of the partition has been returned yet. Only Cassandra issues such a state, for a statement that lists
 	// several partition keys.
 	unread bool
-	// remaining is the number of rows that LIMIT still allows. inPartition is the number that PER PARTITION LIMIT still allows in this
-	// partition. Each is -1 if the statement has no such limit.
+	// These fields count the rows that may still be returned. The first is the count for LIMIT, and the second is the count for PER
+	// PARTITION LIMIT in this partition. Each is -1 if the statement has no such limit.
 	remaining, inPartition int
 }
 
@@ -136,7 +136,7 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 	return p, nil
 }
 
-// resume restricts rd to the data after the position p. some is false if no data can be left. If rd reads a single partition, only the
+// resume restricts rd to the data after the position p. It returns false if no data can be left. If rd reads a single partition, only the
 // clustering of p is used, even if p belongs to another partition. Source: SinglePartitionPager, MultiPartitionPager,
 // PartitionRangeQueryPager.
 func (p *page) resume(rd *request.Read, partitioner token.Partitioner) (some bool, err error) {

@@ -17,23 +17,23 @@ import (
 //	uvint    remaining rows (or groups) of LIMIT
 //	uvint    remaining rows (or groups) of PER PARTITION LIMIT in this partition; 0 if the partition is complete
 //
-// In protocol v3 the two lengths and the last number have two bytes, and the count for LIMIT has four. The clustering is then a cell name in
-// the format of Cassandra 2. Source: org.apache.cassandra.service.pager.PagingState.
+// In protocol v3 the numbers have fixed widths. The count for LIMIT takes four bytes, and the other three numbers take two bytes each. The
+// clustering is then a cell name in the format of Cassandra 2. Source: org.apache.cassandra.service.pager.PagingState.
 
-// PagingPeers knows the other nodes, to any of which a client may send its paging state.
+// PagingPeers reports which form of paging state the other nodes accept. This matters because a client may send its paging state to any
+// node.
 type PagingPeers interface {
 	// TakeCassandraPages reports whether all other nodes are known to accept paging states in Cassandra's form. Older versions of Helenus
 	// refuse that form.
 	TakeCassandraPages() bool
 }
 
-// mostCounted is the largest count of remaining rows that is taken as a real limit in a paging state of Cassandra's form. For a statement
-// without a limit, Cassandra counts down from math.MaxInt32 and ends the result at 0. Helenus reads any count above mostCounted as no
-// limit.
+// mostCounted separates real limits from "no limit" in a paging state of Cassandra's form. For a statement without a limit, Cassandra
+// counts the remaining rows down from math.MaxInt32, and ends the result at 0. So Helenus reads any count above mostCounted as no limit.
 const mostCounted = 1 << 30
 
-// encode returns the paging state in Cassandra's form. It uses Helenus's own form instead if own is set, or if a limit is too large for
-// Cassandra's form.
+// encode returns the paging state in Cassandra's form. It uses Helenus's own form instead if the argument is true, or if a limit is too
+// large for Cassandra's form.
 func (p *page) encode(own bool) []byte {
 	if own || max(p.remaining, p.inPartition) > mostCounted {
 		return p.append(nil)
@@ -71,8 +71,8 @@ func appendCounted(dst, v []byte) []byte {
 	return append(types.AppendUnsignedVint(dst, uint64(len(v))), v...)
 }
 
-// pageReader parses a paging state in Cassandra's form. ok becomes false if the state is too short or invalid. v3 selects the form of
-// protocol v3.
+// pageReader parses a paging state in Cassandra's form. The field ok becomes false if the state is too short or invalid. The field v3
+// selects the form that protocol v3 uses.
 type pageReader struct {
 	rest []byte
 	ok   bool
@@ -88,7 +88,7 @@ func (r *pageReader) take(n uint64) []byte {
 	return v
 }
 
-// number reads an unsigned number. In protocol v3 the number has width bytes, and in later versions it has a variable length.
+// number reads an unsigned number. In protocol v3 the number has the given width in bytes. In later versions it has a variable length.
 func (r *pageReader) number(width uint64) uint64 {
 	if r.v3 {
 		var b [8]byte

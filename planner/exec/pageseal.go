@@ -8,7 +8,7 @@ import (
 )
 
 // A paging state holds a primary key. A client could read a masked key from the state, or forge states to test which keys exist. So the
-// state is encrypted for a client that sees a column of the primary key only through a mask.
+// state is encrypted if any column of the primary key is masked for the client.
 
 func cipherOf(m *schema.Mask) cipher.AEAD {
 	block, _ := aes.NewCipher(m.Secret[:]) // the length is valid

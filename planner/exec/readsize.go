@@ -12,8 +12,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// ReadLimits are the sizes of the values in one page above which a SELECT warns or fails; 0 means no limit. Self is
-// the node that a failure names. Settings: coordinator_read_size_warn_threshold, coordinator_read_size_fail_threshold.
+// ReadLimits holds the thresholds at which a SELECT warns or fails. They apply to the total size of the values in one page, and 0 means no
+// limit. The field Self identifies this node in the error. Settings: coordinator_read_size_warn_threshold,
+// coordinator_read_size_fail_threshold.
 type ReadLimits struct {
 	WarnBytes, FailBytes int64
 	Self                 netip.AddrPort
@@ -56,7 +57,7 @@ func (s *selecting) sizeWarnings() []string {
 		s.table.Keyspace, s.table.Name, level, digits, s.tokensText())}
 }
 
-// tokensText describes for a message which partitions are read. It gives their tokens and not their keys.
+// tokensText describes the partitions that are read, for use in a warning or an error. It shows their tokens instead of their keys.
 func (s *selecting) tokensText() string {
 	p := s.env.Partitioner
 	if s.plan.Where.KeyRange {

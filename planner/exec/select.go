@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// maxPageBytes is the size at which a page ends before it has all requested rows, because an answer must fit into a
-// frame. It does not apply without paging, when the client requests all rows at once.
+// maxPageBytes limits the size of a page, because a response must fit into a frame. A page that reaches this size ends early, with fewer
+// rows than requested. The limit does not apply if the client has turned paging off.
 const maxPageBytes = 16 << 20
 
 // maxPooled is the maximum length of a buffer that is reused.
@@ -48,11 +48,12 @@ type selecting struct {
 	resumed *page
 	// limit, partitionLimit and pageSize count rows, or groups if the statement aggregates. Each is noLimit if it does not apply.
 	limit, partitionLimit, pageSize int
-	// emitted is the number of rows returned in this page. inPartition is the number of rows that the current partition may still return.
+	// emitted is the number of rows returned in this page. inPartition is the number of rows that may still be returned from the current
+	// partition.
 	emitted, inPartition int
-	// bytes is the encoded size of the rows in this page, which maxPageBytes limits.
+	// bytes is the encoded size of the rows in this page. The page ends when this size reaches maxPageBytes.
 	bytes int
-	// size is the total size of the values in this page, which ReadLimits limits.
+	// size is the total size of the values in this page. It is checked against the thresholds in ReadLimits.
 	size int64
 
 	in      planner.Input
@@ -61,12 +62,14 @@ type selecting struct {
 	json    []byte
 	group   group
 	sorted  []sortRow
-	// query is the query vector of a vector search. farthest is the lowest similarity among the rows that the last call of trim has kept,
-	// or nil before the first call.
+	// These fields serve a vector search. The first is the query vector. The second is the lowest similarity among the rows that remained
+	// when the sort buffer was last trimmed, or nil if it has not been trimmed yet.
 	query, farthest []byte
-	// fetched charges the request's memory account for scratch. kept charges it for sorted and group.
+	// These fields track memory that is charged to the request. The first covers the scratch buffer. The second covers the rows that are
+	// kept for sorting, and the current group.
 	fetched, kept ram.Tab
-	// sortedBytes is the memory that the rows in sorted take. trimmedBytes is the value that sortedBytes had after the last call of trim.
+	// sortedBytes is the memory taken by the rows that are kept for sorting. trimmedBytes is the value that sortedBytes had just after
+	// those rows were last trimmed to the limit.
 	sortedBytes, trimmedBytes int
 }
 
@@ -198,7 +201,7 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 		if it, err = x.Read(ctx, &s.read, cl); err != nil {
 			return res, err
 		}
-		// A read that runs as a transaction chooses its own current time, and expiry must be judged by that time.
+		// A read that runs as a transaction chooses its own current time. Use that time to decide which cells have expired.
 		s.env.Now = s.read.Now
 	}
 	res.PagingState, err = s.rows(s.filtered(it))
@@ -258,8 +261,8 @@ func evalLimit(t planner.Term, env *planner.Env) (int, error) {
 	return n, nil
 }
 
-// prepareRead fills in s.read from the WHERE clause. some is false if the restrictions exclude all rows. As in Cassandra, the filters are
-// evaluated first, and the evaluation of the primary key stops at the first restriction that excludes all rows. Source:
+// prepareRead fills in s.read from the WHERE clause. It returns false if the restrictions exclude all rows. As in Cassandra, the filters
+// are evaluated first, and the evaluation of the primary key stops at the first restriction that excludes all rows. Source:
 // SelectStatement.getQuery, getSliceCommands, getRangeCommand.
 func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
@@ -348,7 +351,7 @@ func grow(list *[][]byte, n int) {
 	clear(*list)
 }
 
-// nothing is an iterator without partitions.
+// nothing is an empty iterator, which has no partitions.
 type nothing struct{ row.Iterator }
 
 func (nothing) NextPartition() bool { return false }

@@ -72,8 +72,9 @@ func (s *selecting) column(f *planner.Fetch, of *row.Row) ([]byte, error) {
 	return s.frozenTimes(f, cell)
 }
 
-// makeRoom ensures that s.scratch can take the value that f builds from a column's cells, and charges the memory account for that value.
-// If s.scratch is too small, it is replaced and not copied, so earlier values of the row stay valid in the old buffer.
+// makeRoom ensures that s.scratch has room for the value that is about to be built from a column's cells. It charges the memory account
+// for that value. If s.scratch is too small, a new buffer replaces it. The old content is not copied, and the row's earlier values stay
+// valid in the old buffer.
 func (s *selecting) makeRoom(f *planner.Fetch, cells []row.Cell) error {
 	n := 8 + 12*len(f.Column.Type.Fields)
 	switch {
@@ -91,7 +92,8 @@ func (s *selecting) makeRoom(f *planner.Fetch, cells []row.Cell) error {
 	return err
 }
 
-// built takes the result of appending a value to s.scratch. It makes that result the new s.scratch, and returns the appended value.
+// built returns the value that the caller has just appended to s.scratch. The argument is the result of that append, and becomes the new
+// s.scratch.
 func (s *selecting) built(grown []byte) []byte {
 	v := grown[len(s.scratch):len(grown):len(grown)]
 	s.scratch = grown
@@ -212,8 +214,8 @@ func (s *selecting) times(f *planner.Fetch, cells []row.Cell) ([]byte, error) {
 	return s.timeList(f.What, t, cells, in), nil
 }
 
-// sliced returns a function that reports whether a cell path lies in the slice of the collection that f selects. If f selects no slice,
-// all paths match.
+// sliced returns a predicate on cell paths. The predicate is true for the paths within the collection slice that f selects. If f selects
+// no slice, all paths match.
 func (s *selecting) sliced(f *planner.Fetch, t *types.Type) (func(path []byte) bool, error) {
 	if f.Part != planner.PartSlice {
 		return func([]byte) bool { return true }, nil

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// filterHere moves the filters for which take is true from s.read to s.ownFilters, so that no replica looks them up in an index. The
-// coordinator applies them instead, in the method filtered.
+// filterHere moves the filters that the given callback selects from s.read to s.ownFilters. No replica then looks them up in an index.
+// Instead, the coordinator applies them to the rows that the replicas return.
 func (s *selecting) filterHere(take func(*request.Filter) bool) {
 	rd := &s.read
 	var left []request.Filter

@@ -11,17 +11,18 @@ import (
 // group is the current group of rows. It copies all data, because a row becomes invalid when the next one is read.
 type group struct {
 	open bool
-	// any says that the group has at least one row.
+	// any is a flag that is set once the group has at least one row.
 	any bool
-	// first holds the values of the group's first row. When the group is closed, it also gets the results of the aggregates.
+	// first is a copy of the values in the group's first row. When the group is closed, the results of the aggregates are stored here too.
 	first planner.Input
-	// by is the result of the GROUP BY function for the group's first row.
+	// by is the value that the function in the GROUP BY clause returned for the group's first row.
 	by     []byte
 	states []function.Accumulator
 	args   [][]byte
-	// largest[i] is the size of the largest argument for which the i-th aggregate has been charged. See chargeArgument.
+	// largest[i] is the size of the largest argument of the i-th aggregate that has been charged to the memory account. See
+	// chargeArgument.
 	largest []int
-	// last is the position of the group's last row, from which the paging state is made.
+	// last is the position of the group's last row. The paging state is made from this position.
 	last position
 	buf  []byte
 	// started holds the clustering of the group's first row.
@@ -76,7 +77,8 @@ func (p *position) emptied() position {
 	return position{clustering: p.clustering[:0], buf: p.buf[:0]}
 }
 
-// row returns a row that has only the position's clustering, or nil for the static row. selecting.next takes a position in this form.
+// row returns a row that has only the position's clustering, or nil for the static row. The method selecting.next, which builds the paging
+// state, expects a position in this form.
 func (p *position) row() *row.Row {
 	if p.static {
 		return nil
@@ -84,8 +86,8 @@ func (p *position) row() *row.Row {
 	return &row.Row{Clustering: p.clustering}
 }
 
-// groupedRows reads rows and returns one for each group. A group ends before a row of another group, or at the end of
-// its partition. Pages always end with a group. Source: org.apache.cassandra.db.aggregation.GroupMaker,
+// groupedRows reads rows and emits one result row for each group. A group ends before a row of another group, or at the end of its
+// partition. A page never ends in the middle of a group. Source: org.apache.cassandra.db.aggregation.GroupMaker,
 // service.pager.AggregationQueryPager.
 func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 	g := &s.group
@@ -148,8 +150,8 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 // oneGroup reports whether the statement aggregates all rows into one.
 func (s *selecting) oneGroup() bool { return s.plan.Group != nil && s.plan.Group.Everything }
 
-// merge adds the aggregates of the group later to g. Both hold rows of the same group, and the parameter later comes from a later token
-// range of the scan.
+// merge adds the aggregates of the given group to g. Both hold rows of the same group. The given group must come from a later token range
+// of the scan.
 func (g *group) merge(later *group) {
 	if !g.any && later.any {
 		g.keepFirst(later.first.Values)
@@ -260,8 +262,8 @@ func (s *selecting) addRow(key []byte, r *row.Row) error {
 // for the plan covers a state of that size.
 const smallArgument = 256
 
-// chargeArgument charges the memory account for a copy of an argument, which the i-th aggregate may keep, as min and max do. Each
-// aggregate is charged only for its largest argument.
+// chargeArgument charges the memory account for one argument of the i-th aggregate, because an aggregate such as min or max may keep a
+// copy of it. Each aggregate is charged only for its largest argument.
 func (s *selecting) chargeArgument(i, size int) error {
 	g := &s.group
 	if g.largest == nil {
@@ -288,8 +290,8 @@ func (g *group) keepFirst(values [][]byte) {
 	}
 }
 
-// closeGroup computes the aggregates of the open group and emits its row. end says that the page or the whole result ends with this row.
-// state is then the paging state, or nil if no page follows.
+// closeGroup computes the aggregates of the open group and emits its row. The boolean result is true if the page or the whole result ends
+// with this row. In that case the first result is the paging state, or nil if no page follows.
 func (s *selecting) closeGroup() (state []byte, end bool, err error) {
 	g := &s.group
 	g.open, g.first.Empty = false, !g.any

@@ -14,33 +14,33 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// roundBytes is the number of result bytes that one round of a split scan aims to produce. A piece that buffers more than this is given
-// up.
+// roundBytes is the number of result bytes that one round of a parallel range scan aims to produce. Each round is cut into pieces, and a
+// piece that buffers more than this is abandoned.
 const roundBytes = 1 << 20
 
-// piece is a token range of a scan that a borrowed core reads. The piece runs its own execution of the SELECT, and serves as that
-// execution's context and Sink: it can cancel the execution, and it buffers the rows.
+// piece is one token range of a parallel range scan, which an otherwise idle core reads. Each piece runs its own execution of the SELECT.
+// The piece is the context of that execution, so it can cancel it. The piece is also the execution's Sink, and buffers the rows.
 type piece struct {
 	context.Context //nolint:containedctx // it is one
 	s               *selecting
 	env             planner.Env
 	opts            Options
-	// values and rows track the piece's share of the request's memory. The first is charged for the values that are evaluated in env, and
-	// the second for the rows that are buffered in data.
+	// These two fields track the piece's share of the request's memory. The first is charged for the values that the piece evaluates, and
+	// the second for the rows that it buffers.
 	values, rows ram.Tab
 	tally        request.Tally
 	// unwanted is set when the round is over, and cancels the read.
 	unwanted atomic.Bool
 	// claimed is set by the first goroutine that decides to read the piece.
 	claimed atomic.Bool
-	// ended is closed when a borrowed core has finished reading the piece. The fields below are valid from then on.
+	// ended is a channel that is closed when a borrowed core has finished reading the piece. The fields below are valid from then on.
 	ended chan struct{}
-	// whole says that the piece was read to its end without an error.
+	// whole is true if the piece was read to its end without an error.
 	whole bool
 
 	columns int
 	data    []byte
-	// sizes holds the length of each cell in data, or -1 for null.
+	// sizes holds the length of each cell in the buffer p.data, or -1 for null.
 	sizes []int32
 }
 
@@ -69,7 +69,7 @@ func (c *splitScan) newPiece(rd request.Read) *piece {
 func (p *piece) claim() bool { return !p.claimed.Swap(true) }
 
 // lend starts one goroutine for each borrowed core. The goroutines read the pieces that are not yet claimed, beginning with the last
-// piece. stop cancels the goroutines, waits for them, and releases the pieces.
+// piece. The returned function cancels the goroutines, waits for them, and releases the pieces.
 func (c *splitScan) lend(pieces []*piece, cores int) (stop func()) {
 	var running sync.WaitGroup
 	for range cores {

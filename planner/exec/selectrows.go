@@ -105,8 +105,8 @@ func (s *selecting) openPartition(it row.Iterator) {
 	}
 }
 
-// staticRow reports whether a partition without rows returns its static columns as one row. It does so if the statement does not restrict
-// the rows, and no earlier page has returned rows of the partition.
+// staticRow reports whether a partition without rows should yield one result row with its static columns. It should if the statement does
+// not restrict the rows, and no earlier page has returned rows of the partition.
 func (s *selecting) staticRow(it row.Iterator) bool {
 	if !s.plan.StaticRow || it.Static() == nil {
 		return false

@@ -14,7 +14,8 @@ func (s *selecting) mergesPartitions() bool {
 	return s.plan.Sort != nil && s.plan.Nearest == nil && s.plan.Group == nil
 }
 
-// bytes returns the total size of the row's values, and the memory that a copy of the row takes, including overhead.
+// bytes returns two sizes. The first is the total length of the row's values. The second is the memory that a copy of the row takes,
+// including overhead.
 func (r sortRow) bytes() (values, all int) {
 	for _, c := range r {
 		values = min(values+len(c), ram.Huge)

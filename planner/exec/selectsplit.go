@@ -14,13 +14,14 @@ import (
 
 // Splitter is a Reader whose scans can run on several cores.
 type Splitter interface {
-	// Split returns how to read the range of rd in pieces, or nil if it should be read at once.
+	// Split returns a description of how to read the range of rd in pieces. It returns nil if the range should be read as a whole.
 	Split(rd *request.Read, cl cql.Consistency) *request.Split
 }
 
 // Cores lends idle processors to a scan.
 type Cores interface {
-	// Borrow takes idle processors without waiting, and returns how many it has taken, which is no more than most. Return gives them back.
+	// Borrow takes up to the given number of idle processors, without waiting, and returns how many it got. The method Return gives them
+	// back.
 	Borrow(most int) int
 	Return()
 	// Shared returns a form of the request's context that other goroutines may use.
@@ -30,8 +31,9 @@ type Cores interface {
 const (
 	// fewRows is the number of rows below which a scan is not split, because reading them takes less time than starting another core.
 	fewRows = 500
-	// growth limits the token range of one round of a split scan to this multiple of the range that the page has read so far. The number
-	// of rows in a round is predicted from the range already read, and a larger step would make the prediction unreliable.
+	// growth limits how fast the rounds of a parallel scan grow. A round's token range is at most this many times as wide as the range
+	// that the page has read so far. The number of rows in a round is predicted from the range already read, and a larger step would make
+	// the prediction unreliable.
 	growth        = 16
 	piecesPerCore = 4
 )
@@ -66,11 +68,11 @@ type splitScan struct {
 	split *request.Split
 	// rest is the part of the scan that has not been read yet.
 	rest request.Read
-	// The fields first, at and last are token prefixes, with first <= at <= last. The page begins at first, and the unread part of the
-	// scan is the range [at, last].
+	// These three fields are token prefixes, in ascending order. The first is the start of the page. The other two are the start and the
+	// end, both inclusive, of the part of the scan that has not been read yet.
 	first, at, last uint64
 	tally           request.Tally
-	// alone says that a piece has been discarded, so the rest of the page is read without other cores.
+	// alone is a flag that is set once a piece has been discarded. The rest of the page is then read without other cores.
 	alone bool
 }
 
@@ -131,7 +133,7 @@ func (c *splitScan) advance(width uint64) {
 	c.rest.After, c.rest.Range.Start = nil, request.KeyBound{Token: token.Token{Prefix: c.at}}
 }
 
-// part cuts the start of the unread range into pieces of the given width, and returns the read of the i-th piece.
+// part returns the read request for the i-th piece of the unread token range. All pieces have the given width.
 func (c *splitScan) part(i int, width uint64) request.Read {
 	rd, from := c.rest, c.at+uint64(i)*width
 	if i > 0 {

@@ -20,8 +20,8 @@ type explicit struct {
 	sink Sink
 	// unpaged holds the request's options with paging turned off. The LETs and the SELECT use these options.
 	unpaged Options
-	// lets[i] is the position in kept of the read for the i-th LET. It is -1 if the LET's WHERE clause can match no row, so nothing is
-	// read.
+	// lets[i] identifies the read of the i-th LET, as an index into transaction.kept. It is -1 if the LET's WHERE clause can match no row,
+	// so nothing is read.
 	lets []int
 	// selects[i] is the execution state of the i-th LET. If the transaction has a SELECT, its state is the last element.
 	selects []*selecting
@@ -29,15 +29,16 @@ type explicit struct {
 	result *selecting
 }
 
-// Transact executes BEGIN TRANSACTION. The rows go to sink before the commit, so that no limit on the answer can fail a
-// transaction that was committed. Source: org.apache.cassandra.cql3.statements.TransactionStatement.execute of 6.0.
+// Transact executes BEGIN TRANSACTION. The result rows go to the sink before the commit. So a limit on the size of the result can never
+// fail a transaction that has already been committed. Source: org.apache.cassandra.cql3.statements.TransactionStatement.execute of 6.0.
 func (m *Modifier) Transact(ctx context.Context, p *planner.TransactionPlan, env *planner.Env, o *Options, sink Sink) (res Result, err error) {
 	x := &explicit{transaction: m.newTransaction(ctx, env, o), plan: p, sink: sink, unpaged: *o}
 	defer m.release(x.st)
 	x.Explicit, x.unpaged.PageSize, x.unpaged.PagingState = true, 0, nil
 	if err = x.bind(o); err == nil {
 		cl := o.Consistency
-		// The client's level only says how many replicas must have the writes, so it does not apply to a transaction that only reads.
+		// The client's consistency level only says how many replicas must have the writes, so it does not apply to a transaction that only
+		// reads.
 		if len(p.Writes) == 0 {
 			cl = cql.Serial
 		}
@@ -87,8 +88,8 @@ func (x *explicit) checkLevels(o *Options) error {
 	return g.Levels(guardrail.ReadLevels, o.Consistency)
 }
 
-// unmask sets x.env.Unmask for the values that are evaluated next. They are shown unmasked if the client has the permission UNMASK on the
-// table that the masks m belong to. m may be nil.
+// unmask sets x.env.Unmask, which decides whether the values that are evaluated next are shown without masks. The parameter m holds the
+// masks of one table, and may be nil. The flag is set if the client has the UNMASK permission on that table.
 func (x *explicit) unmask(m *planner.Masks) {
 	x.env.Unmask = m != nil && slices.Contains(x.env.Unmasked, m.Table)
 }
@@ -142,7 +143,7 @@ func (x *explicit) addSelect() error {
 }
 
 // decide runs one attempt of the transaction. It evaluates the references to the LETs, sends the result to the sink, and adds the writes
-// if the IF clause holds. selected has one iterator for each partition of the SELECT.
+// if the IF clause holds. The argument holds one iterator for each partition of the SELECT.
 func (x *explicit) decide(selected []row.Iterator) (err error) {
 	for i, source := range x.plan.Sources {
 		if x.env.Referenced[i], err = x.value(source); err != nil {

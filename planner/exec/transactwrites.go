@@ -21,8 +21,8 @@ type transaction struct {
 	m   *Modifier
 	st  *writeState
 	env *planner.Env
-	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. Reads can be longer than kept, and the rows of
-	// those further reads are not copied.
+	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. The list Reads may have further entries at its
+	// end, whose rows are not copied.
 	kept   []keptRead
 	writes []boundWrite
 }
@@ -38,7 +38,8 @@ type boundWrite struct {
 	target
 	env  *planner.Env
 	keys [][]byte
-	// reads[i] is the position in transaction.kept of the read for keys[i]. reads is nil if no operation depends on stored values.
+	// reads[i] identifies the read for keys[i], as an index into transaction.kept. The slice is nil if no operation depends on stored
+	// values.
 	reads []int
 }
 
@@ -189,7 +190,7 @@ func (t *transaction) addWrite(p *planner.ModificationPlan, env *planner.Env, o 
 	return w.refusal
 }
 
-// ofPartition returns a copy of a read for one key.
+// ofPartition returns a copy of rd that reads only the partition with the given key.
 func ofPartition(rd *request.Read, key []byte) *request.Read {
 	one := *rd
 	one.Keys = [][]byte{key}
@@ -199,11 +200,11 @@ func ofPartition(rd *request.Read, key []byte) *request.Read {
 // sharedReads bounds the search for a read that can be shared: transaction.keep compares a new read only with this many earlier reads.
 const sharedReads = 16
 
-// keep adds the read rd to the transaction, and returns its position in t.kept. Each attempt of the transaction copies up to limit rows of
-// that read.
+// keep adds the read request rd to the transaction, and returns its position in t.kept. Each attempt of the transaction copies the rows
+// that the request returns, up to the given limit.
 //
-// An earlier read may select the same single row, as when a transfer tests a balance and then changes it. keep then adds the columns of rd
-// to the earlier read, and returns the position of that read instead.
+// An earlier request may select the same single row, as when a transfer tests a balance and then changes it. In that case the columns of
+// rd are added to the earlier request, and the position of that request is returned.
 func (t *transaction) keep(rd *request.Read, limit int) int {
 	for i, old := range t.Reads[:min(len(t.Reads), sharedReads)] {
 		if sameRow(old, rd) {
@@ -221,16 +222,16 @@ func (t *transaction) keep(rd *request.Read, limit int) int {
 	return len(t.kept) - 1
 }
 
-// sameRow reports whether two reads select the same single row, and so can be merged. It is false for a table with static columns. In such
-// a table, a partition that lacks the row is returned or not depending on which static columns are read, so merging could change the
-// result.
+// sameRow reports whether two reads select the same single row, and so can be merged. It is false for a table with static columns, where
+// merging could change the result. In such a table, the choice of static columns decides whether a partition that lacks the row is
+// returned.
 func sameRow(a, b *request.Read) bool {
 	return a.Table == b.Table && bytes.Equal(a.Keys[0], b.Keys[0]) && a.ByName() && b.ByName() &&
 		(len(a.Table.Clustering) == 0 || !a.Table.HasStatics() && slices.EqualFunc(a.Slices[0].Start.Values, b.Slices[0].Start.Values, bytes.Equal))
 }
 
-// run executes the transaction. Each attempt copies the rows of the reads in t.kept, and then calls decide with the iterators of the
-// remaining reads.
+// run executes the transaction. Each attempt first copies the rows of the reads that are listed in t.kept. It then calls the given
+// callback with the iterators of the remaining reads.
 func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(others []row.Iterator) error) (Result, error) {
 	warned, charged := t.env.Guard.Mark(), t.env.Memory.Mark()
 	t.Decide = func(rows []row.Iterator, timestamp int64) (_ []request.Mutation, err error) {
@@ -294,7 +295,8 @@ type writtenCell struct {
 	column     schema.ColumnID
 }
 
-// cellWriter records the statement that changes a cell. extends says that the change only appends or prepends elements to a list.
+// cellWriter records the statement that changes a cell. Its boolean field is true if the change only appends or prepends elements to a
+// list.
 type cellWriter struct {
 	write   *boundWrite
 	extends bool

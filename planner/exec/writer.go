@@ -12,11 +12,12 @@ import (
 // Writer is the interface to the cluster for statements that modify something.
 type Writer interface {
 	Reader
-	// Write applies ms as one change and returns when consistency level cl is reached. kind is the write type to report
-	// after a failure: WriteSimple, WriteBatch (all mutations are applied eventually, or none), WriteUnloggedBatch or
-	// WriteCounter. After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
+	// Write applies the mutations as one change, and returns when consistency level cl is reached. The parameter kind is the write type to
+	// report after a failure: WriteSimple, WriteBatch (all mutations are applied eventually, or none), WriteUnloggedBatch or WriteCounter.
+	// After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
-	// CAS executes a conditional change. serial is the consistency level of the Paxos round, and commit is the level of the write.
+	// CAS executes a conditional change. The first consistency level applies to the Paxos round, and the second to the write that commits
+	// the change.
 	CAS(ctx context.Context, c CAS, serial, commit cql.Consistency) (applied bool, err error)
 	// Transact runs a transaction on transactional tables, and returns when its writes have reached consistency level cl. An error of
 	// t.Decide is returned unchanged.
@@ -25,15 +26,15 @@ type Writer interface {
 	Truncate(ctx context.Context, t *schema.Table) error
 	// Schema returns the newest schema.
 	Schema() *schema.Snapshot
-	// ApplySchema calls change with the newest schema, makes the result the new schema, and notifies other clients. No
-	// other change can intervene. An error of change is returned unchanged.
+	// ApplySchema calls the given callback with the newest schema, makes the callback's result the new schema, and notifies other clients.
+	// No other schema change can intervene. An error from the callback is returned unchanged.
 	ApplySchema(ctx context.Context, change func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error)
-	// Timestamp returns a unique timestamp in Unix microseconds. The result is now, unless a later time is needed to make the result
-	// greater than all earlier results.
+	// Timestamp returns a unique timestamp in Unix microseconds, which is greater than all earlier results. It returns the given time if
+	// possible, and otherwise a later one.
 	Timestamp(now int64) int64
 	// TimeUUID returns a version 1 UUID for the current time, greater than all earlier ones.
 	TimeUUID() schema.UUID
-	// LatestExpiry returns the latest expiry time that a write may have now, in Unix seconds: row.LastExpiry or later.
+	// LatestExpiry returns the latest expiry time that a write may currently have, in Unix seconds. The result is at least row.LastExpiry.
 	LatestExpiry() int64
 	// Describe returns the content of DESCRIBE CLUSTER.
 	Describe() ClusterInfo
@@ -42,8 +43,8 @@ type Writer interface {
 	SchemaVersion(*schema.Snapshot) schema.UUID
 }
 
-// ClusterInfo is the content of DESCRIBE CLUSTER. Partitioner and Snitch are class names without their Java packages. Ranges maps each
-// token to the endpoints that own the range that ends at the token, all as text.
+// ClusterInfo is the content of DESCRIBE CLUSTER. Partitioner and Snitch are class names without their Java packages. Ranges maps the end
+// token of each range to the endpoints that own the range. Tokens and endpoints are given as text.
 type ClusterInfo struct {
 	Name, Partitioner, Snitch string
 	Ranges                    map[string][]string
@@ -55,7 +56,7 @@ type ClusterInfo struct {
 type CAS interface {
 	// Read returns a read of a single partition.
 	Read() *request.Read
-	// Decide tests the conditions on the result of Read and returns the change; applied is false if they are not met.
-	// ballot is the time of the Paxos proposal in microseconds, and the timestamp of all writes.
+	// Decide tests the conditions on the rows that were read, and returns the mutations to write. The boolean result is false if the
+	// conditions are not met. The ballot is the time of the Paxos proposal in microseconds, and becomes the timestamp of all writes.
 	Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
 }

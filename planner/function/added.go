@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Added returns the functions of a name that only the dialect 6.0 has, as candidates for Resolve. Source: LengthFcts and
-// FormatFcts of Cassandra 6.0.
+// Added looks up a name among the functions that only the dialect 6.0 has. It returns the overloads with that name, which the caller
+// passes to Resolve as candidates. Source: LengthFcts and FormatFcts of Cassandra 6.0.
 func Added(ks, name string, args []Arg, receiver *types.Type) ([]*Function, error) {
 	if ks != "" && ks != "system" {
 		return nil, nil
@@ -65,10 +65,10 @@ func Length(text []byte) int {
 
 // quantity describes the units of the values that format_bytes or format_time prints.
 type quantity struct {
-	// units are sorted from the largest to the smallest. base is the unit of a value that names none.
+	// units is sorted from the largest unit to the smallest. The field "base" is the unit of a value for which the call names no unit.
 	units []unit
 	base  unit
-	// above is true if a value must be greater than one unit, and not just equal to it, to be shown in that unit.
+	// above is a flag for values that equal exactly one of a larger unit. If it is set, such a value is still shown in the smaller unit.
 	above   bool
 	unknown string
 }
@@ -125,8 +125,8 @@ func amount(t *types.Type, v []byte) (int64, error) {
 	return n, nil
 }
 
-// format prints the quantity n. With two symbols, the first is the unit of n and the second is the unit to print. A single symbol is the
-// unit to print. Without symbols, format chooses a unit that fits n.
+// format prints the quantity n. If two unit symbols are given, the first is the unit of n and the second is the unit to print. If only one
+// is given, it is the unit to print. If none is given, a unit that fits n is chosen.
 func (q *quantity) format(n float64, symbols [][]byte) ([]byte, error) {
 	from, to := q.base, q.base
 	for _, u := range slices.Backward(q.units) {

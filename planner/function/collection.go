@@ -78,7 +78,7 @@ func averageElements(t *types.Type, elems [][]byte) ([]byte, error) {
 	return accumulate(newAverage(t.Elems[0]), elems)
 }
 
-// extremeOf returns the lowest (sign -1) or greatest (1) element, or nil.
+// extremeOf returns the lowest element if the sign is -1, and the greatest element if it is 1. It returns nil if there are no elements.
 func extremeOf(t *types.Type, elems [][]byte, sign int) []byte {
 	var best []byte
 	for i, e := range elems {

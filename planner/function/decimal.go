@@ -9,7 +9,7 @@ import (
 
 // Limits of decimal arithmetic. Source: org.apache.cassandra.db.marshal.DecimalType.
 const (
-	// maxDigits is the maximum number of digits of sums, differences and products, which are rounded to it.
+	// maxDigits is the precision, in digits, to which sums, differences and products are rounded.
 	maxDigits = 10000
 	// minDivisionDigits is the minimum number of significant digits in a quotient, before trailing zeros are removed.
 	minDivisionDigits = 32
@@ -80,7 +80,7 @@ func whole(d types.BigDecimal) *big.Int {
 	return new(big.Int).Quo(d.Unscaled, pow10(int64(d.Scale)))
 }
 
-// rounded returns d rounded to at most precision digits.
+// rounded returns d, rounded to at most the given number of significant digits.
 func rounded(d types.BigDecimal, precision int) types.BigDecimal {
 	for {
 		drop := digits(d.Unscaled) - precision
@@ -101,8 +101,8 @@ func addDecimals(a, b types.BigDecimal) types.BigDecimal {
 	if placeOf(a) < placeOf(b) {
 		a, b = b, a
 	}
-	// b is too small to affect any digit of the rounded sum, so do not compute the exact sum. Return a, rounded or padded with zeros to
-	// maxDigits digits.
+	// The operand b is too small to affect any digit of the rounded sum, so do not compute the exact sum. Return the other operand,
+	// rounded or padded with zeros to the precision maxDigits.
 	if gap := placeOf(a) - placeOf(b); gap > maxDigits+2 && int64(b.Scale)-int64(a.Scale) > 2*maxDigits {
 		fill := int64(maxDigits - digits(a.Unscaled))
 		if fill <= 0 {
@@ -114,11 +114,11 @@ func addDecimals(a, b types.BigDecimal) types.BigDecimal {
 	return rounded(types.BigDecimal{Unscaled: sum, Scale: scale}, maxDigits)
 }
 
-// placeOf returns the decimal position of the first digit of d: 0 for units.
+// placeOf returns the power of ten at which the first digit of d stands, such as 0 for 7 and 2 for 345.
 func placeOf(d types.BigDecimal) int64 { return int64(digits(d.Unscaled)) - 1 - int64(d.Scale) }
 
-// addZero adds two numbers of which at least one is zero. The result is the other one, converted to the larger scale as
-// far as maxDigits allows.
+// addZero adds two numbers of which at least one is zero. The result is the other number, converted to the given scale as far as the
+// precision maxDigits allows.
 func addZero(a, b types.BigDecimal, scale int32) types.BigDecimal {
 	other := a
 	if a.Unscaled.Sign() == 0 {
@@ -192,8 +192,9 @@ func stripZeros(d types.BigDecimal) types.BigDecimal {
 	}
 }
 
-// remainderDecimals returns the remainder of a/b, with the sign of a. b must not be zero. The scale is as in Java: the
-// larger one of the operands, unless the integer quotient has trailing zeros. Source: java.math.BigDecimal.remainder.
+// remainderDecimals returns the remainder of a/b, which has the sign of the dividend. The divisor must not be zero. As in Java, the result
+// has the larger of the operands' scales, unless the integer quotient is zero or has trailing zeros. Source:
+// java.math.BigDecimal.remainder.
 func remainderDecimals(a, b types.BigDecimal) (d types.BigDecimal, what string) {
 	scale := max(a.Scale, b.Scale)
 	if int64(scale)-int64(a.Scale) > maxShift || int64(scale)-int64(b.Scale) > maxShift {

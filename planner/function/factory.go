@@ -13,8 +13,8 @@ type factory struct {
 	params []param
 	// optional is the number of optional parameters at the end.
 	optional int
-	// make returns the function for the given argument types, which are valid. receiver is the type that the context expects for the
-	// result, and may be nil.
+	// make returns the function for the given argument types, which have already been validated. The last parameter is the type that the
+	// context expects for the result, and may be nil.
 	make func(name string, args []*types.Type, receiver *types.Type) (*Function, error)
 }
 
@@ -22,17 +22,18 @@ type factory struct {
 type param struct {
 	// name is the parameter as printed in the signature, such as "any" or "numeric_set_or_list".
 	name string
-	// want is the required argument in error messages, such as "a map argument".
+	// want describes the required argument for error messages, such as "a map argument".
 	want string
 	// fixed is the parameter's type, or nil if it depends on the argument.
 	fixed *types.Type
-	// fallback is the type if the argument has no type of its own; nil means an error.
+	// fallback is the type to use if the argument has no type of its own. If fallback is nil, such an argument is an error.
 	fallback *types.Type
-	// sameAs is the index of another parameter, or -1. That parameter's type is used if this argument's own type is unknown. If the field
-	// always is true, that type is used in every case.
+	// sameAs is the index of another parameter, or -1. That parameter's type is used if this argument's own type is unknown. If the flag
+	// "always" is set, that type is used in every case.
 	sameAs int
 	always bool
-	// vectorOf is the element type if [a, b] means a vector; nil if it is a list.
+	// vectorOf is set if a literal such as [a, b] means a vector for this parameter, and gives the element type. If it is nil, the literal
+	// means a list.
 	vectorOf *types.Type
 	// accepts reports whether a type is allowed; nil allows all.
 	accepts func(t *types.Type) bool
@@ -93,8 +94,8 @@ func (f *factory) create(name string, args []Arg, receiver *types.Type) (*Functi
 	return f.make(name, found, receiver)
 }
 
-// vectorLiteral returns the type of a literal vector with n items. receiver is the type that the context expects for the function's
-// result, or nil. Like Cassandra, vectorLiteral wrongly gives the vector that type if there is one, and the call is then refused. Source:
+// vectorLiteral returns the type of a vector literal with n items. The last parameter is the type that the context expects for the
+// function's result, or nil. If it is not nil, the vector wrongly gets that type, as in Cassandra, and the call is then refused. Source:
 // FunctionParameter.vector.
 func vectorLiteral(elem *types.Type, n int, receiver *types.Type) (*types.Type, error) {
 	switch {

@@ -36,7 +36,8 @@ func floorFunctions() []*Function {
 // errNegative is the error for a negative duration.
 var errNegative = cql.Invalidf("Negative durations are not supported by the floor function")
 
-// floorTo returns the greatest multiple of a duration, counted from start, that is not after time v of type t.
+// floorTo rounds the time v, a value of type t, down to a multiple of the given duration. The multiples are counted from the given start
+// time, which is in Unix milliseconds.
 func floorTo(t *types.Type, v, duration []byte, start int64) ([]byte, error) {
 	d, err := types.ParseDurationBytes(duration)
 	if err != nil {
@@ -68,8 +69,8 @@ func floorTo(t *types.Type, v, duration []byte, start int64) ([]byte, error) {
 	return timestampOf(ms), nil
 }
 
-// floorMonths rounds the time ms down to start plus a multiple of d, a duration that contains months. If d has only months, it compares
-// just the months and ignores the day, as Cassandra does. The result may then be a few days after ms.
+// floorMonths rounds the time ms down to a multiple of d, a duration that contains months. The multiples are counted from the given start
+// time. If d has only months, the day of the month is ignored, as in Cassandra. The result may then be a few days after ms.
 func floorMonths(ms, start int64, d types.DurationValue) int64 {
 	months := int64(d.Months)
 	n := (monthOf(ms) - monthOf(start)) / months
@@ -78,8 +79,8 @@ func floorMonths(ms, start int64, d types.DurationValue) int64 {
 	if millis == 0 {
 		return base
 	}
-	// n is the number of times that the duration fits between start and ms. It cannot exceed the number of times that the duration's days
-	// and milliseconds alone fit. This bound also prevents an overflow.
+	// n counts how often the duration fits between the start time and ms. Counting only the duration's days and milliseconds gives an
+	// upper bound for n. This bound also prevents an overflow.
 	n = min(n, int64(min(uint64(ms)-uint64(start), math.MaxInt64))/millis)
 	if n > maxFloorSteps {
 		// With this many steps, use a binary search. The different lengths of the months do not matter here.

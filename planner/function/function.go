@@ -29,10 +29,10 @@ type Function struct {
 	Name   string
 	Args   []*types.Type
 	Return *types.Type
-	// User is set for a user function or aggregate, which Calls runs. It has neither Call nor New.
+	// User is set for a user-defined function or aggregate, which is run through the type Calls. The fields Call and New are then nil.
 	User *User
-	// Call computes the value of a scalar function. It is nil for an aggregate. args has one value for each of Args.
-	// The result may share memory with args. Errors are *cql.Error.
+	// Call computes the value of a scalar function. It is nil for an aggregate. It takes one value for each parameter of the function. The
+	// result may share memory with those values. Errors are *cql.Error.
 	Call func(env *Env, args [][]byte) ([]byte, error)
 	// cost, if not nil, computes the result of the method Cost. It is set for functions that need more memory than two copies of their
 	// arguments.
@@ -55,7 +55,7 @@ type Accumulator interface {
 	Result() ([]byte, error)
 }
 
-// Cost returns the most memory that Call takes, in bytes, with its result.
+// Cost returns an upper bound for the memory that a call with these arguments takes, in bytes. The bound includes the result.
 func (f *Function) Cost(args [][]byte) int {
 	if f.cost != nil {
 		return f.cost(args)
@@ -113,11 +113,12 @@ func (f *Function) String() string {
 	return b.String()
 }
 
-// isNull reports whether v counts as null for a parameter of type t: null, or an empty value without meaning.
+// isNull reports whether v counts as null for a parameter of type t. That is so if v is null, or if v is empty and an empty value has no
+// meaning for t.
 func isNull(t *types.Type, v []byte) bool { return v == nil || len(v) == 0 && t.EmptyIsNull() }
 
-// scalar returns a pure function that returns null if an argument is null. f only receives valid values; stored data
-// may contain invalid ones.
+// scalar wraps f as a pure function that returns null if any argument is null. Stored data may contain invalid values, but f only receives
+// valid ones.
 func scalar(name string, args []*types.Type, ret *types.Type, f func(args [][]byte) ([]byte, error)) *Function {
 	call := func(_ *Env, values [][]byte) ([]byte, error) {
 		for i, v := range values {

@@ -26,8 +26,8 @@ func jsonFactories() map[string]*factory {
 	return map[string]*factory{"to_json": to, "tojson": to, "from_json": from, "fromjson": from}
 }
 
-// makeFromJSON returns the function from_json that produces values of the type receiver, which is the type that the call's context
-// expects.
+// makeFromJSON returns the function from_json for one result type. That type is the last parameter, and is the type that the call's
+// context expects.
 func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function, error) {
 	if receiver == nil {
 		return nil, cql.Invalidf("%s() cannot be used in the selection clause of a SELECT statement", name)
@@ -57,8 +57,8 @@ func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function
 // PrintedSize returns the memory for printing a value as JSON, in a buffer that grows.
 func PrintedSize(t *types.Type, v []byte) int { return 2 * t.Measure(v).JSON }
 
-// DecodedSize estimates the memory for decoding a JSON text into values. Fields that an object omits take memory too, so the parameter
-// fields gives the largest number of fields that an object can have.
+// DecodedSize estimates the memory for decoding a JSON text into values. Fields that an object omits take memory too. So the second
+// parameter gives the largest number of fields that an object can have.
 func DecodedSize(text []byte, fields int) int {
 	const itemBytes, objectBytes = 96, 512
 	items := bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("["))

@@ -102,8 +102,8 @@ func maskedValue(t *types.Type) []byte {
 	return []byte{}
 }
 
-// partialMask returns the factory for mask_inner if inner is true, and otherwise for mask_outer. Both take a text and two counts of
-// characters, begin and end. mask_outer replaces that many characters at the start and at the end of the text with a padding character.
+// partialMask returns the factory for mask_inner if the argument is true, and otherwise for mask_outer. Both functions take a text and two
+// counts of characters, one for the start of the text and one for its end. mask_outer replaces those characters with a padding character.
 // mask_inner replaces all the other characters. Source: PartialMaskingFunction.
 func partialMask(inner bool) *factory {
 	text := param{
@@ -169,7 +169,7 @@ func appendUTF16(dst []byte, units []uint16) []byte {
 	return dst
 }
 
-// edge decodes a number of characters; null means 0.
+// edge decodes an argument of mask_inner or mask_outer that counts characters. Null means 0.
 func edge(v []byte) int64 {
 	if len(v) != 4 {
 		return 0

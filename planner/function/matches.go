@@ -18,21 +18,21 @@ var matcher = sync.OnceValues(func() (*java.Program, error) {
 		"return v.matches(pattern);")
 })
 
-// These constants limit the work of a regular expression on one value. The work is counted in pauses, which the matcher makes at regular
-// numbers of steps. maxPauses take about a second, and one more pause is allowed for each bytesPerPause bytes of the value. The limit is
-// not a time, because the validity of a value must not depend on the load of the node.
+// These constants limit the work of a regular expression on one value. The matcher pauses at regular intervals of steps, and the work is
+// counted in these pauses. maxPauses is the base allowance, which corresponds to about a second. A long value gets extra pauses: its
+// length divided by bytesPerPause. The limit is not a time, because the validity of a value must not depend on the load of the node.
 const maxPauses, bytesPerPause = 5000, 256
 
 var errTooManySteps = errors.New("it takes too many steps")
 
-// Matches reports whether a whole text fits a regular expression. overdue, unless nil, returns the error of a request
-// whose time is over.
+// Matches reports whether a whole text matches a regular expression. The callback, which may be nil, returns an error once the request has
+// timed out.
 func Matches(v, pattern []byte, memory *ram.Tab, overdue func() error) (bool, error) {
 	p, err := matcher()
 	if err != nil {
 		return false, err
 	}
-	// Check the timeout before each value too. A batch may have many values that are each too short for the matcher to check it.
+	// Check the timeout before each value too. The matcher checks it only during a long match, and a batch may have many short values.
 	if overdue != nil {
 		if err := overdue(); err != nil {
 			return false, err

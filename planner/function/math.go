@@ -163,8 +163,7 @@ func expDecimal(d types.BigDecimal) (types.BigDecimal, error) {
 	return types.BigDecimal{Unscaled: result.Unscaled, Scale: int32(scale)}, nil
 }
 
-// logDecimal computes the natural logarithm as the sum of the logarithm of a number between 1 and 10 and a multiple of
-// the logarithm of 10.
+// logDecimal computes the natural logarithm of d. It writes d as m * 10^k, with m between 1 and 10, and returns ln(m) + k * ln(10).
 func logDecimal(d types.BigDecimal) (types.BigDecimal, error) {
 	if d.Unscaled.Sign() <= 0 {
 		return d, cql.Serverf("java.lang.ArithmeticException: Natural log of number zero or less")
@@ -187,7 +186,7 @@ func logDecimal(d types.BigDecimal) (types.BigDecimal, error) {
 	return rounded(fromAPD(&x), mathDigits), nil
 }
 
-// log10Decimal computes the logarithm to base 10 as an integer plus the logarithm of a number between 1 and 10.
+// log10Decimal computes the logarithm of d to base 10. It writes d as m * 10^k, with m between 1 and 10, and returns k + log10(m).
 func log10Decimal(d types.BigDecimal) (types.BigDecimal, error) {
 	if d.Unscaled.Sign() <= 0 {
 		return d, cql.Serverf("java.lang.ArithmeticException: Log10 of number zero or less")
@@ -223,8 +222,8 @@ func abs(t *types.Type, v []byte) []byte {
 	return appendInteger(t, max(x.i, -x.i))
 }
 
-// round rounds half up, decimals half away from zero. Like Java's Math.round, the result must fit into 32 bits for
-// floats and into 64 bits for doubles.
+// round rounds to the nearest integer. A tie is rounded up, except that a decimal is rounded away from zero. As with Java's Math.round,
+// the result must fit into 32 bits for floats and into 64 bits for doubles.
 func round(t *types.Type, v []byte) []byte {
 	x := decode(t, v)
 	switch t.Kind {

@@ -6,13 +6,13 @@ import "github.com/helenusdb/helenus/cql/types"
 // and decimals are not Mergers, because their rounding depends on the order of the rows.
 type Merger interface {
 	Accumulator
-	// Merge adds the rows of later, an accumulator of the same function. These rows count as coming after the receiver's rows.
+	// Merge adds the rows of another accumulator of the same function. These rows count as coming after this accumulator's own rows.
 	Merge(later Accumulator)
 	// Reset forgets all rows.
 	Reset()
 }
 
-// MergerOf returns a as a Merger, or nil.
+// MergerOf returns the accumulator as a Merger, or nil if it cannot be merged.
 func MergerOf(a Accumulator) Merger {
 	switch a := a.(type) {
 	case *rowCount:

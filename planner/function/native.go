@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// natives holds the functions with fixed types by name, in both spellings. factories holds the others.
+// These variables index the native functions by name. The first holds the functions with fixed types, under both their old and their new
+// spellings. The second holds the factories for the functions whose types depend on the arguments.
 var (
 	natives   = sync.OnceValue(nativeFunctions)
 	factories = nativeFactories()

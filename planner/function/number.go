@@ -8,7 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// number is a numeric value: i for integers up to bigint, n for a varint, f for a float or double, d for a decimal.
+// number is a numeric value of any CQL type. Integers up to bigint are stored in the field i, and varints in the field n. Floats and
+// doubles are stored in f, and decimals in d.
 type number struct {
 	kind types.Kind
 	i    int64
@@ -68,7 +69,7 @@ func (x number) narrow() int32 {
 	return int32(x.long())
 }
 
-// saturate converts f like Java: NaN becomes 0, and values out of range become low or high.
+// saturate converts f to an integer as Java does. NaN becomes 0, and a value outside the given bounds becomes the nearer bound.
 func saturate(f float64, low, high int64) int64 {
 	switch {
 	case f != f:

@@ -9,7 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// arithmetic implements a binary operator for each kind of number. The function decimal also returns the text of an error, or "".
+// arithmetic implements a binary operator, with one function for each kind of number. The function for decimals can fail. Its second
+// result is the text of the error, or "" on success.
 type arithmetic struct {
 	name, sign string
 	long       func(a, b int64) int64
@@ -135,7 +136,7 @@ func widthOf(t *types.Type) int {
 	return 16
 }
 
-// function returns the operator for two types.
+// function returns the Function that applies the operator to operands of the two given types.
 func (op *arithmetic) function(a, b, ret *types.Type) *Function {
 	return scalar(op.name, list(a, b), ret, func(args [][]byte) ([]byte, error) {
 		v, what := op.apply(ret, decode(a, args[0]), decode(b, args[1]), len(args[0])+len(args[1]))
@@ -152,7 +153,7 @@ func (op *arithmetic) failure(a, b *types.Type, what string) error {
 	return cql.FunctionError("system", op.name, []string{a.String(), b.String()}, text)
 }
 
-// apply computes the result. what is the error, or "".
+// apply computes the result of the operation. The string result is the text of an error, or "" on success.
 func (op *arithmetic) apply(ret *types.Type, a, b number, size int) (v []byte, what string) {
 	switch {
 	case ret.Kind == types.Varint:

@@ -47,9 +47,10 @@ const Negation = "_negate"
 // CastName returns the name of the function for CAST to t. If there is no such function, no type can be cast to t.
 func CastName(t *types.Type) string { return "cast_as_" + t.Kind.String() }
 
-// Resolve returns the function for a call. ks is the keyspace in the call, or "". name is in lower case unless it was quoted. Operators
-// and casts have ks "system", which gives them their own error messages. receiver is the type that the context expects for the result, or
-// nil. users holds the user functions with the name, which are considered before the native ones.
+// Resolve returns the function that a call refers to. The parameter ks is the keyspace that the call names, or "". The function's name
+// must be in lower case unless it was quoted. For operators and casts, ks is "system", which gives them their own error messages. The
+// parameter receiver is the type that the context expects for the result, or nil. The remaining arguments are the user-defined functions
+// with that name, which are considered before the native ones.
 //
 // If the name is unknown, the result is nil without an error. Any other problem is an InvalidRequest with Cassandra's text.
 //
@@ -78,7 +79,7 @@ func Resolve(ks, name string, args []Arg, receiver *types.Type, users ...*Functi
 	return bestMatch(ks, name, candidates, args, receiver)
 }
 
-// checkArgs checks the arguments if only one function has the name.
+// checkArgs checks that the arguments fit f. It is used if f is the only function with the name in the call.
 func checkArgs(f *Function, args []Arg) error {
 	if len(args) != len(f.Args) {
 		return cql.Invalidf("Invalid number of arguments in call to function %s: %d required but %d provided",
@@ -151,8 +152,8 @@ func bestMatch(ks, name string, candidates []*Function, args []Arg, receiver *ty
 }
 
 // ofReceiver chooses among several overloads of an operator that all fit, as happens if both operands are constants. It returns the
-// overload whose operands both have the type receiver, which the context expects for the result. It returns nil if there is no such
-// overload, or if an operand is a bind marker.
+// overload whose operands both have the type that the context expects for the result. It returns nil if there is no such overload, or if
+// an operand is a bind marker.
 func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function {
 	if receiver == nil || args[0].Marker || args[1].Marker {
 		return nil

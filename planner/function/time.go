@@ -71,7 +71,8 @@ func monotonic(f *Function) *Function {
 	return f
 }
 
-// fromMillis returns a function of a timeuuid, timestamp or date that only depends on its milliseconds.
+// fromMillis returns a CQL function that takes a timeuuid, timestamp or date. That function converts its argument to Unix milliseconds and
+// passes them to f.
 func fromMillis(name string, from, to *types.Type, f func(ms int64) []byte) *Function {
 	return scalar(name, list(from), to, func(args [][]byte) ([]byte, error) { return f(millisOf(from, args[0])), nil })
 }
@@ -106,8 +107,8 @@ func modulo(a, b int64) int64 {
 	return m
 }
 
-// addDuration adds d times sign to a time in Unix milliseconds: first months (if the month is too short, the result is
-// its last day), then days, then nanoseconds. Source: org.apache.cassandra.cql3.Duration.addTo.
+// addDuration adds d to a time in Unix milliseconds, or subtracts d if the sign is -1. It applies the months first, then the days, and
+// then the nanoseconds. If the target month is too short, its last day is used. Source: org.apache.cassandra.cql3.Duration.addTo.
 func addDuration(ms int64, d types.DurationValue, sign int64) int64 {
 	if d.Months != 0 {
 		ms = addMonths(ms, sign*int64(d.Months))
@@ -115,8 +116,8 @@ func addDuration(ms int64, d types.DurationValue, sign int64) int64 {
 	return ms + sign*(int64(d.Days)*dayMillis+d.Nanos/int64(time.Millisecond))
 }
 
-// addMonths returns the same day and time in another month, or its last day. Deviation: Cassandra treats dates before
-// October 1582 as Julian here.
+// addMonths moves a time by the given number of months, and keeps the day of the month and the time of day. If the target month is too
+// short, its last day is used. Deviation: Cassandra treats dates before October 1582 as Julian here.
 func addMonths(ms, months int64) int64 {
 	t := time.UnixMilli(ms).UTC()
 	month := int64(t.Month()) - 1 + months

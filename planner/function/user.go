@@ -23,8 +23,8 @@ type UserSettings struct {
 
 // Request is the request in which user functions are called.
 type Request interface {
-	// Pause is called regularly during a long function call, and may let other work run first. ran is how long the call has run. If Pause
-	// returns an error, the call is aborted.
+	// Pause is called regularly during a long function call, and may let other work run first. The argument is the time that the function
+	// call has taken so far. If Pause returns an error, the call is aborted.
 	Pause(ran time.Duration) error
 	// Resume says that a call which has paused is over.
 	Resume()
@@ -110,8 +110,8 @@ type User struct {
 	compile      func() (*java.Program, error)
 
 	mu sync.Mutex // guards program, and lets one request compile at a time
-	// program is the compiled body, which takes about 40 bytes for each byte of source. So it is held weakly: it stays in memory only
-	// while requests use it, and these requests are charged for it.
+	// program is the compiled body, which takes about 40 bytes for each byte of source. Because of that size, it is held through a weak
+	// pointer. It stays in memory only while requests use it, and those requests are charged for it.
 	program weak.Pointer[java.Program]
 }
 
@@ -150,7 +150,7 @@ func CheckBody(k *schema.Keyspace, f *schema.Function) error {
 	return err
 }
 
-// Users returns the user functions and aggregates of a keyspace that have a name. k may be nil.
+// Users returns the user-defined functions and aggregates with the given name in the keyspace k, which may be nil.
 func Users(k *schema.Keyspace, name string) (all []*Function) {
 	return lists.Append(nil, k.Overloads(name), func(f *schema.Function) *Function {
 		return &Function{Name: f.Name, Args: f.Args, Return: f.Returns, User: load(k, f)}
