@@ -25,7 +25,7 @@ type entry[K comparable] struct {
 }
 
 const (
-	// touchEvery is the number of executions of prepared statements for each one that updates the cache's order of eviction. An update
+	// touchEvery samples the use of prepared statements: only one in touchEvery executions updates the cache's eviction order. An update
 	// needs the write lock, which is too expensive to take on every execution.
 	touchEvery = 64
 	// entryBytes is the fixed memory of a cached statement, in bytes. It is added to the size that statement.weigh estimates.
@@ -36,7 +36,7 @@ func newCache[K comparable](maxBytes int64) *cache[K] {
 	return &cache[K]{entries: map[K]*list.Element{}, maxBytes: maxBytes}
 }
 
-// get returns the statement with a key, or nil.
+// get returns the statement that is cached under the given key, or nil.
 func (c *cache[K]) get(key K) *statement {
 	c.mu.RLock()
 	e := c.entries[key]
@@ -48,7 +48,8 @@ func (c *cache[K]) get(key K) *statement {
 	return st
 }
 
-// getBytes returns the statement with a key, or nil. It takes the key as bytes, so that the caller need not allocate a string.
+// getBytes returns the statement that is cached under the given key, or nil. It takes the key as bytes, so that the caller need not
+// allocate a string.
 func getBytes(c *cache[string], key []byte) *statement {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -58,7 +59,7 @@ func getBytes(c *cache[string], key []byte) *statement {
 	return nil
 }
 
-// used records a use of key for the order of eviction.
+// used marks the given key as recently used, so that its statement is evicted later. It does nothing if the lock is busy.
 func (c *cache[K]) used(key K) {
 	if c.mu.TryLock() {
 		defer c.mu.Unlock()
@@ -94,7 +95,7 @@ func (c *cache[K]) remove(key K) {
 	}
 }
 
-// retain removes all statements for which keep returns false.
+// retain removes all statements for which the given predicate returns false.
 func (c *cache[K]) retain(keep func(*statement) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,7 +33,8 @@ type call struct {
 	// envs[i] is the environment of items[i].
 	envs []planner.Env
 	lits []parser.Literal
-	// texts holds the texts of the literals in lits. It never refers to the literals of a prepared statement, which other requests share.
+	// texts holds the text of each literal in k.lits. The slice is never shared with a prepared statement, whose literals other requests
+	// use too.
 	texts    []string
 	key      []byte // keyspace, a zero byte, shape
 	queried  string // the text of a QUERY or PREPARE
@@ -44,11 +45,11 @@ type call struct {
 	guard    guardrail.Guard
 	traced   bool
 	discreet bool // the trace must not show values
-	// deadline is the end of the statement's USING TIMEOUT, or zero.
+	// deadline is the time at which the statement's USING TIMEOUT expires, or zero if there is no such timeout.
 	deadline time.Time
 	// running is the plan of the statement or batch that is being executed.
 	running *planner.Plan
-	// tab is charged for the request's body, its plan and its computed values.
+	// tab tracks the memory that is charged for the request's body, its plan and its computed values.
 	tab ram.Tab
 	// moved is true once the request runs outside the connection's goroutine; see the method move.
 	moved bool
@@ -133,7 +134,7 @@ func (k *call) endTrace() {
 	}
 }
 
-// run executes st: directly or, if it may block, in another goroutine.
+// run executes the statement st. A statement that may block runs in another goroutine, and any other statement runs directly.
 func (k *call) run(st *statement, prepared bool, p *wire.QueryParams) {
 	if st.plan.Timeout != nil {
 		timeout, err := st.plan.TimeoutOf(&k.env)
@@ -242,7 +243,7 @@ func (k *call) literals(lits []parser.Literal) {
 	k.env.Literals = k.texts
 }
 
-// bind puts the values of a request into the order of the bind markers. Source: QueryOptions.OptionsWithNames.
+// bind arranges a request's bound values in the order of the statement's bind markers. Source: QueryOptions.OptionsWithNames.
 func (k *call) bind(st *statement, p *wire.QueryParams, wrongCount func(markers, values int) *cql.Error) error {
 	markers := st.plan.Markers
 	k.values = k.values[:0]
@@ -471,9 +472,9 @@ func (k *call) servePrepare() {
 	k.finish(nil)
 }
 
-// warnUse adds a warning about a prepared statement whose unqualified table depends on USE. It warns once per connection. own says that
-// the request names a keyspace itself. Such a request always gets the warning, because Cassandra handles it as if it came from a new
-// connection. Source: ClientState.cloneWithKeyspaceIfSet.
+// warnUse warns the client that a prepared statement depends on USE, because its table name has no keyspace. Each connection gets this
+// warning once. The last parameter is true if the request itself names a keyspace. Such a request always gets the warning, because
+// Cassandra handles it as if it came from a new connection. Source: ClientState.cloneWithKeyspaceIfSet.
 func (c *conn) warnUse(r *server.Request, used string, st *statement, own bool) {
 	c.mu.Lock()
 	warn := own || !c.warned

@@ -20,8 +20,8 @@ const (
 	smallBytes = 1 << 20
 )
 
-// heavy reports whether st may take too long for the requests that follow on its connection: a scan, a conditional
-// write, a transaction, a schema change, a call of a user function, or a read that has returned many rows before.
+// heavy reports whether st may run so long that it would delay later requests on its connection. The heavy statements are scans,
+// conditional writes, transactions, schema changes, calls of user functions, and reads that have returned many rows before.
 func (h *Handler) heavy(st *statement) bool {
 	if st.plan.CallsUsers || st.plan.Timeout != nil {
 		return true
@@ -74,7 +74,7 @@ func (s *statement) seeks() bool {
 	return reads && p.Where != nil && !p.Where.Scans() && !s.plan.CallsUsers
 }
 
-// conditional reports whether st is a conditional write. The columns of its result depend on the outcome.
+// conditional reports whether the statement is a conditional write. The result columns of such a write depend on its outcome.
 func (s *statement) conditional() bool {
 	switch body := s.plan.Body.(type) {
 	case *planner.ModificationPlan:
@@ -209,8 +209,8 @@ func (k *call) use(keyspace string) error {
 	return nil
 }
 
-// useWarning returns Cassandra's warning about prepared statements that depend on USE. used is the connection's
-// keyspace. Source: ClientState.warnAboutUseWithPreparedStatements.
+// useWarning returns Cassandra's warning about prepared statements that depend on USE. The first parameter is the connection's keyspace.
+// Source: ClientState.warnAboutUseWithPreparedStatements.
 func useWarning(used string, st *statement) string {
 	null := func(s string) string {
 		return cmp.Or(s, "null")

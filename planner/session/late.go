@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// watch returns the timeout of a statement, with its text for system_views.queries.
+// watch returns the settings for the server's watchdog: the statement's timeout, and the text that system_views.queries shows for the
+// statement.
 func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
 	w := k.h.late(st.plan, cl)
 	if !k.deadline.IsZero() {
@@ -23,8 +24,8 @@ func (k *call) watch(st *statement, cl cql.Consistency) server.Watch {
 	return w
 }
 
-// late returns the watchdog settings for the plan p: how long the statement may show no progress, and the error that the server then sends
-// in its place. The watchdog should never fire, because the coordinator reports silent replicas earlier and in more detail.
+// late returns the watchdog settings for the plan p. They say how long the statement may go without progress, and which error the server
+// then sends to the client. The watchdog should never fire, because the coordinator reports silent replicas earlier and in more detail.
 func (h *Handler) late(p *planner.Plan, cl cql.Consistency) server.Watch {
 	t := h.timeouts()
 	written := func(limit time.Duration, kind cql.WriteType) server.Watch {
@@ -122,9 +123,9 @@ func (h *Handler) timeouts() (t cql.Timeouts) {
 	return t.WithDefaults()
 }
 
-// lateAfter returns the time after which the server's watchdog answers a request that has the given timeout. The node itself answers at
-// the timeout, with more details than the watchdog has. On a busy machine that answer may be late, so the watchdog waits for a second
-// timeout, and at least three seconds more.
+// lateAfter returns how long the server's watchdog waits before it answers a request with the given timeout. Normally the node itself
+// answers at the timeout, with more details than the watchdog has. On a busy machine that answer may be late. So the watchdog waits for
+// twice the timeout, and for at least three seconds beyond the timeout.
 func lateAfter(timeout time.Duration) time.Duration { return timeout + max(timeout, 3*time.Second) }
 
 const lateText = "Operation timed out - received only 0 responses."

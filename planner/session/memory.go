@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	// largeBody and bodyCopies keep large requests from piling up. A request whose body has more than largeBody bytes waits until
-	// bodyCopies times that size is free in the memory pool. Its connection reads no further requests meanwhile.
+	// largeBody and bodyCopies keep large requests from piling up. A request is large if its body has more than largeBody bytes. It then
+	// waits until the memory pool has room for bodyCopies copies of the body. Its connection reads no further requests meanwhile.
 	largeBody, bodyCopies = 64 << 10, 3
 	// smallText is the length in bytes up to which a statement is planned without charging memory for its tokens.
 	smallText = 2 << 10
-	// parseBytes is the memory for a token while its statement is planned.
+	// parseBytes is the memory that is charged for each token of a statement's text while the statement is planned.
 	parseBytes = 640
-	// boundBytes is the memory for a statement of a BATCH message, and for a bound value.
+	// boundBytes is the unit for estimating the memory of bound values and batch statements, in bytes. In a BATCH message, each statement
+	// is charged two units, and each bound value half a unit.
 	boundBytes = 256
 )
 
@@ -46,7 +47,7 @@ func (k *call) chargeBody() error {
 	return k.tab.Take(2 * len(k.r.Body))
 }
 
-// chargeText charges t for the memory that parsing and planning text will take.
+// chargeText charges t for the memory that is needed to parse and plan the given statement text.
 func chargeText(t *ram.Tab, text string) error {
 	if len(text) <= smallText {
 		return nil
@@ -54,7 +55,8 @@ func chargeText(t *ram.Tab, text string) error {
 	return t.Take(parser.Count(text) * parseBytes)
 }
 
-// chargeSpecs charges the descriptions of columns, which spell out each type.
+// chargeSpecs charges t for the memory of the encoded column descriptions, and returns the number of bytes charged. Each description
+// spells out its column's full type.
 func chargeSpecs(t *ram.Tab, specs []planner.Spec) (bytes int, err error) {
 	for i := range specs {
 		// The description is encoded twice: for the metadata id and for the client.
@@ -67,8 +69,8 @@ func chargeSpecs(t *ram.Tab, specs []planner.Spec) (bytes int, err error) {
 	return bytes, nil
 }
 
-// move runs f, the rest of the request, off the connection's goroutine. If the request has already been moved to another goroutine, move
-// calls f directly.
+// move runs the rest of the request, which is the function f, in a goroutine other than the connection's. If the request has already left
+// the connection's goroutine, move calls f directly.
 func (k *call) move(w server.Watch, f func()) {
 	if k.moved {
 		f()
@@ -78,7 +80,8 @@ func (k *call) move(w server.Watch, f func()) {
 	k.r.Go(w, f)
 }
 
-// awaitHere blocks the calling goroutine until enough memory is free for the request. The parameter least is the minimum number of bytes.
+// awaitHere blocks the calling goroutine until enough memory is free for the request. The argument is the minimum number of bytes to wait
+// for.
 func (k *call) awaitHere(least int) error {
 	k.r.Flush()
 	usual := 0
@@ -105,8 +108,9 @@ func (k *call) patience() time.Duration {
 	return t.Write / 2
 }
 
-// retry runs a request again if it failed with err for lack of memory, after waiting for that memory. It also runs a request again after
-// request.ErrModeChanged. It reports whether it has taken over the request; if so, the caller must not finish the request.
+// retry runs a failed request again in two cases. If the request lacked memory, retry first waits for that memory. If the error is
+// request.ErrModeChanged, it runs the request again at once. retry returns true if it has taken over the request, and the caller must then
+// not finish the request.
 func (k *call) retry(err error) bool {
 	// The table's transactional mode has changed. Planning the statement again yields a plan for the new mode.
 	if errors.Is(err, request.ErrModeChanged) && time.Since(k.r.Arrived) < k.patience() {

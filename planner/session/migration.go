@@ -9,14 +9,14 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// Migration serves the keyspaces that move in from another cluster.
+// Migration serves the keyspaces that are being migrated from another cluster.
 type Migration interface {
 	exec.Reader
 	// Active reports whether any keyspace is being migrated. Moves reports whether the given keyspace is being migrated.
 	Active() bool
 	Moves(keyspace string) bool
-	// Mirror waits while the migration holds back writes, and then calls write. The phase of the migration does not change until write
-	// returns.
+	// Mirror waits while the migration holds back writes, and then calls the given function. The phase of the migration does not change
+	// until that function returns.
 	Mirror(ctx context.Context, write func(exec.Mirror) error) error
 }
 
@@ -30,8 +30,8 @@ func (h *Handler) readerOf(p *planner.Plan) exec.Reader {
 	return h.o.Backend
 }
 
-// modify executes body, which is a modification or a batch. If body is anything else, such as nil, modify executes k.items, the statements
-// of a BATCH message.
+// modify executes the given plan if it is a modification or a batch. For any other value, such as nil, it executes the statements of a
+// BATCH message, which are in k.items.
 func (k *call) modify(ctx context.Context, body planner.Body) (exec.Result, error) {
 	switch body := body.(type) {
 	case *planner.ModificationPlan:

@@ -26,7 +26,7 @@ type scans struct {
 	// last is a semaphore for the processor that is kept free. It is nil if there is only one processor. A scan may borrow that processor
 	// if no short request has come for quietTime.
 	last chan struct{}
-	// short is the arrival time of the latest short request, in nanoseconds since born.
+	// short is the arrival time of the latest short request, in nanoseconds since scans.born.
 	short atomic.Int64
 	born  time.Time
 	// stalled is closed and replaced when the disk stalls.
@@ -51,8 +51,8 @@ func newScans() *scans {
 // run without one.
 func (h *Handler) DiskStalled() { close(*h.scans.stalled.Swap(new(make(chan struct{})))) }
 
-// noteShort records the arrival of a short request, which runs without a slot. All cores call it, so it updates the shared time only when
-// that is older than an eighth of quietTime.
+// noteShort records the arrival of a short request, which is a request that needs none of the slots for long reads. All cores call
+// noteShort. To avoid contention, it updates the shared arrival time only if the stored value is older than quietTime/8.
 func (s *scans) noteShort(arrived time.Time) {
 	if at := int64(arrived.Sub(s.born)); at-s.short.Load() > int64(quietTime/8) {
 		s.short.Store(at)
@@ -62,14 +62,14 @@ func (s *scans) noteShort(arrived time.Time) {
 // quiet reports whether no short request has come for quietTime.
 func (s *scans) quiet() bool { return time.Since(s.born)-time.Duration(s.short.Load()) >= quietTime }
 
-// crowded reports whether so many reads wait that a new one should be refused.
+// crowded reports whether so many long reads are waiting for a slot that a new read should be refused.
 func (s *scans) crowded() bool { return int(s.waiting.Load()) >= crowd*cap(s.slots) }
 
-// errNoTurn ends a read that has waited for others longer than its timeout.
+// errNoTurn is the error for a long read that has waited for a slot longer than its timeout.
 var errNoTurn = &cql.Error{Code: cql.CodeOverloaded, Message: "The read has waited longer than its timeout for other long reads. Try again"}
 
-// enter waits until a long read may run. It fails if ctx ends or the read has waited too long: patience bounds the sum of all waits of the
-// read. cold, unless nil, reports whether the read mostly waits for the disk, in which case it runs without a slot.
+// enter waits until a long read may run. It fails if ctx ends, or if the read's waits add up to more than the given duration. The callback
+// may be nil. It reports whether the read mostly waits for the disk, and such a read runs without a slot.
 func (s *scans) enter(ctx context.Context, patience time.Duration, cold func() bool) (*turn, error) {
 	t := &turn{Context: ctx, s: s, patience: patience, cold: cold}
 	return t, t.take()
@@ -84,7 +84,8 @@ type turn struct {
 	over  bool // does not hold a slot
 	// patience is how much longer the read may wait for slots. It is negative once the read has given up.
 	patience time.Duration
-	// cold, unless nil, reports whether the read mostly waits for the disk now, and so needs no turn.
+	// cold reports whether the read mostly waits for the disk now. Such a read needs none of the slots for long reads. The function may be
+	// nil.
 	cold func() bool
 }
 
@@ -158,8 +159,8 @@ func (t *turn) Err() error {
 type loan struct {
 	s *scans
 	r *server.Request
-	// turnless is true if the request runs without one of the slots that limit concurrent long reads, as a read from other nodes does. The
-	// first slot that the request borrows then pays for its own goroutine, and does not count as an extra core.
+	// turnless is true if the request holds none of the slots that limit concurrent long reads. A read from other nodes is an example. The
+	// first slot that such a request borrows covers the request's own goroutine, and does not count as an extra core.
 	turnless bool
 	slots    int
 	last     bool

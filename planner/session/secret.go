@@ -14,7 +14,7 @@ import (
 // obscured replaces the text of a syntax error in logs and traces, because that text may quote a password.
 const obscured = "Syntax Exception. Obscured for security reasons."
 
-// beforeRoleText matches a statement about a role up to its first string.
+// beforeRoleText matches a CREATE or ALTER of a role or user, up to the opening quote of its first string literal.
 var beforeRoleText = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)\b(create|alter)\s+(role|user)\b[^'$]*['$]`)
 })
@@ -28,8 +28,8 @@ func (k *call) tracedText(text string) string {
 	return withoutSecret(text)
 }
 
-// namesMasked sets k.discreet, which keeps values out of the trace, if text contains the name of a table with masked columns. It returns
-// k.discreet.
+// namesMasked checks whether a statement's text contains the name of a table with masked columns. If so, it sets the flag k.discreet,
+// which keeps values out of the trace. It returns that flag.
 func (k *call) namesMasked(text string) bool {
 	if !k.h.o.Masking || k.discreet {
 		return k.discreet

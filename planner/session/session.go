@@ -1,6 +1,7 @@
-// Package session handles a client's requests: it finds or creates the plan of a statement, by prepared id or by the
-// shape of its text, executes it, and writes the result. Main types: Handler, one per server; statement, a plan that
-// connections share; call, one request. Source: org.apache.cassandra.cql3.QueryProcessor, transport.messages.
+// Package session handles a client's requests. It finds or creates the plan of a statement, executes the plan, and writes the result.
+// Plans are cached by prepared id, and by the shape of the statement, which is its text without the literals. A server has one Handler.
+// The type statement holds a plan that connections share, and the type call handles one request. Source:
+// org.apache.cassandra.cql3.QueryProcessor, transport.messages.
 package session
 
 import (
@@ -36,7 +37,7 @@ type Options struct {
 	Partitioner token.Partitioner
 	// Migration may be nil.
 	Migration Migration
-	// BatchLimits are the sizes from which batches cause a warning or an error.
+	// BatchLimits are the size thresholds at which a batch causes a warning or an error.
 	BatchLimits exec.BatchLimits
 	// ReadLimits limits the size of results; nil means no limit.
 	ReadLimits *exec.ReadLimits
@@ -60,7 +61,8 @@ type Options struct {
 	Dialect cql.Dialect
 	// NoUse disables USE (use_statements_enabled: false).
 	NoUse bool
-	// PreparedBytes limits the cache of prepared statements, and PlanBytes limits the cache of plans by shape. Zero means 10 MiB each.
+	// PreparedBytes limits the cache of prepared statements. PlanBytes limits the cache of plans for unprepared statements, in which texts
+	// that differ only in their literals share a plan. Zero means 10 MiB for each cache.
 	PreparedBytes, PlanBytes int64
 	// Access checks permissions; nil disables authorization.
 	Access *access.Manager
@@ -68,7 +70,7 @@ type Options struct {
 	Guardrails *guardrail.Rails
 	// Trace starts a trace; nil disables tracing.
 	Trace func(TraceStart) Trace
-	// SlowQuery is the duration from which a SELECT goes to Log; 0 logs none.
+	// SlowQuery is the threshold for logging a slow SELECT to Options.Log. The value 0 turns this logging off.
 	SlowQuery time.Duration
 	Log       *slog.Logger
 }
@@ -147,7 +149,7 @@ func (h *Handler) SchemaChanged(snap *schema.Snapshot) {
 	h.plans.retain(func(st *statement) bool { return false })
 }
 
-// altersTables reports whether a table of old is different or missing in next.
+// altersTables reports whether the second schema changes or drops any table of the first schema.
 func altersTables(old, next *schema.Snapshot) bool {
 	for was := range next.ByID.Diff(old.ByID) {
 		if was != nil {
@@ -251,7 +253,7 @@ func (k *call) serve() {
 	}
 }
 
-// statementOf returns the plan of a text, and gives k its literals.
+// statementOf returns the plan for a statement's text, and stores the text's literals in k.
 func (h *Handler) statementOf(keyspace, text string, k *call) (*statement, error) {
 	return h.statementAt(h.o.Backend.Schema(), keyspace, text, k)
 }
@@ -363,8 +365,8 @@ func (k *call) byID(id []byte) (*statement, error) {
 			return nil, cql.UnpreparedError(id)
 		}
 	}
-	// Plan a schema change again for every execution. Its plan computes values when it runs, and charges their memory to the request that
-	// created the plan, so it cannot serve a later request.
+	// A DDL statement is planned again for every execution. A DDL plan computes values while it runs, and charges their memory to the
+	// request that created the plan. So a later request cannot reuse the plan.
 	_, once := st.plan.Body.(*planner.SchemaPlan)
 	if snap := h.o.Backend.Schema(); once || st.plan.SchemaEpoch != snap.Epoch {
 		if st.stale(snap) {

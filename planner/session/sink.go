@@ -58,7 +58,7 @@ func (s *sink) Begin(columns []planner.Spec) error {
 // maxResult is the maximum size of one result in bytes. It protects the server from clients that do not use paging.
 const maxResult = 256 << 20
 
-// charge charges the request for the memory of an answer of size bytes. It adds a quarter, because the buffer grows in such steps, and
+// charge charges the request for an answer of the given size in bytes. It adds a quarter, because the buffer grows in such steps. It
 // doubles the amount for a large answer that will be compressed.
 func (s *sink) charge(size int) error {
 	if size += size / 4; size > largeBody && s.k.r.Compressed() {

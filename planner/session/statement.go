@@ -14,11 +14,11 @@ import (
 // statement is a plan with its encoded protocol metadata. All connections share it. Only its atomic fields change.
 type statement struct {
 	plan *planner.Plan
-	// result describes the columns of the rows; it is nil if there are none, or if only the execution determines them.
-	// variables describes the bind markers.
+	// The first field describes the result columns. It is nil if the statement returns no rows, or if the columns are known only at
+	// execution. The second field describes the bind markers.
 	result, variables *wire.Metadata
 	resultID          [16]byte
-	// specBytes is the encoded size of result and variables together.
+	// specBytes is the total encoded size of the metadata for the result columns and the bind markers.
 	specBytes int
 	// A prepared statement keeps its text and keyspace, so that it can be planned again after a schema change. keyspace is ""
 	// if the statement's table is qualified, or if no keyspace was in use.
@@ -26,7 +26,7 @@ type statement struct {
 	id             [16]byte
 	// literals holds the texts of the statement's own literals, in the order in which the statement has them.
 	literals []string
-	// qualified says that the statement names its keyspace.
+	// qualified is true if the statement's text names its keyspace.
 	qualified bool
 	// shared is true if the plan is valid for all statements that differ from this one only in their literals.
 	shared bool
@@ -68,7 +68,7 @@ func (s *statement) ambiguous() bool {
 	return s.keyspace != "" && s.plan.Table != nil
 }
 
-// weigh returns the approximate memory of s in bytes, given the lengths of its text and literals.
+// weigh estimates the memory of s in bytes. Its arguments are the length of the statement's text and the number of its literals.
 func (s *statement) weigh(text, literals int) int {
 	n := 2*text + s.specBytes + columnBytes*(len(s.plan.Result)+len(s.plan.Markers)) + literalBytes*literals
 	switch b := s.plan.Body.(type) {

@@ -13,14 +13,15 @@ import (
 type functionCaller struct {
 	k   *call
 	ctx context.Context
-	// own is the slot for long reads that the running function call has taken. It is used only if the request does not hold a slot itself.
+	// own is the slot for long reads that the running user function has acquired. The function needs its own slot only if the request
+	// holds none.
 	own *turn
-	// rested is how long the running function call had run at its last Pause.
+	// rested is the run time of the current user function call at its last Pause.
 	rested time.Duration
 }
 
-// longCall and restFactor throttle user functions while short requests keep arriving. A call that has run for longCall then sleeps
-// restFactor times as long as it runs. The one processor that is kept free is not enough for the short requests, because they share it
+// longCall and restFactor throttle user functions while short requests keep arriving. Once a call has run for longCall, it sleeps
+// restFactor times as long as it runs. Keeping one processor free is not enough for the short requests, because they share that processor
 // with the garbage collector and with other programs.
 const longCall, restFactor = 2 * time.Millisecond, 3
 

@@ -83,7 +83,7 @@ func (s *span) addTo(m *machine, x *moment, sign int64) *moment {
 	return x.plusNanos(m, new(big.Int).Mul(s.nanos, big.NewInt(sign)))
 }
 
-// nanosOf returns how many nanoseconds n times the unit u is. It throws if u is longer than a day.
+// nanosOf converts a count n of the unit u to nanoseconds. It throws if u is longer than a day.
 func nanosOf(n int64, u *timeUnit) *big.Int {
 	if u.length == 0 {
 		throw(cTemporalType, "Unit must not have an estimated duration")
@@ -97,7 +97,7 @@ var amountForms = sync.OnceValues(func() (span, period *regexp.Regexp) {
 		regexp.MustCompile(`(?i)^([-+]?)P` + n + `Y)?` + n + `M)?` + n + `W)?` + n + `D)?$`)
 })
 
-// parseAmount matches the text of a Duration or Period against the regular expression form. It returns the captured groups and the first
+// parseAmount matches the text of a Duration or Period against the given regular expression. It returns the captured groups and the first
 // four numbers. The numbers are negated if the text begins with a minus.
 func (m *machine) parseAmount(text units, form *regexp.Regexp, size int) (groups []string, numbers [4]int64) {
 	m.step(100 + 8*len(text))
@@ -171,8 +171,8 @@ func defineSpan() {
 	c.def("int getNano()", c.methods["toNanosPart"][0].run)
 }
 
-// defineSpanReaders adds the methods of Duration for the unit u, such as toHours and toHoursPart. The first kind counts the units in the
-// whole duration. The second kind counts only the units that remain after the larger units are taken out.
+// defineSpanReaders adds two methods to Duration that convert to the unit u. For hours, they are toHours and toHoursPart. toHours counts
+// the hours in the whole duration, and toHoursPart counts only the hours that do not add up to a full day.
 func defineSpanReaders(u *timeUnit) {
 	cSpan.def("long to"+u.name+"()", func(m *machine, a args) value {
 		if m.step(20); u.length < time.Second {
@@ -233,8 +233,8 @@ func (p *period) text(*machine) units {
 }
 
 func (p *period) addTo(m *machine, x *moment, sign int64) *moment {
-	// Convert to local time, add both the months and the days, and only then convert back. The time after adding the months alone might be
-	// one that the zone's clocks skip.
+	// Convert to local time, add both the months and the days, and only then convert back. Converting back after the months alone could
+	// land on a local time that the zone skips when its clocks change.
 	if x.zone != nil {
 		return x.showing(m, p.addTo(m, &moment{of: cLocalDateTime, t: wallClock(x.t)}, sign).t)
 	}

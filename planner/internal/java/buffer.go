@@ -12,8 +12,8 @@ var (
 	cOverflow  = declare("java.nio.BufferOverflowException : RuntimeException")
 )
 
-// buffer is a big-endian ByteBuffer. The field whole is its backing array. The field bytes is the part of that array that the buffer
-// covers: it begins at the index offset, and its length is the buffer's capacity.
+// buffer is a big-endian ByteBuffer. It covers a part of a backing array, which is in the field named whole. The field named bytes is the
+// covered part, so its length is the buffer's capacity. The offset says where that part begins in the array.
 type buffer struct {
 	whole                   *array
 	bytes                   []byte
@@ -70,8 +70,8 @@ func (b *buffer) take(n int, short *class) []byte {
 	return b.bytes[b.position-n : b.position]
 }
 
-// place returns the n bytes that a get or put method accesses. They begin at the index argument if the call has one. Otherwise they begin
-// at the buffer's position, which is then advanced.
+// place returns the n bytes that a get or put method of ByteBuffer accesses. If the Java call passes an index, the bytes begin there.
+// Otherwise they begin at the buffer's position, which is then advanced.
 func (b *buffer) place(n int, index args, short *class) []byte {
 	if len(index) == 0 {
 		return b.take(n, short)

@@ -37,7 +37,8 @@ const (
 		"MINUTE SECOND MILLISECOND ZONE_OFFSET DST_OFFSET"
 )
 
-// clockFields holds the length of each field of the time of day in milliseconds, and how many values it has.
+// clockFields describes the Calendar fields for the time of day. Each entry has the field's unit in milliseconds, and the number of values
+// that the field can take.
 var clockFields = [fieldZoneOffset][2]int64{
 	fieldHalfDay: {dayMillis / 2, 2}, fieldHour: {3_600_000, 12}, fieldHourOfDay: {3_600_000, 24}, fieldMinute: {60_000, 60},
 	fieldSecond: {1000, 60}, fieldMillisecond: {1, 1000},
@@ -46,8 +47,7 @@ var clockFields = [fieldZoneOffset][2]int64{
 // reformYear is the year of the Gregorian reform. Ten days were dropped from it, so its weeks and months follow special rules.
 const reformYear = 1582
 
-// weekRule says how weeks are counted. The field first is the weekday on which a week begins, with 1 for Sunday. The field least is the
-// minimum number of days in the first week of a year or month.
+// weekRule says how weeks are counted. Its two fields are Java's firstDayOfWeek, with 1 for Sunday, and Java's minimalDaysInFirstWeek.
 type weekRule struct{ first, least int64 }
 
 var americanWeeks = weekRule{1, 1}
@@ -56,7 +56,7 @@ var americanWeeks = weekRule{1, 1}
 // Sunday.
 func onOrBefore(day, weekday int64) int64 { return day - floorMod(day+5-weekday, 7) }
 
-// firstWeek returns the day on which the first week of a year or a month begins.
+// firstWeek returns the day on which week 1 of a year or month begins. The argument is the first day of that year or month.
 func (r weekRule) firstWeek(start int64) int64 {
 	day := onOrBefore(start+6, r.first)
 	if day-start >= r.least {
@@ -65,12 +65,12 @@ func (r weekRule) firstWeek(start int64) int64 {
 	return day
 }
 
-// weekIn returns the number of the week that contains day, within the year or month that begins at start. Days before the first week are
-// in week 0.
+// weekIn returns the number of the given day's week within a year or month. The second argument is the first day of that year or month.
+// Days before the first week are in week 0.
 func (r weekRule) weekIn(day, start int64) int64 { return floorDiv(day-r.firstWeek(start), 7) + 1 }
 
-// weekOf returns the number of the week that contains day, and the year to which that week belongs. Around New Year, that year can differ
-// from the day's own year.
+// weekOf returns the week-based year and the week number of the given day. Around New Year, the week-based year can differ from the
+// calendar year.
 func (r weekRule) weekOf(day, year int64, startOf func(year int64) int64) (weekYear, week int64) {
 	for weekYear = year + 1; day < r.firstWeek(startOf(weekYear)); {
 		weekYear--
@@ -130,9 +130,9 @@ type calendar struct {
 	calls  int64
 	// stale is true if fields have been set and millis has not been recomputed from them yet.
 	stale bool
-	// partial and unsure track a quirk of Java's Calendar. partial is true while Java would have computed millis but only some of the
-	// fields. unsure is true if the time zone was changed in that state. If a field is set after such a change, Java combines it with
-	// fields that it has never computed.
+	// These two flags track a quirk of Java's Calendar, which sometimes computes the time in milliseconds but only some of the fields. The
+	// flag partial is true in that state. The flag unsure is true if the time zone was changed in that state. If a field is set after such
+	// a change, Java combines it with fields that were never computed.
 	partial, unsure bool
 }
 
@@ -195,7 +195,8 @@ func (x *calendar) complete() civil {
 	return x.setMillis(fromLocal(x.day()*dayMillis+clock, x.zone.Location))
 }
 
-// both returns the higher stamp of the fields a and b, which tells when the later of them was set. It returns 0 if either field is unset.
+// both returns a stamp that says how recently the pair of fields a and b was set: the higher of their two stamps. It returns 0 if either
+// field is unset.
 func (x *calendar) both(a, b int) int64 {
 	if min(x.stamps[a], x.stamps[b]) == 0 {
 		return 0
@@ -203,7 +204,7 @@ func (x *calendar) both(a, b int) int64 {
 	return max(x.stamps[a], x.stamps[b])
 }
 
-// or returns a field, or a default if it is not set.
+// or returns the value of the given field, or the given default if the field is unset.
 func (x *calendar) or(field int, otherwise int64) int64 {
 	if x.stamps[field] == 0 {
 		return otherwise
@@ -234,7 +235,7 @@ func (x *calendar) deciding() int {
 	return fieldWeek
 }
 
-// day returns the days since 1970 that the fields stand for.
+// day computes the date from the calendar's fields, and returns it in days since 1970.
 func (x *calendar) day() int64 {
 	c := civil{year: x.or(fieldYear, 1970), month: x.fields[fieldMonth], day: 1}
 	if era := x.or(fieldEra, 1); era == 0 {
@@ -301,8 +302,8 @@ func (x *calendar) add(field int, n int64) {
 	}
 }
 
-// addLocal adds millis to the local time. If the zone's offset changes in between, it compensates for the change, unless that would lead
-// to another day.
+// addLocal moves the local time by the given number of milliseconds. If the move crosses a change of the zone's offset, addLocal
+// compensates for that change, unless the result would then fall on another day.
 func (x *calendar) addLocal(millis int64) {
 	l := x.zone.Location
 	local, moved := x.millis+offsetAt(x.millis, l)+millis, x.millis+millis
@@ -332,7 +333,7 @@ func (x *calendar) get(field int) int64 {
 	return offsetAt(x.millis, x.zone.Location) - summer
 }
 
-// bounds returns the lowest and the highest value of a field at the date.
+// bounds returns the lowest and the highest value that the given field can have at the calendar's current date.
 func (x *calendar) bounds(field int) (low, high int64) {
 	c := civilOf(x.peek(), x.zone.Location)
 	switch {
@@ -419,7 +420,8 @@ func defineCalendar() {
 	defineCalendarMethods()
 }
 
-// setAll sets the year, the month, the day, the hour, the minute and the second, as far as they are given.
+// setAll sets the year, month, day, hour, minute and second from the arguments, in that order. If there are fewer than six arguments, the
+// remaining fields are unchanged.
 func (x *calendar) setAll(a args) {
 	for i, v := range a {
 		x.set([]int{fieldYear, fieldMonth, fieldDay, fieldHourOfDay, fieldMinute, fieldSecond}[i], v.n)

@@ -90,7 +90,7 @@ func (c *compiler) creation(n *syntax.New) *expr {
 }
 
 // choose returns the most specific method for the arguments, or nil. It first tries without boxing, then with boxing, and then with
-// variable arguments. receiver is nil if a constructor's type arguments are to be inferred. Source: JLS 15.12.2.
+// variable arguments. The receiver is nil for a constructor whose type arguments must be inferred. Source: JLS 15.12.2.
 func choose(at syntax.Node, all []*method, receiver *typ, typeArgs []*typ, args []*expr) *candidate {
 	for phase := range 3 {
 		var fitting []*candidate
@@ -119,8 +119,8 @@ func (x *candidate) asSpecificAs(y *candidate) bool {
 	return slices.EqualFunc(x.params, y.params, func(a, b *typ) bool { return assignable(&expr{t: a.erased()}, b.erased(), false) })
 }
 
-// instantiate fills in the type variables of the method f. The variables of its class come from receiver, and the method's own variables
-// are inferred. It returns nil if the number of arguments does not fit.
+// instantiate fills in the type variables of the method f. The class's type variables come from the receiver's type, and the method's own
+// type variables are inferred. It returns nil if the number of arguments does not fit.
 func instantiate(f *method, receiver *typ, typeArgs []*typ, args []*expr, spread bool) *candidate {
 	x := &candidate{method: f, params: slices.Clone(f.params), result: f.result, spread: spread}
 	if fixed := len(f.params) - 1; spread && f.varargs && len(args) >= fixed {
@@ -157,16 +157,16 @@ func instantiate(f *method, receiver *typ, typeArgs []*typ, args []*expr, spread
 }
 
 // inference finds the type arguments of a call from the call's arguments alone. Java also considers the type to which the result is
-// assigned, and two rules make up for not doing so. An inferred type argument may be widened later (see expr.loose). A type argument that
-// could not be inferred fits any type (see kOpen).
+// assigned. Helenus does not, and makes up for that with two rules. An inferred type argument may be widened later (see expr.loose). A
+// type argument that could not be inferred fits any type (see kOpen).
 type inference struct {
 	bound bindings
 	// exact holds the type variables whose binding is final.
 	exact map[string]bool
 }
 
-// bindNamed binds the free type variables in t, in order, to the type arguments that the call spells out. It returns the type arguments
-// that are left over.
+// bindNamed binds the free type variables in t to the call's explicit type arguments, in order. It returns the type arguments that are
+// left over.
 func (in *inference) bindNamed(t *typ, given []*typ) []*typ {
 	if t.kind == kVariable && !in.exact[t.name] && len(given) > 0 {
 		in.bound[t.name], in.exact[t.name] = given[0], true
@@ -181,8 +181,8 @@ func (in *inference) bindNamed(t *typ, given []*typ) []*typ {
 	return given
 }
 
-// infer binds the type variables in the parameter type param to match the argument type arg. exact is true if arg is itself a type
-// argument, and so must not be widened.
+// infer binds the type variables in a parameter's type, so that the type matches the argument's type. The flag exact is true if arg is
+// itself a type argument, which must not be widened.
 func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	switch {
 	case arg.kind == kNull || arg.kind == kOpen:
@@ -206,7 +206,8 @@ func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	}
 }
 
-// invocation compiles a call of the method f. The parameter of is the receiver expression. It is nil if the call names a class instead.
+// invocation compiles a call of the method f. The third parameter is the expression for the receiver, or nil if the call names a class
+// instead.
 func (c *compiler) invocation(at syntax.Node, f *candidate, of *expr, given []*expr) *expr {
 	c.throws(at, f.throws)
 	c.vet(at, f, given)

@@ -100,7 +100,7 @@ func (m *machine) containsAll(c, all collection) bool {
 	return !slices.ContainsFunc(m.snapshot(all), func(o object) bool { return !c.contains(m, o) })
 }
 
-// removeIf removes the elements for which drop is true.
+// removeIf removes the elements for which the given predicate returns true.
 func (m *machine) removeIf(c collection, drop func(object) bool) (changed bool) {
 	for it := c.iterate(); it.hasNext(); {
 		if drop(it.next(m)) {

@@ -21,13 +21,13 @@ type compiler struct {
 	// scratch evaluates constant expressions at compile time.
 	scratch *machine
 
-	// reachable and assigned describe the point that is being compiled: whether it can be reached, and which variables are definitely
-	// assigned there. Source: JLS 14.21 and 16.
+	// reachable is true if execution can reach the point in the code that is being compiled. The set compiler.assigned holds the variables
+	// that are definitely assigned at that point. Source: JLS 14.21 and 16.
 	reachable bool
 	assigned  varSet
 	// targets holds the enclosing statements that a break or continue can refer to, outermost first.
 	targets []*target
-	// thrown lists the checked exceptions that may be thrown since the innermost try began.
+	// thrown lists the checked exceptions that the code may throw, from the start of the innermost try block up to the current point.
 	thrown []thrown
 	// weight counts the compiled expressions. Each iteration of a loop is charged one interpreter step for each expression in the loop.
 	weight int
@@ -39,8 +39,8 @@ type variable struct {
 	final bool
 	// constant is set for a final variable with a constant initializer.
 	constant *expr
-	// caught is true for the parameter of a catch clause. A statement that throws this parameter again can throw only the checked
-	// exceptions in rethrows.
+	// caught is true for the parameter of a catch clause. If the code rethrows that parameter, only the checked exceptions listed in
+	// variable.rethrows can be thrown.
 	caught   bool
 	rethrows []*class
 }
@@ -121,7 +121,7 @@ func (c *compiler) declare(at syntax.Node, name string, t *typ) *variable {
 	return v
 }
 
-// leave ends the scope that began when c.scope had n names.
+// leave ends a scope and hides its variables. n is the length that c.scope had when the scope began.
 func (c *compiler) leave(n int) {
 	for _, name := range c.scope[n:] {
 		delete(c.visible, name)

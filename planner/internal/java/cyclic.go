@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// This file has the enums DayOfWeek and Month, the English names of fields, and the adjusters of dates.
+// This file implements the enums DayOfWeek and Month, the English names of the values of date and time fields, and Java's
+// TemporalAdjusters.
 
 var (
 	cAdjuster  = declare("interface java.time.temporal.TemporalAdjuster")
@@ -101,7 +102,7 @@ func (x *cyclic) adjust(t time.Time) time.Time {
 	return t.AddDate(0, 0, int(x.number-x.field.get(t)))
 }
 
-// adjuster is one of the adjusters of the class TemporalAdjusters. Its function days returns by how many days a date is moved.
+// adjuster is a TemporalAdjuster from the class TemporalAdjusters. It holds a function that returns the number of days to add to a date.
 type adjuster struct{ days func(t time.Time) int }
 
 func (*adjuster) class() *class                  { return cAdjuster }

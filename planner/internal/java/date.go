@@ -59,7 +59,7 @@ var (
 	regions sync.Map
 )
 
-// location returns the time zone that name gives as a region or as an offset, or nil if the zone is unknown.
+// location looks up a time zone by its name, which is a region or an offset. It returns nil if the zone is unknown.
 func (m *machine) location(name string) *time.Location {
 	m.step(200 + 8*len(name))
 	offset, region := zoneForms()
@@ -96,9 +96,9 @@ type civil struct {
 // firstGregorianDay is 15 October 1582, in days since 1970.
 const firstGregorianDay = -141427
 
-// ruled returns a time in l whose UTC offset is the one that Java's TimeZone uses at the instant millis. From 1900 on, that time is the
-// instant itself. For earlier instants Java uses the zone's present standard offset, so ruled returns a time of the current year outside
-// summer time.
+// ruled returns a time from which to read the UTC offset that Java's TimeZone uses for zone l at the given instant. From 1900 on, the
+// result is the instant itself. For earlier instants Java uses the zone's present standard offset, so the result is a date of the current
+// year that is outside summer time.
 func ruled(millis int64, l *time.Location) time.Time {
 	const year1900 = -2_208_988_800_000
 	if millis >= year1900 {
@@ -150,7 +150,7 @@ func (c civil) days() int64 {
 func (c civil) weekday() int64 { return floorMod(c.days()+4, 7) }
 func (c civil) yearDay() int64 { return c.days() - civil{year: c.year, day: 1}.days() + 1 }
 
-// yearOfEra returns the year within its era. The years BC count backward from 1.
+// yearOfEra returns the year within its era. Years BC are positive too: 1 BC is 1, and 2 BC is 2.
 func (c civil) yearOfEra() int64 { return max(c.year, 1-c.year) }
 
 // fromLocal converts a local time in zone l to an instant. Both are in milliseconds since 1970. A local time that a change of the clocks
@@ -219,8 +219,8 @@ func defineDates() {
 	c.def("int getDay()", func(_ *machine, a args) value { return integer(a[0].o.(*day).time().Day()) })
 }
 
-// timeZone implements TimeZone.getTimeZone. It refuses an unknown name. Java falls back to GMT, but that could be wrong here, because Java
-// knows more names.
+// timeZone implements TimeZone.getTimeZone, but refuses an unknown name, for which Java returns GMT. Returning GMT here could be wrong,
+// because Java knows more names than Helenus does.
 func (m *machine) timeZone(name *str) *zone {
 	id := m.goText(name.u)
 	l := m.location(id)

@@ -25,8 +25,8 @@ type dateFormat struct {
 func (*dateFormat) class() *class           { return cSimpleDateFormat }
 func (f *dateFormat) held(func(object)) int { return 4*objectBytes + 2*len(f.pattern) }
 
-// datePart is one element of a SimpleDateFormat pattern: a pattern letter that is repeated count times, or a literal character if count is
-// 0.
+// datePart is one element of a SimpleDateFormat pattern. It is a pattern letter with the number of its repetitions, such as yyyy. If the
+// count is 0, the letter is a literal character instead.
 type datePart struct {
 	letter uint16
 	count  int
@@ -71,7 +71,8 @@ func (p datePart) field() int {
 	return dateLetterFields[strings.IndexByte(dateLetters, byte(p.letter))]
 }
 
-// names returns the words that a textual pattern element can show, such as the names of the months, beginning with the lowest value.
+// names returns the words that the pattern element can print, such as the names of the months. The word for the field's lowest value comes
+// first.
 func (p datePart) names(style textStyle, root bool) []string {
 	switch {
 	case p.letter == 'G' && root:
@@ -93,7 +94,8 @@ func (p datePart) isNumber() bool {
 	return p.count > 0 && !strings.ContainsRune("GaEzZX", rune(p.letter)) && (p.count <= 2 || p.field() != fieldMonth)
 }
 
-// of returns the number that the pattern element p shows for the date c. If p shows a word, the result is the word's index in p.names.
+// of returns the number that the pattern element prints for the date c. If the element prints a word, the result is that word's index in
+// p.names.
 func (p datePart) of(c civil) int64 {
 	switch v := c.field(p.field(), americanWeeks); p.letter {
 	case 'Y':
@@ -153,7 +155,7 @@ type dateReader struct {
 	*dateFormat
 	rest string
 	into calendar
-	// byWeeks says that the year is a week-based year.
+	// byWeeks is true if the parsed year is a week-based year (pattern letter Y).
 	byWeeks bool
 }
 
@@ -165,7 +167,7 @@ func (r *dateReader) word(w string) bool {
 	return ok
 }
 
-// number parses an integer of up to width characters. The returned length is 0 if there is no number.
+// number parses an integer, and reads at most the given number of characters. The returned length is 0 if there is no number.
 func (r *dateReader) number(width int) (n int64, length int) {
 	for length < min(width, len(r.rest)) && (r.rest[length] >= '0' && r.rest[length] <= '9' || length == 0 && r.rest[0] == '-') {
 		length++
@@ -177,8 +179,8 @@ func (r *dateReader) number(width int) (n int64, length int) {
 	return narrow(kInt, n), length
 }
 
-// read parses the text for one pattern element, and reports whether it matched. abuts is true if another number follows without a
-// separator.
+// read parses the text for one pattern element, and reports whether the text matched. The flag abuts is true if another number follows
+// without a separator.
 func (r *dateReader) read(p datePart, abuts bool) bool {
 	if p.count == 0 {
 		rest, ok := strings.CutPrefix(r.rest, string(rune(p.letter)))
@@ -210,7 +212,7 @@ func (r *dateReader) read(p datePart, abuts bool) bool {
 	n, length := r.number(width)
 	switch dial := clockFields[p.field()][1]; p.letter {
 	case 'y', 'Y':
-		// A two-digit year lies within the hundred years that began 80 years ago.
+		// A two-digit year is placed in the range from 80 years ago to 19 years from now.
 		if r.byWeeks = p.letter == 'Y'; p.count <= 2 && length == 2 && n >= 0 {
 			first := int64(time.Now().Year() - 80)
 			n = first + floorMod(n-first, 100)

@@ -45,8 +45,8 @@ func (a wide) sqrt() wide {
 	return exactSum(r.hi, a.sub(r.mul(r)).hi/(2*r.hi))
 }
 
-// series sums a power series. It begins with the term first, and adds the terms that next computes until they are too small to change the
-// sum.
+// series sums a power series, given its first term and a function that computes each further term. It stops when the terms become too
+// small to change the sum.
 func series(first wide, next func(term wide, n float64) (carried, added wide)) wide {
 	sum := first
 	for n, term := 1.0, first; ; n++ {

@@ -13,11 +13,10 @@ import (
 type expr struct {
 	t    *typ
 	eval code
-	// constant is true for a constant expression, whose result is in the field value. Source: JLS 15.28.
+	// constant is true for a constant expression. The expression's result is then stored in expr.value. Source: JLS 15.28.
 	constant bool
 	value    value
-	// loose is true if the type arguments of t were inferred. They may then be widened to fit the type to which the expression is
-	// assigned.
+	// loose is true if the type arguments of t were inferred. Inferred type arguments may be widened to fit the target of an assignment.
 	loose bool
 	// ifTrue and ifFalse are the variables that are definitely assigned after a condition has yielded true or false. They are unset for
 	// expressions that are not conditions.
@@ -28,7 +27,7 @@ func constant(t *typ, v value) *expr {
 	return &expr{t: t, eval: func(*machine) value { return v }, constant: true, value: v}
 }
 
-// maxConstant is the length of the longest constant text in a class file.
+// maxConstant is the maximum length of a String constant in a Java class file.
 const maxConstant = 65535
 
 // fold evaluates e at compile time if all its operands are constants. It returns e unchanged if the evaluation fails.
@@ -155,8 +154,8 @@ func (c *compiler) expr(n syntax.Node) *expr {
 	return nil
 }
 
-// literal compiles a literal. negated is true if a minus precedes it. The digits of the lowest int and the lowest long are valid only
-// after a minus.
+// literal compiles a literal. The flag negated is true if a minus sign precedes the literal. That matters for the lowest int and the
+// lowest long, whose digits are out of range without the minus.
 func (c *compiler) literal(n *syntax.Literal, negated bool) *expr {
 	text := strings.ReplaceAll(strings.ToLower(n.Text), "_", "")
 	switch n.Kind {

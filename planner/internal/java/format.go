@@ -39,7 +39,7 @@ var specifierForm = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^%(?:(\d{1,9})\$)?([-#+ 0,(<]*)(\d{0,9})(?:\.(\d{1,9}))?([a-zA-Z%])`)
 })
 
-// maxSpecifier is the length of the longest specifier.
+// maxSpecifier is the maximum length of one format specifier, such as %5d.
 const maxSpecifier = 48
 
 func (m *machine) parseFormat(format units) (all []specifier) {

@@ -10,10 +10,11 @@ import (
 
 var cFormatter = declare("final java.time.format.DateTimeFormatter")
 
-// formatter is a DateTimeFormatter. It is immutable. timepattern.go makes its parts, and timeparse.go parses with them.
+// formatter is a DateTimeFormatter. It is immutable. The code in timepattern.go builds a formatter from a pattern, and the code in
+// timeparse.go parses text with a formatter.
 type formatter struct {
 	parts []timePart
-	// size is the memory that parts takes, in bytes.
+	// size is the memory that the formatter's parts use, in bytes.
 	size int
 	// zone is the zone that was set by withZone, or nil.
 	zone *zone

@@ -28,15 +28,15 @@ type list struct {
 	of     *class
 	access access
 	items  []object
-	// changes counts how often the list's size has changed, like Java's modCount. A sublist holds the last count that it has seen in the
-	// underlying list.
+	// changes counts how often the list's size has changed, like Java's modCount. In a sublist, it is the underlying list's count as the
+	// sublist last saw it.
 	changes int
 	// singleton is true for Collections.singletonList. Java lets that list be sorted, while sorting any other non-empty unmodifiable list
 	// throws an exception.
 	singleton bool
 
 	parent *list
-	// offset and n are the start of a sublist in its parent, and the sublist's length.
+	// These two fields locate a sublist: its start index in the parent list, and its length.
 	offset, n int
 	whole     bool // the view shows all of its parent
 	// depth is the length of the chain of parents.
@@ -169,8 +169,8 @@ func (l *list) iterate() *iterator {
 	}
 }
 
-// position returns the index i, or throws if i is out of range. beyond is 1 if the position after the last element is allowed too, and
-// otherwise 0.
+// position returns the index i, or throws if i is out of range. The second parameter is 1 to also allow the position after the last
+// element, and otherwise 0.
 func (l *list) position(i, beyond int) int {
 	if l.root().access == fixedSize && l.parent == nil {
 		return checkIndex(cArrayIndex, i, l.size()+beyond)

@@ -55,8 +55,9 @@ type machine struct {
 	began, resume time.Time
 	ran           time.Duration
 
-	// used estimates the memory in use, in bytes. It is the sum of live, the size of the live objects at the last measurement, and of all
-	// allocations since then. paid is the amount that has been charged to the request.
+	// These three fields count memory in bytes. The field live is the size of the reachable objects at the last measurement. The field
+	// used adds all allocations since then, and so estimates the memory in use. The field paid is the amount that has been charged to the
+	// request.
 	used, live, paid int
 	tab              ram.Tab
 }
@@ -77,7 +78,8 @@ func (m *machine) release() {
 	*m = machine{slots: m.slots[:0], stack: m.stack[:0]}
 }
 
-// load decodes the encoded arguments into the function's parameters. args[0] goes to the parameter with the index first.
+// load decodes the encoded arguments into the function's parameters. The last argument is the index of the parameter that receives
+// args[0].
 func (m *machine) load(args [][]byte, first int) {
 	for i, v := range args {
 		t := m.program.Args[first+i]
@@ -144,8 +146,8 @@ func (m *machine) pause() {
 	}
 	if m.host.Pause != nil {
 		if err := m.host.Pause(m.ran); err != nil {
-			// The request has ended, for example by its timeout. If this call has also exceeded its own time limit, report the function's
-			// timeout instead.
+			// The request has ended, for example because it timed out. If the function call has also exceeded its own time limit, report
+			// ErrTimeout instead of the request's error.
 			if limit := m.host.Limit; limit > 0 && time.Since(m.began) > limit {
 				err = ErrTimeout
 			}

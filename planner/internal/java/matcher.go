@@ -43,7 +43,7 @@ func (m *machine) newMatcher(p *pattern, input object) *matcher {
 	}
 }
 
-// matchAt reports whether the pattern matches at position i. If whole is set, the match must reach the end of the input.
+// matchAt reports whether the pattern matches at position i. If the last argument is true, the match must reach the end of the input.
 func (x *matcher) matchAt(m *machine, i int, whole bool) bool {
 	x.m, x.whole, x.depth = m, whole, 0
 	m.step(len(x.bounds))
@@ -86,7 +86,8 @@ func (x *matcher) try(n node, i int) bool {
 	return ok
 }
 
-// char returns the position after the character at i if that character is in set, and otherwise -1.
+// char matches the character at position i against the given set. It returns the position after that character, or -1 if there is no
+// match.
 func (x *matcher) char(set charSet, i int) int {
 	if x.m.step(2); i < len(x.u) {
 		if r, n := x.u.codePoint(i); set(r) {
@@ -162,7 +163,8 @@ func lookAhead(f fragment, want bool) fragment {
 	return assertion(func(x *matcher, i int) bool { return x.try(inner, i) == want })
 }
 
-// lookBehind compiles (?<=f) if want is true, and otherwise (?<!f). It tries each possible start of f before the current position.
+// lookBehind compiles the positive look-behind (?<=f) if its second argument is true, and otherwise the negative (?<!f). The compiled code
+// tries to match f from each possible start before the current position.
 func lookBehind(f fragment, want bool) fragment {
 	inner := f.then(func(x *matcher, i int) bool { return i == x.behind })
 	return assertion(func(x *matcher, i int) bool {

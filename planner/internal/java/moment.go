@@ -113,8 +113,8 @@ func daysInMonth(year int, month time.Month) int {
 
 func daysInYear(year int) int { return 337 + daysInMonth(year, time.February) }
 
-// atWallClock returns the earliest instant at which the local time in zone z is t. If a change of the clocks skips t, it uses the offset
-// from before the change.
+// atWallClock returns the earliest instant at which the local time in zone z is t. If a clock change skips that local time, atWallClock
+// uses the offset from before the change.
 func atWallClock(t time.Time, z *zone) time.Time {
 	at := func(probe time.Duration) time.Time {
 		return t.Add(-time.Duration(offsetOf(t.Add(probe).In(z.Location))) * time.Second).In(z.Location)
@@ -126,8 +126,8 @@ func atWallClock(t time.Time, z *zone) time.Time {
 	return before
 }
 
-// showing returns a value with the class and zone of x, whose local date and time is wall. It keeps the offset of x if that offset is
-// valid at the new time.
+// showing returns a copy of x with the given local date and time. The copy has the same class and zone. It also has the same offset, if
+// that offset is valid at the new time.
 func (x *moment) showing(m *machine, wall time.Time) *moment {
 	if x.zone == nil {
 		return m.newMoment(x.of, wall, nil)
@@ -243,7 +243,7 @@ func times(a, b int64) *big.Int { return new(big.Int).Mul(big.NewInt(a), big.New
 
 func (x *moment) plus(m *machine, n int64, u *timeUnit) *moment {
 	switch x.checkUnit(u); {
-	// Java 17 computes a wrong result for this many half days.
+	// Java 17 computes a wrong result for 256 or more half days.
 	case u == unitHalves && x.has(hasDay) && (n >= 256 || n <= -256):
 		panic(unsupported("adding so many half days"))
 	case u.months > 12:
@@ -285,7 +285,7 @@ func (x *moment) epochMillis() *big.Int {
 	return new(big.Int).Div(nanosBetween(dayAt(0), x.t), big.NewInt(1e6))
 }
 
-// until returns the whole units from x to end.
+// until returns how many complete units u lie between x and the given end.
 func (x *moment) until(m *machine, end temporal, u *timeUnit) int64 {
 	y := m.convertTo(x.of, end)
 	from, to := x.t, y.t.In(x.t.Location())

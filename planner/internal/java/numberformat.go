@@ -79,8 +79,8 @@ func (f *numberFormat) formatDouble(m *machine, x float64) value {
 	switch half := g.mode >= halfUp && g.mode <= halfEven; {
 	case g.rounded(m, d, towardZero).compare(m, d) == 0:
 	case half && d.Scale > 3 && int(d.Scale) == g.fraction.most+1 && d.Unscaled.CmpAbs(big.NewInt(5)) == 0 && !g.isUsual():
-		// Imitate a bug of Java 17. It counts the trailing 0 in a number such as 5.0E-4 as a further digit, so it takes the number for
-		// more than a half and rounds it up.
+		// Imitate a bug of Java 17. Java counts the trailing 0 in a number such as 5.0E-4 as a further digit. So it treats an exact half
+		// as more than a half, and rounds up.
 		if g.mode == halfDown {
 			g.mode = halfUp
 		}
@@ -151,8 +151,7 @@ func (f *numberFormat) around(m *machine, negative bool, number units) value {
 	return m.join(f.positive.prefix, number, f.positive.suffix)
 }
 
-// digitRun is a decimal number. digits holds its digits without trailing zeros, and point is the number of places before the decimal
-// point.
+// digitRun is a decimal number. It holds the number's digits without trailing zeros, and the count of places before the decimal point.
 type digitRun struct {
 	digits string
 	point  int
@@ -225,8 +224,8 @@ func (f *numberFormat) parse(m *machine, text units) value {
 	if m.step(100 + 4*len(text)); begins(text, ascii("NaN")) {
 		return ref(m.box(kDouble, bitsOf(math.NaN())))
 	}
-	// plus and minus say which signs are still possible. The function longer rules out a sign whose prefix or suffix does not match. If
-	// both match, the longer match wins.
+	// The two flags say whether the number may still be positive, and whether it may still be negative. The function below rules out a
+	// sign whose prefix or suffix does not match the text. If both signs match, the longer match wins.
 	plus, minus := true, true
 	longer := func(rest, positive, negative units) units {
 		plus, minus = plus && begins(rest, positive), minus && begins(rest, negative)

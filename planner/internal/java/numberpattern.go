@@ -68,7 +68,8 @@ func (r *numberPatternReader) suffix() units {
 
 // digits reads the digits of the positive pattern into f.
 func (r *numberPatternReader) digits(f *numberFormat) {
-	// zeros counts the 0 marks of the pattern. left and right count the # marks before and after them.
+	// These variables count the digit marks in a pattern such as ##0.0#: the # marks on the left, the 0 marks, and the # marks on the
+	// right.
 	var left, zeros, right int
 	point, group := -1, -1
 	for ; r.before(digitMarks); r.rest = r.rest[1:] {

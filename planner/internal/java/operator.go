@@ -162,7 +162,8 @@ func divisor(n int64) int64 {
 
 // integerOperator returns the closure that evaluates the binary operator op on ints, longs or booleans.
 func integerOperator(op string, k kind, l, r code) code {
-	// spare is the number of high bits of an int64 that the type does not use. places is the mask for the distance of a shift.
+	// The first variable is the number of high bits in an int64 that the Java type does not use. The second variable is the mask for a
+	// shift distance.
 	spare, places := uint8(32), int64(31)
 	if k == kLong {
 		spare, places = 0, 63

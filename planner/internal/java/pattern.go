@@ -38,8 +38,8 @@ type pattern struct {
 // i.
 type node func(x *matcher, i int) bool
 
-// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. Its field then is a function that takes
-// the following piece and returns the two linked together. The field set is not nil if the fragment matches exactly one character.
+// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. Calling fragment.then with the
+// following piece links the two and returns the result. fragment.set is non-nil if the fragment matches exactly one character.
 type fragment struct {
 	then func(next node) node
 	set  charSet
@@ -108,7 +108,7 @@ func (p *patternParser) next(missing string) rune {
 	return p.src[p.i-1]
 }
 
-// until returns the text before the next occurrence of the character end, and moves past that character.
+// until returns the text up to the next occurrence of the given character, and moves past that character.
 func (p *patternParser) until(end rune) string {
 	n := slices.Index(p.src[p.i:], end)
 	if n < 0 {
@@ -297,8 +297,8 @@ func (p *patternParser) escape() (rune, charSet) {
 	return 0, set
 }
 
-// namedRanges defines the named character classes, such as \d. Each pair of characters in a value is the first and the last character of a
-// range.
+// namedRanges defines the named character classes, such as \d. Each string lists ranges as pairs of characters, so "az09" stands for
+// [a-z0-9].
 var namedRanges = map[string]string{
 	"d": "09", "w": "azAZ09__", "s": "  \t\r", "v": "\n\r\u0085\u0085\u2028\u2029",
 	"h":     "  \t\t\u00a0\u00a0\u1680\u1680\u180e\u180e\u2000\u200a\u202f\u202f\u205f\u205f\u3000\u3000",

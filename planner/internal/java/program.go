@@ -52,7 +52,7 @@ type Host struct {
 	// returns an error, the call is aborted.
 	Pause func(ran time.Duration) error
 
-	// steps carries the work since the last pause over from call to call, so that a series of short calls pauses too.
+	// steps is the work done since the last pause. It carries over from one call to the next, so that a series of short calls pauses too.
 	steps int
 }
 
@@ -92,8 +92,8 @@ func (p *Program) Call(h *Host, args [][]byte) (result []byte, err error) {
 	return m.encode(p.Returns, m.run()), nil
 }
 
-// takes reports whether the function must run for these arguments. A function that returns null on null input does not run if an argument
-// is null. args[0] belongs to the parameter with the index first.
+// takes reports whether the function must run for these arguments. A function declared with RETURNS NULL ON NULL INPUT does not run if an
+// argument is null. The int is the index of the parameter that receives args[0].
 func (p *Program) takes(args [][]byte, first int) bool {
 	if !p.CalledOnNull {
 		for i, v := range args {

@@ -131,8 +131,8 @@ func (m *machine) appendLiteral(out units, t *types.Type, o object) units {
 	return m.add(out, ascii(brackets[1:]))
 }
 
-// field returns the receiver, a tuple or UDT value, and the index of the field that a[1] selects. a[1] is the field's name if named is
-// set, and otherwise its position.
+// field returns the receiver, which is a tuple or UDT value, and the index of the field that a[1] selects. a[1] is the field's name if the
+// boolean parameter is true, and otherwise the field's position.
 func (a args) field(m *machine, named bool) (*record, int) {
 	r := a[0].o.(*record)
 	if !named {
@@ -164,8 +164,8 @@ func checkCodec(t *types.Type, c *class, elems args) {
 	}
 }
 
-// accessors lists the getters and setters of tuples and UDT values. In each entry, the word before the colon follows "get" or "set" in the
-// method's name, and the word after it is the Java type.
+// accessors lists the getters and setters of tuples and UDT values. For example, the entry Bool:boolean stands for getBool and setBool,
+// which use the Java type boolean.
 const accessors = "Bool:boolean Byte:byte Short:short Int:int Long:long Time:long Float:float Double:double String:String Bytes:ByteBuffer " +
 	"Varint:BigInteger Decimal:BigDecimal Timestamp:Date UUID:UUID Inet:InetAddress TupleValue:TupleValue UDTValue:UDTValue " +
 	"Date:" + driver + "LocalDate List:List<T> Vector:List<T> Set:Set<T> Map:Map<K,V>"
@@ -311,7 +311,8 @@ func defineContext() {
 	}
 }
 
-// namedType returns the user type with the name text if user is set. Otherwise it parses text as a CQL type.
+// namedType returns the type that a text describes. If the last argument is true, the text is the name of a user type. Otherwise the text
+// is parsed as a CQL type.
 func (m *machine) namedType(p *Program, text string, user bool) *types.Type {
 	if user {
 		if p.Types[text] == nil {

@@ -44,7 +44,8 @@ func (c *compiler) enter(labels []string, loop bool) *target {
 	return t
 }
 
-// exit finishes compiling the innermost loop, switch or labeled statement. Its break statements arrive at the current point.
+// exit finishes compiling the innermost loop, switch or labeled statement. The break statements that leave it jump to the point that is
+// being compiled.
 func (c *compiler) exit() {
 	c.join(c.targets[len(c.targets)-1].exit)
 	c.targets = c.targets[:len(c.targets)-1]
@@ -206,7 +207,7 @@ func (c *compiler) loop(s *syntax.Loop, labels []string) action {
 	}
 }
 
-// round runs one iteration of a loop. over is true if the loop ends, and f then says how the loop statement ends.
+// round runs one iteration of a loop. The boolean result is true if the loop ends, and f then says how the loop statement ends.
 func (t *target) round(m *machine, body action, weight int) (f flow, over bool) {
 	m.step(weight)
 	m.tidy()

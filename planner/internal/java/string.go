@@ -69,7 +69,8 @@ func (m *machine) charsOf(a *array) units {
 	return u
 }
 
-// joinAll formats the elements of an array or collection, with separator between them, and with open and end around them.
+// joinAll formats the elements of an array or collection as one text. It puts the separator between the elements, and the given opening
+// and closing texts around them.
 func (m *machine) joinAll(open, separator, end units, of object) units {
 	out, k := m.add(nil, open), kClass
 	if a, ok := of.(*array); ok {

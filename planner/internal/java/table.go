@@ -69,8 +69,8 @@ func (m *machine) spread(key object) uint32 {
 	return h ^ h>>16
 }
 
-// link searches the bucket of key. It returns the pointer that leads to the key's entry, or the nil pointer at the end of the bucket if
-// the key is absent. before is the number of entries that the search passed.
+// link searches for a key in its bucket. It returns the address of the pointer to the key's entry. If the key is absent, that is the
+// address of the nil pointer that ends the bucket. The second result is the number of entries that the search skipped.
 func (t *table) link(m *machine, key object, code uint32) (at **entry, before int) {
 	for at = &t.buckets[int(code)&(len(t.buckets)-1)]; *at != nil; at, before = &(*at).next, before+1 {
 		if m.step(1); (*at).code == code && m.equal(key, (*at).key) {
@@ -191,8 +191,8 @@ func (t *table) indexOf(m *machine, e *entry) int {
 	return slices.Index(t.sorted, e)
 }
 
-// after returns the entry that follows e in iteration order, or the first entry if e is nil. passed is the number of entries up to and
-// including e.
+// after returns the entry that follows e in iteration order, or the first entry if e is nil. The last parameter is the number of entries
+// up to and including e.
 func (t *table) after(m *machine, e *entry, passed int) *entry {
 	switch {
 	case t.order == keyOrder:

@@ -154,7 +154,7 @@ func (m *machine) add(dst units, parts ...units) units {
 	return dst
 }
 
-// finish returns a text that was built with add as a String.
+// finish wraps a text that was built with machine.add in a Java String.
 func (m *machine) finish(u units) value {
 	m.alloc(objectBytes)
 	return ref(&str{u})
@@ -169,8 +169,8 @@ func (m *machine) repeat(u units, n int) units {
 	return slices.Repeat(u, n)
 }
 
-// search returns the first position at which part occurs in u, or -1. It begins at i, and searches forward if direction is 1 and backward
-// if it is -1.
+// search finds a substring in u, and returns its position, or -1. The search begins at position i. It goes forward if the direction is 1,
+// and backward if the direction is -1.
 func (m *machine) search(u, part units, i, direction int) int {
 	if direction > 0 {
 		i = min(max(i, 0), len(u))

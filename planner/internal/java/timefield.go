@@ -61,7 +61,8 @@ type timeField struct {
 	unit *timeUnit
 }
 
-// clockField returns a field of the time of day, such as MinuteOfHour, that counts the unit u from 0 to values-1.
+// clockField returns a field of the time of day, such as MinuteOfHour. The field counts the unit u from 0, and the last parameter says how
+// many values the field has.
 func clockField(name string, u *timeUnit, values int64) *timeField {
 	f := &timeField{name, hasClock, 0, values - 1, func(t time.Time) int64 { return int64(clockOf(t)/u.length) % values }, u}
 	if time.Duration(values)*u.length == time.Second {
@@ -142,7 +143,7 @@ func (f *timeField) check(v int64) int64 {
 	return v
 }
 
-// in returns the field's value, and throws if there is none.
+// in returns the value of the field f in x. It throws if x lacks that field.
 func (f *timeField) in(x temporal) int64 {
 	v, ok := x.field(f)
 	if !ok {

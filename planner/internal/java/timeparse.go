@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// parsed is what a DateTimeFormatter has read. Source: java.time.format.Parsed.
+// parsed holds the date and time fields that a DateTimeFormatter has parsed from a text. Source: java.time.format.Parsed.
 type parsed struct {
 	fields map[*timeField]int64
 	zone   *zone
-	// wall is the local date and time of day that were derived from the fields. The field has says whether the date, the time of day, or
-	// both are known.
+	// wall is the local date and time of day that were derived from the parsed fields. Possibly only the date or only the time of day is
+	// known, and parsed.has records which.
 	wall time.Time
 	has  aspects
 }

@@ -36,14 +36,13 @@ const (
 type timePart struct {
 	kind  partKind
 	field *timeField
-	// text depends on the kind of the part. It is the literal text, the text that stands for an offset of zero, or the decimal point
-	// before a fraction.
+	// text has a different meaning for each kind of part. For a literal, it is the text itself. For an offset, it is the text that stands
+	// for zero. For a fraction, it is the decimal point.
 	text units
-	// least and most are the minimum and maximum number of digits. For an offset, they instead count the groups of hours, minutes and
-	// seconds.
+	// These fields are the minimum and maximum number of digits. For an offset, they count components instead: hours, minutes and seconds.
 	least, most int
 	sign        signRule
-	// leaves is the number of digits that parsing must leave for the numbers that follow this one without a separator.
+	// leaves is the number of digits that parsing reserves for other numbers, which follow this number without a separator.
 	leaves int
 	style  textStyle
 	// colons is true if colons separate the hours, minutes and seconds of an offset.
@@ -81,7 +80,8 @@ func (m *machine) timeParts(pattern units) []timePart {
 
 // section reads up to the end of the pattern or of an optional section.
 func (r *patternReader) section() (parts []timePart) {
-	// first is the index of the part that begins the current run of adjacent numbers, or -1. Only that number may vary in width.
+	// first is the index of the part that begins the current run of adjacent numbers, or -1. Only the first number of a run may vary in
+	// width.
 	first := -1
 	for len(r.rest) > 0 {
 		if r.rest[0] == ']' {
@@ -147,7 +147,7 @@ func (r *patternReader) quoted() (text units) {
 	return nil
 }
 
-// letterFields holds the field of each letter that has one, and how often the letter may be repeated.
+// letterFields maps a pattern letter to the field that it prints, and to the maximum number of times that the letter may be repeated.
 var letterFields = map[byte]struct {
 	*timeField
 	most int

@@ -87,7 +87,8 @@ func missingAt(at syntax.Node, format string, args ...any) {
 	panic(&syntax.Error{Line: at.Line(), Message: fmt.Sprintf(format, args...), Unsupported: true})
 }
 
-// resolveType converts a type of the syntax tree to a static type. lookup returns the type that has a given name, or nil.
+// resolveType converts a type from the syntax tree to a static type. The callback finds a type by its name, and returns nil for an unknown
+// name.
 func resolveType(w *syntax.Type, lookup func(name string) *typ) *typ {
 	if w.Name == "?" {
 		t := &typ{kind: kWildcard, elem: tObject, super: w.Super}
@@ -189,8 +190,8 @@ func (t *typ) erased() *typ {
 	return t
 }
 
-// upper returns the upper bound of the type argument t, which is the type that a value read through t is known to have. Any other type is
-// returned unchanged.
+// upper returns the upper bound of the type argument t. For example, the upper bound of "? extends Number" is Number. A type that is
+// neither a wildcard nor undetermined is returned unchanged.
 func (t *typ) upper() *typ {
 	switch {
 	case t.kind == kOpen || t.kind == kWildcard && t.super:
@@ -257,8 +258,8 @@ func sameType(a, b *typ) bool {
 		(a.elem == nil || sameType(a.elem, b.elem)) && slices.EqualFunc(a.args, b.args, sameType)
 }
 
-// subtype reports whether a reference of type s can be assigned to t. loose says that the type arguments of s were
-// inferred, so that the target may widen them.
+// subtype reports whether a reference of type s can be assigned to t. The last parameter is true if the type arguments of s were inferred,
+// and so may be widened to fit t.
 func subtype(s, t *typ, loose bool) bool {
 	s = s.upper()
 	switch {
@@ -292,7 +293,7 @@ func contains(t, s *typ, loose bool) bool {
 	return subtype(s, t.elem, loose)
 }
 
-// castable reports whether a reference of type s may have type t.
+// castable reports whether Java allows a cast from the reference type s to the type t.
 func castable(s, t *typ) bool {
 	switch {
 	case subtype(s, t, false) || subtype(t, s, false):

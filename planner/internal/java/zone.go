@@ -37,7 +37,7 @@ func (z *zone) seconds() int { return offsetOf(dayAt(0).In(z.Location)) }
 
 func (a args) zone(i int) *zone { return as[*zone](a[i].o) }
 
-// offsetID prints an offset in seconds as a ZoneOffset does.
+// offsetID formats an offset as ZoneOffset does, such as +01:00 or Z. The offset is given in seconds.
 func offsetID(seconds int) string {
 	if seconds == 0 {
 		return "Z"
@@ -113,7 +113,7 @@ func (m *machine) zoneID(id string) *zone {
 var disputedZones = []string{"Africa/Windhoek", "America/Adak", "America/Atka", "Pacific/Johnston", "US/Aleutian"}
 
 // zoneName returns the English name of zone z at time t. It supports only the abbreviations that are in use today, because Java and the tz
-// database disagree on the others: Java applies today's names to past dates, and has names where the tz database has numbers.
+// database disagree on the others. Java applies today's names to past dates, and it has names for zones that the tz database only numbers.
 func zoneName(z *zone, t time.Time, long bool) string {
 	name, _ := t.Zone()
 	inUse := func(month time.Month) bool {

@@ -138,7 +138,7 @@ func (l *lexer) skipSpace() {
 func isDigit(r rune) bool  { return r >= '0' && r <= '9' }
 func isLetter(r rune) bool { return r == '_' || r == '$' || unicode.IsLetter(r) }
 
-// IsIdentifier reports whether a variable can have the name.
+// IsIdentifier reports whether the string is a valid name for a Java variable.
 func IsIdentifier(name string) bool {
 	other := func(r rune) bool { return !isLetter(r) && !isDigit(r) }
 	return name != "" && !isDigit(rune(name[0])) && !strings.ContainsFunc(name, other) && !strings.Contains(keywords, " "+name+" ")

@@ -65,7 +65,7 @@ func (p *parser) accept(text string) bool {
 	return true
 }
 
-// expect consumes the token text, and fails if another token comes next. The parameter what names the enclosing construct for the error
+// expect consumes the given token, and fails if another token comes next. The second argument names the enclosing construct for the error
 // message.
 func (p *parser) expect(text, what string) {
 	if !p.accept(text) {

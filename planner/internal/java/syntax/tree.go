@@ -63,7 +63,7 @@ type (
 		TypeArgs []*Type
 		Args     []Node
 	}
-	// New creates an object.
+	// New is an expression that creates an object with the keyword new.
 	New struct {
 		At
 		Type *Type
@@ -86,7 +86,7 @@ type (
 		At
 		Of, Index Node
 	}
-	// Unary applies one of the operators + - ~ ! to an operand. An expression in parentheses is also a Unary, with the Op "(".
+	// Unary applies one of the operators + - ~ ! to an operand. An expression in parentheses is also a Unary, and its Op is "(".
 	Unary struct {
 		At
 		Op string
@@ -99,7 +99,7 @@ type (
 		Of      Node
 		Postfix bool
 	}
-	// Binary is L Op R.
+	// Binary is an expression with a binary operator: L Op R.
 	Binary struct {
 		At
 		Op   string
@@ -111,31 +111,31 @@ type (
 		Op   string
 		L, R Node
 	}
-	// Choice is If ? Then : Else.
+	// Choice is Java's conditional expression: If ? Then : Else.
 	Choice struct {
 		At
 		If, Then, Else Node
 	}
-	// Cast is (Type) Of.
+	// Cast is a Java cast. The field Of is the expression that is cast to the Type.
 	Cast struct {
 		At
 		Type *Type
 		Of   Node
 	}
-	// InstanceOf is Of instanceof Type.
+	// InstanceOf is an instanceof test. The field Of is the expression that is tested against the Type.
 	InstanceOf struct {
 		At
 		Of   Node
 		Type *Type
 	}
-	// Class is Type.class.
+	// Class is a class literal, such as String.class.
 	Class struct {
 		At
 		Type *Type
 	}
 )
 
-// The statements. A Call, New, Step or Assign can be one too.
+// These are the nodes for statements. The expressions Call, New, Step and Assign can also stand as statements.
 type (
 	// Block is a list of statements with a scope of its own, or the empty statement.
 	Block struct {
@@ -155,14 +155,14 @@ type (
 		At
 		If, Then, Else Node
 	}
-	// Loop is a for, while or do loop. While is its condition, and may be nil.
+	// Loop is a for, while or do loop. The field While holds the loop's condition, and may be nil.
 	Loop struct {
 		At
 		Init, Update []Node
 		While, Body  Node
 		Do           bool
 	}
-	// ForEach is for (Var : In) Body.
+	// ForEach is Java's enhanced for statement: for (Var : In) Body.
 	ForEach struct {
 		At
 		Var      *Local
@@ -179,7 +179,7 @@ type (
 		At
 		Value Node
 	}
-	// Labeled is Label: Body.
+	// Labeled is a statement with a label, to which a break or continue can refer.
 	Labeled struct {
 		At
 		Label string
