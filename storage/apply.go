@@ -29,7 +29,7 @@ type scratch struct {
 	mutation request.Mutation // used by replay
 }
 
-// keepRecord is the largest record buffer that returns to the pool, in bytes.
+// keepRecord is the size limit, in bytes, for a record buffer that is returned to the pool.
 const keepRecord = 1 << 20
 
 // Apply writes mutations, for any tables, as one atomic commit log record. When Apply returns, the mutations are in memory, and the caller
@@ -46,8 +46,8 @@ func (e *Engine) ApplyDecided(ms []request.Mutation) (Commit, error) {
 	return e.write(ms, decidedWrite)
 }
 
-// Check returns the errors of Apply that do not depend on the stored data: the mutations are too large, or a value is too long for the key
-// of a view. It reads no rows.
+// Check returns an error if Apply would refuse the mutations regardless of the stored data. That happens if the mutations are too large,
+// or if a value is too long for the key of a view. Check reads no rows.
 func (e *Engine) Check(ms []request.Mutation) error {
 	if err := e.checkSizes(ms); err != nil {
 		return err
@@ -76,10 +76,10 @@ func (e *Engine) write(ms []request.Mutation, kind writeKind) (Commit, error) {
 // viewCheck says what the caller of Engine.apply has assumed about the materialized views of the written tables. apply writes only if that
 // assumption still holds. The zero value checks nothing.
 type viewCheck struct {
-	// refuse says that no view updates were derived, so no table may have views.
+	// refuse is true if the caller derived no view updates. The write then goes ahead only if none of its tables has a view.
 	refuse bool
-	// seen[i] is the table state from which the view updates of ms[i] were derived, nil for a table without views. The
-	// derived updates follow in ms.
+	// seen[i] is the table state from which the view updates for mutation i were derived. It is nil for a table without views. In the list
+	// of mutations, the derived updates come after the original ones.
 	seen []*table.State
 }
 
@@ -92,7 +92,7 @@ func viewed(v *table.State) *table.State {
 }
 
 // apply writes the mutations as one commit log record. If a table's state is not the one that the viewCheck expects, apply writes nothing
-// and returns changed = true.
+// and its boolean result is true.
 func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (commit Commit, changed bool, err error) {
 	if !e.taking.Load() {
 		return Commit{}, false, e.notTaking()
@@ -214,7 +214,7 @@ func (e *Engine) append(ms []request.Mutation, kind writeKind, sc *scratch) (uin
 	return seq, commit, err
 }
 
-// maxTopKeys limits the keys listed in the error for an oversized mutation, in bytes.
+// maxTopKeys limits the length, in bytes, of the key list in the error message for an oversized mutation.
 const maxTopKeys = 1024
 
 // tooLarge returns the error for a mutation above max_mutation_size, or a batch that does not fit into a commit log
@@ -247,7 +247,8 @@ func (e *Engine) applyMakingRoom(ctx context.Context, ms []request.Mutation) err
 	return err
 }
 
-// Restore applies archived commit log segments up to a time in Unix microseconds. See archive.Restore.
+// Restore applies the writes in archived commit log segments, up to the given point in time, which is in Unix microseconds. See
+// archive.Restore.
 func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[string, error]) (archive.RestoreStats, error) {
 	if e.dir == "" {
 		return archive.RestoreStats{}, folder.ErrNoFiles

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// backPressure slows the writes of the tables whose compaction is behind, so that the SSTables for one read stay bounded.
-// The compaction manager says which tables these are. Back pressure never refuses or stops a write.
+// backPressure slows the writes to tables whose compaction is behind, so that the number of SSTables per read stays bounded. The
+// compaction manager reports which tables are behind. Back pressure never refuses or stops a write.
 type backPressure struct {
 	bg    *background.Group
 	limit int // compaction_backlog_limit
@@ -30,7 +30,8 @@ type brake struct {
 }
 
 const (
-	// defaultBacklogLimit is the default of compaction_backlog_limit. It lies above the 32 SSTables that one task merges.
+	// defaultBacklogLimit is the default of compaction_backlog_limit. It is higher than 32, the number of SSTables that one compaction
+	// task merges.
 	defaultBacklogLimit = 40
 	// These constants set the write rate of a table whose compaction backlog has reached compaction_backlog_limit. At the limit, the rate
 	// is firstShare times compaction_throughput. The rate halves each time the backlog grows by another 1/halvingPart of the limit, but
@@ -40,8 +41,8 @@ const (
 	maxBrake = 500 * time.Millisecond
 )
 
-// set records the compaction backlog of a table, which is 0 once compaction has caught up. name is used in log messages, and throughput is
-// compaction_throughput in bytes per second. Only one goroutine may call set.
+// set records the compaction backlog of a table. The backlog is 0 once compaction has caught up. The table's name is needed for log
+// messages. The last argument is compaction_throughput in bytes per second. Only one goroutine may call this method.
 func (p *backPressure) set(table schema.UUID, name string, backlog int, throughput int64) {
 	next := map[schema.UUID]*brake{}
 	if old := p.brakes.Load(); old != nil {
@@ -66,7 +67,8 @@ func (p *backPressure) set(table schema.UUID, name string, backlog int, throughp
 	}
 }
 
-// delay delays a write for as long as the rate limits (brakes) of its tables demand.
+// delay blocks a write for as long as the rate limits of its tables require. The map holds the rate limit of each table whose compaction
+// is behind.
 func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutation) {
 	var wait time.Duration
 	for i := range ms {
@@ -84,7 +86,7 @@ func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutatio
 	}
 }
 
-// take reserves a time for a write of the given size, and returns how long the write must wait.
+// take reserves a time slot for a write of the given size, and returns how long the write must wait.
 func (b *brake) take(bytes int) time.Duration {
 	now := int64(time.Since(paceBase))
 	took := int64(float64(bytes) / float64(b.rate.Load()) * float64(time.Second))

@@ -18,7 +18,7 @@ import (
 // two syncs.
 const publishEvery = 100 * time.Millisecond
 
-// Changes returns the log of change data capture, or nil if that is off.
+// Changes returns the change data capture (CDC) log, or nil if CDC is off.
 func (e *Engine) Changes() *cdc.Log { return e.changes }
 
 func (e *Engine) openChanges() (err error) {
@@ -38,8 +38,8 @@ func (e *Engine) openChanges() (err error) {
 	return err
 }
 
-// capture encodes the mutations for the log of change data capture. It returns nil if none of them is captured, and an error if the write
-// must be refused.
+// capture encodes the mutations for the change data capture log. It returns nil if none of the mutations is captured, and an error if the
+// write must be refused.
 func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) {
 	body, err := cdc.Encode(ms)
 	if body == nil {
@@ -51,8 +51,8 @@ func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) 
 	return body, e.changes.Admit()
 }
 
-// appendCaptured appends mutations to the commit log. It also adds body, which is their encoding for consumers, to the log of change data
-// capture.
+// appendCaptured appends mutations to the commit log and to the change data capture (CDC) log. The last argument holds the mutations as
+// encoded for CDC consumers.
 func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
 	err = e.changes.Add(body, func() (uint64, error) {
 		seq, commit, err = e.append(ms, kind, sc)
@@ -61,8 +61,8 @@ func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scrat
 	return seq, commit, err
 }
 
-// checkpointChanges checkpoints the log of change data capture if the next schema changes a captured table. Otherwise a replay would use
-// the new schema to decide which of the earlier records to capture.
+// checkpointChanges checkpoints the change data capture log if the given new schema changes a captured table. Without the checkpoint, a
+// replay would use the new schema to decide which of the earlier records to capture.
 func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 	if e.changes == nil || !e.ready.Load() {
 		return

@@ -11,8 +11,8 @@ import (
 )
 
 // ApplyCounter applies counter mutations on the replica that leads the counter write. It locks the partitions, reads the counter shards of
-// the given host, and adds the increments. It then writes the new shards as one commit log record. The result led holds the mutations with
-// these shards, which the caller sends to the other replicas. clockMicros is the current time in microseconds; the clock of a shard never
+// the given host, and adds the increments. It then writes the new shards as one commit log record. It returns the mutations with these
+// shards, and the caller sends them to the other replicas. clockMicros is the current time in microseconds; the clock of a shard never
 // goes back. Other mutations in the batch are applied unchanged.
 //
 // As in Cassandra, an increment continues from the last count that the host wrote, even if the row was deleted since.
@@ -55,7 +55,7 @@ func (e *Engine) lockAll(ms []request.Mutation) (unlock func()) {
 	return lockInOrder(e.locks[:], stripes)
 }
 
-// leader turns counter increments into shards.
+// leader does the work of the replica that leads a counter write: it turns increments into counter shards.
 type leader struct {
 	state   *table.State
 	host    schema.UUID
@@ -69,7 +69,7 @@ type leader struct {
 	buf   []byte
 }
 
-// counterPlace identifies a counter: table, key, encoded clustering ("" for a static one) and column.
+// counterPlace identifies a counter by its table, partition key, encoded clustering and column. The clustering is "" for a static counter.
 type counterPlace struct {
 	table           schema.UUID
 	key, clustering string
@@ -128,7 +128,7 @@ func (l *leader) lead(m *request.Mutation) (request.Mutation, error) {
 	return b.Mutation(), c.Err()
 }
 
-// read loads the stored shards of one row, or of the static row, into l.there. It ignores deletions.
+// read loads the stored counter shards of one row, or of the static row, into the map leader.there. It ignores deletions.
 func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) error {
 	clear(l.there)
 	for _, mem := range append(slices.Clip(l.state.Frozen), l.state.Mem) {
@@ -174,8 +174,8 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 	return nil
 }
 
-// note copies the local host's counter shards from the row r into the map l.there, unless the map already has a shard that is at least as
-// new. r may be nil.
+// note records the local host's counter shards from the row r in the map leader.there. It skips a shard if the map already has one that is
+// at least as new. r may be nil.
 func (l *leader) note(r *row.Row) {
 	if r == nil {
 		return

@@ -20,7 +20,7 @@ type Loss struct {
 	Ranges []token.Range
 	// Since is the time of the oldest deletion that may be among the lost rows, in Unix seconds.
 	Since int64
-	// DiskLost says that the file has gone with a data directory that was given up.
+	// DiskLost is true if the SSTable was in a data directory that the node has given up.
 	DiskLost bool
 }
 
@@ -90,8 +90,8 @@ func (e *Engine) salvaging(s compaction.Store, l compaction.Live, lost []token.R
 	return e.losing(st, Loss{Ranges: lost, Since: l.MinLocal})
 }
 
-// unopenable handles a live SSTable that cannot be opened at startup. If the SSTable is corrupt and its rows can be recovered from other
-// replicas, or rebuilt as an index, unopenable sets it aside and returns nil.
+// unopenable handles a live SSTable that cannot be opened at startup. A corrupt SSTable can be spared if other replicas have its rows, or
+// if it belongs to an index, which can be rebuilt. In that case unopenable sets the SSTable aside and returns nil.
 func (e *Engine) unopenable(st *table.Store, d sstable.Descriptor, why error) error {
 	if !errors.Is(why, sstable.ErrCorrupt) && !errors.Is(why, ErrCorrupt) {
 		return why

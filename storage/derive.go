@@ -23,7 +23,8 @@ type viewHost struct {
 	reader *reading.Reader
 	token  func([]byte) token.Token
 	route  ViewRouter
-	// apply writes view updates in a commit log record of their own. It then calls the functions that the ViewRouter returned for them.
+	// apply writes view updates in a separate commit log record. It then runs the callbacks that the ViewRouter returned for those
+	// updates.
 	apply func(updates []request.Mutation, then []func()) error
 }
 
@@ -71,7 +72,8 @@ func (d *deriver) derive(ms []request.Mutation) error {
 	return nil
 }
 
-// partition computes the view updates for mutations of one partition of st, which is in state v.
+// partition computes the view updates for mutations that all change the same partition. st is the base table's store, and v is that
+// store's state.
 func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutation) error {
 	t := v.Layout.Table
 	over, wanted, err := touched(t, ms)
@@ -155,9 +157,9 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 }
 
-// applyPending passes the view updates collected for a base partition to the ViewRouter. It does nothing unless they take more bytes than
-// the parameter above. If the updates are too large to share a commit log record with the change of the base table, applyPending also
-// writes them at once.
+// applyPending passes the view updates collected for a base partition to the ViewRouter. The second argument is a threshold in bytes, and
+// applyPending does nothing unless the updates exceed it. If the updates are too large to share a commit log record with the write to the
+// base table, applyPending also writes them at once.
 func (d *deriver) applyPending(base token.Token, above int) error {
 	if d.bytes <= above || len(d.changes) == 0 {
 		return nil
@@ -185,7 +187,8 @@ type deletions struct {
 	ranges    *row.Ranges
 }
 
-// touched returns which rows of a partition the mutations may change: single rows in order, or the whole partition.
+// touched returns the deletions in the mutations, and the rows of the partition that the mutations may change. The rows are given either
+// as one slice per row, in clustering order, or as one slice for the whole partition.
 func touched(t *schema.Table, ms []*request.Mutation) (over deletions, wanted []row.Slice, err error) {
 	over.partition = row.Live
 	whole := false
@@ -218,12 +221,12 @@ func touched(t *schema.Table, ms []*request.Mutation) (over deletions, wanted []
 	return over, slices.CompactFunc(wanted, func(a, b row.Slice) bool { return compare(a, b) == 0 }), nil
 }
 
-// maxDerived is roughly the most bytes of view updates that share a commit log record with the write to the base table. Any further
-// updates are written first, in records of their own. If the node stops between these records, the client has not been acknowledged, and
-// its retry of the write repairs the views.
+// maxDerived is the approximate limit, in bytes, for view updates that share a commit log record with the write to the base table. Any
+// further updates are written first, in separate records. If the node stops between these records, the client has received no
+// acknowledgement, and its retry of the write repairs the views.
 const maxDerived = 1 << 20
 
-// ViewRouter decides where updates of materialized views go. changes are the updates that follow from a change in the
-// base partition with token base. It returns the updates to write on this node, in the same record as the base change,
-// and a function, possibly nil, to call when that write is as durable as commitlog_sync asks.
+// ViewRouter decides which nodes get the updates of materialized views. It receives the token of a base partition, and the view updates
+// that follow from a write to that partition. It returns the updates to write on this node, in the same commit log record as the base
+// write. It may also return a callback, which the engine runs once that record is as durable as commitlog_sync requires.
 type ViewRouter func(base token.Token, changes []request.Mutation) (here []request.Mutation, then func())

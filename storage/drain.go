@@ -13,9 +13,9 @@ func (e *Engine) notTaking() error {
 	return ErrNotReplayed
 }
 
-// Drain stops writes and compactions, flushes all tables, archives and releases the log, so that the next start has
-// nothing to replay. Reads still work. If it fails or is cancelled, the log keeps what was not flushed; it can be called again.
-// Source: org.apache.cassandra.service.StorageService.drain.
+// Drain leaves nothing for the next start to replay. It stops writes and compactions, flushes all tables, and then archives and releases
+// the commit log. Reads still work. If Drain fails or is cancelled, the log keeps the writes that were not flushed, and Drain can be
+// called again. Source: org.apache.cassandra.service.StorageService.drain.
 func (e *Engine) Drain(ctx context.Context) error {
 	if !e.ready.Load() {
 		return ErrNotReplayed

@@ -83,7 +83,8 @@ type Engine struct {
 	budget  *sstable.Budget    // nil in memory
 	rows    *table.RowCache    // nil for none
 	changes *cdc.Log           // nil without change data capture
-	// compactions is nil for an engine in memory. Of the engine's locks, only Engine.change may be held during a call to it.
+	// compactions is nil for an in-memory engine. Code that calls the compaction manager may hold the lock Engine.change, but no other
+	// lock of the engine.
 	compactions *compaction.Manager
 	arrivals    *arrivals.Tracker
 
@@ -99,22 +100,22 @@ type Engine struct {
 	idle        idle          // belongs to the maintenance loop
 
 	locks [1024]sync.Mutex // partition locks, by hash (LockPartition)
-	// bases are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
-	// of such a write may already hold one of those locks.
+	// These are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
+	// of such a write may already hold a lock from Engine.locks.
 	bases [256]sync.Mutex
 	// change serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
 	change sync.Mutex
-	// before records the latest schema. During Replay that is the schema of the node's previous run, or nil if it is unknown. generation
-	// is the generation number for the next schema. waiting holds the tables that have data on this node but no store, because the schema
-	// lacks them.
+	// The field "before" records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is
+	// unknown. The field "generation" is the generation number for the next schema. The field "waiting" lists the tables that have data on
+	// this node but no store, because the schema lacks them.
 	before     *manifest.Run
 	generation uint64
 	waiting    map[schema.UUID]bool
 	listed     table.Definitions // the tables of the last SetSchema
 }
 
-// Open opens an engine's folder and creates what is missing. With dir "" everything stays in memory. The caller must
-// call Replay next.
+// Open opens an engine's folder and creates any missing parts. If dir is "", the engine keeps everything in memory. The caller must call
+// Replay next.
 func Open(dir string, opts Options) (*Engine, error) {
 	opts = opts.withDefaults()
 	if err := opts.validate(); err != nil {
@@ -265,7 +266,7 @@ func (e *Engine) Sync() error {
 	return e.log.Sync()
 }
 
-// MemoryBytes returns the bytes that memtables and indexes hold.
+// MemoryBytes returns the memory that memtables and indexes use, in bytes.
 func (e *Engine) MemoryBytes() int64 {
 	var n int64
 	for st := range e.tables.All().Values() {

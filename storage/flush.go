@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// sequence returns the sequence number of the last commit log record. All records up to it are in memtables. The caller must hold the
-// write gate of table.Set exclusively, unless nobody writes.
+// sequence returns the sequence number of the last commit log record. That record and all earlier ones have been applied to memtables. If
+// writes can be running, the caller must block them by holding the write gate of table.Set exclusively.
 func (e *Engine) sequence() uint64 {
 	if seq := e.replayed.Load(); seq != 0 {
 		return seq
@@ -25,8 +25,9 @@ func (e *Engine) syncLog() error {
 	return e.log.Sync()
 }
 
-// Flush flushes the given tables, or all if none are given. It returns when they are on disk or the first attempt for
-// one has failed; the engine then retries by itself. ErrUnknownTable means that all but the unknown tables are flushed.
+// Flush flushes the given tables, or all tables if none are given. It returns when the tables are on disk, or as soon as a table's first
+// flush attempt fails. After a failure, the engine retries by itself. The error ErrUnknownTable means that some tables are unknown, and
+// that all others were flushed.
 func (e *Engine) Flush(ctx context.Context, tables ...schema.UUID) error {
 	if e.log == nil {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// IndexTables returns the hidden tables of a table's indexes, named <table>.<index>. Live, TableStats and Latencies
-// accept them.
+// IndexTables returns the hidden tables that store a table's indexes. Each is named <table>.<index>. Their ids can be passed to the
+// methods Live, TableStats and Latencies.
 func (e *Engine) IndexTables(id schema.UUID) []*schema.Table {
 	st := e.tables.Get(id)
 	if st == nil {
@@ -29,7 +29,7 @@ func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string)
 	return e.fillIndex(ctx, table, name, false)
 }
 
-// fillIndex implements BuildIndex. If the flag again is set, it fills the index even if the index is already built.
+// fillIndex implements BuildIndex. If the last argument is true, it fills the index even if the index is already built.
 func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, again bool) error {
 	st := e.tables.Get(id)
 	if st == nil {
@@ -45,7 +45,7 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	if x.Built() && !again {
 		return nil
 	}
-	// The walk sees the writes that began before the index existed, because SetSchema waited for them to finish.
+	// The scan below sees the writes that began before the index existed, because SetSchema waited for those writes to finish.
 	t := st.Schema()
 	it := e.reader.Walk(ctx, st, 0)
 	defer it.Close()
@@ -136,7 +136,8 @@ func (e *Engine) buildIndexes() {
 	})
 }
 
-// rebuildIndexes builds the classic indexes of a store again in the background. Meanwhile reads by them scan all rows.
+// rebuildIndexes rebuilds a store's classic (not storage-attached) indexes in the background. Until it has finished, queries that use
+// these indexes scan all rows.
 func (e *Engine) rebuildIndexes(st *table.Store) {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -144,8 +145,9 @@ func (e *Engine) rebuildIndexes(st *table.Store) {
 	e.buildIndexes()
 }
 
-// changeIndexes finishes a change of a store's classic indexes. old lists the indexes before the change. It frees the dropped indexes and
-// registers the new ones with compaction. If the table is empty, it also marks the new ones as built.
+// changeIndexes finishes a change of a store's classic (not storage-attached) indexes. The first argument lists the indexes from before
+// the change. changeIndexes frees the dropped indexes, and registers the new indexes with the compaction manager. If the table is empty,
+// it also marks the new indexes as built.
 func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {
 	v := st.Current()
 	empty := v.Empty()

@@ -34,8 +34,8 @@ func (e *Engine) Live(table schema.UUID) (*Live, error) {
 // Release releases the SSTables. Call it once.
 func (l *Live) Release() { l.held.Release() }
 
-// Tables returns the tables of the current schema, in no order. The engine may also keep data of tables that are missing from the schema
-// without a known DROP. Those tables are not returned.
+// Tables returns the tables of the current schema, in no particular order. The engine may also keep data for tables that are missing from
+// the schema although no DROP is known. Those tables are not returned.
 func (e *Engine) Tables() []*schema.Table {
 	stores := *e.tables.All()
 	out := make([]*schema.Table, 0, stores.Len())
@@ -47,7 +47,7 @@ func (e *Engine) Tables() []*schema.Table {
 	return out
 }
 
-// Serves reports whether the engine takes requests for a table. It does not once the table is dropped.
+// Serves reports whether the engine accepts requests for a table. It returns false once the table is dropped.
 func (e *Engine) Serves(t *schema.Table) bool { return e.tables.Serving(t) != nil }
 
 // Holds reports whether a table has any data, including tombstones.
@@ -67,7 +67,7 @@ func (e *Engine) MaxTimestamp(table schema.UUID) int64 {
 	return v.MaxTimestamp()
 }
 
-// Dir returns the folder of a table's files, which may not exist yet; "" in memory.
+// Dir returns the folder of a table's files. The folder may not exist yet. An in-memory engine returns "".
 func (e *Engine) Dir(table schema.UUID) (string, error) {
 	st := e.tables.GetOrIndex(table)
 	if st == nil {
@@ -85,9 +85,9 @@ func (e *Engine) Relabel(table schema.UUID, tables ...manifest.Written) error {
 	return e.tables.Relabel(st, tables)
 }
 
-// MarkRepaired marks data as repaired, which means that all replicas have it. It covers the given token ranges of the SSTables that were
-// live at the given time. That time must come from time.Now. An SSTable that also has data of other ranges is split. SSTables that
-// compaction has written since that time stay unrepaired, because they may have newer data.
+// MarkRepaired marks data as repaired, which means that all replicas have it. It marks the given token ranges, but only in the SSTables
+// that were live at the given time. That time must come from time.Now. An SSTable that also has data of other ranges is split. SSTables
+// that compaction has written since that time stay unrepaired, because they may have newer data.
 func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.Ranges, at time.Time) error {
 	live, err := e.Live(id)
 	if err != nil {

@@ -25,8 +25,8 @@ func (e *Engine) LockPartition(t *schema.Table, key []byte) (unlock func()) {
 	return mu.Unlock
 }
 
-// lockInOrder takes the locks at the positions in stripes, each once and in ascending order, to avoid deadlock. It sorts and retains the
-// slice stripes.
+// lockInOrder acquires the locks with the given indexes. To avoid deadlock, it acquires each lock once, in ascending order. It sorts the
+// slice of indexes in place and keeps a reference to it.
 func lockInOrder(locks []sync.Mutex, stripes []int) (unlock func()) {
 	slices.Sort(stripes)
 	stripes = slices.Compact(stripes)

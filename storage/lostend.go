@@ -34,8 +34,8 @@ func noteLogEnd(e *Engine) {
 	}
 }
 
-// manifestAdvice says how to start without the manifest. The commit log must go too, because only the manifest knows
-// which of its records were truncated.
+// manifestAdvice returns instructions for starting a node without its manifest. The operator must empty the commit log too, because only
+// the manifest says which log records belong to truncated data.
 func manifestAdvice(e *Engine) string {
 	return fmt.Sprintf("If %s is damaged, delete it and empty %s: the node then takes in all SSTables that it finds, and gives up the writes which "+
 		"were not flushed", path.Join(e.dir, manifest.Name), e.logDir)

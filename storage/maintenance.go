@@ -113,8 +113,8 @@ func (e *Engine) check(now time.Time) (next time.Duration) {
 	return next
 }
 
-// checkMemory freezes the largest memtables until the active ones are below the threshold. It returns the bytes of all
-// memtables.
+// checkMemory freezes the largest memtables until the active memtables together are below the cleanup threshold. It returns the total size
+// of all memtables in bytes.
 func (e *Engine) checkMemory() int64 {
 	type sized struct {
 		st    *table.Store
@@ -173,8 +173,8 @@ func (e *Engine) checkLog() {
 	}
 }
 
-// checkPeriods freezes memtables that are due by memtable_flush_period_in_ms and returns the time until the next one, 0
-// for none.
+// checkPeriods freezes the memtables that are older than their table's memtable_flush_period_in_ms. It returns the time until the next
+// memtable is due, or 0 if none will be.
 func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
 	for _, st := range e.tables.Busy() {
 		period := time.Duration(st.Schema().Options.MemtableFlushPeriodMs) * time.Millisecond
@@ -196,8 +196,8 @@ func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
 	return next
 }
 
-// computePressure returns the pressure on writers while memtables use the given number of bytes. It returns the same pointer if
-// nothing has changed.
+// computePressure decides how writes must be throttled when the memtables use the given number of bytes. If writes are already refused for
+// the same reason, or already wait for memory, it returns the current pointer.
 func (e *Engine) computePressure(used int64) *pressure {
 	old := e.throttle.pressure.Load()
 	if err := e.checkDisk(old != nil && errors.Is(old.refuse, errDiskFull), used); err != nil {
@@ -288,8 +288,8 @@ func (e *Engine) releaseLog() error {
 	return e.log.Release(seq)
 }
 
-// stuck returns an error for writes if tables whose flushes fail hold so much memory that flushing the other tables cannot free enough.
-// Otherwise it returns nil.
+// stuck returns an error for writes if failing flushes have tied up too much memory, so that flushing the healthy tables cannot free
+// enough. Otherwise it returns nil.
 func (e *Engine) stuck() error {
 	held := int64(0)
 	var worst error
@@ -309,16 +309,16 @@ func (e *Engine) stuck() error {
 	return overloaded("memtables are full and cannot be flushed; writes are accepted again when they can: %v", worst)
 }
 
-// An idle engine releases memory: it flushes memtables that fill slowly although there is room, and drops cached pages
-// when there are hardly any reads. This also shortens the next replay.
+// An idle engine releases memory. It flushes slowly filling memtables even though the memtable space is not full, and it drops cached
+// pages when there are hardly any reads. The early flushes also shorten the next replay.
 const (
 	// idlePeriod is the age at which a slowly filling memtable is flushed, and the period over which cache use is
 	// measured.
 	idlePeriod = 10 * time.Minute
 	// idleMemtable is the smallest memtable, in bytes, that is flushed early.
 	idleMemtable = 16 << 20
-	// idlePages is the most page reads within idlePeriod at which the cache still counts as idle. It is above zero because drivers and
-	// monitoring tools read from a node even when no application does.
+	// idlePages is the threshold for an idle cache: the cache counts as idle if it gets at most this many page reads within idlePeriod.
+	// The threshold is above zero because drivers and monitoring tools read from a node even when no application does.
 	idlePages = 10_000
 )
 

@@ -21,8 +21,8 @@ type EngineStats struct {
 	RowCache                     RowCacheStats
 	// WritesRefused is the reason why writes are refused now, or nil.
 	WritesRefused error
-	// TablesSlowed is the number of tables whose writes are slowed now because their compaction is behind. WritesDelayed is
-	// the sum of these delays since the start.
+	// TablesSlowed is the number of tables whose writes are currently slowed because their compaction is behind. WritesDelayed is the
+	// total time by which writes were delayed for that reason since the engine started.
 	TablesSlowed  int
 	WritesDelayed time.Duration
 }
@@ -92,7 +92,7 @@ func HeldBy(e *Engine, table schema.UUID) request.Held {
 // Samplers returns the samplers to which the engine reports all reads and writes.
 func (e *Engine) Samplers() *sampler.Set { return &e.samplers }
 
-// Cache returns the cache of pages and key positions; nil in memory.
+// Cache returns the cache of pages and key positions. It returns nil for an in-memory engine.
 func (e *Engine) Cache() *cache.Cache { return e.cache }
 
 // ClearRows empties the row cache.

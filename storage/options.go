@@ -52,29 +52,29 @@ type Options struct {
 	InStep bool
 	// MaxMutation is max_mutation_size in bytes. 0 means half a log segment, which is also the maximum.
 	MaxMutation int
-	// MemtableSpace limits the bytes of all memtables: the sum of memtable_heap_space and memtable_offheap_space. The
-	// largest memtable is flushed when the active ones exceed the fraction CleanupThreshold of it
-	// (memtable_cleanup_threshold); 0 means a half.
+	// MemtableSpace limits the total size of all memtables in bytes. It is the sum of memtable_heap_space and memtable_offheap_space.
+	// CleanupThreshold (memtable_cleanup_threshold) is a fraction of that space, and 0 means a half. When the active memtables exceed this
+	// fraction, the largest one is flushed.
 	//
-	// Deviation: Cassandra's default is 1 / (flush writers + 1). Here one flush writer writes all memtables of a table,
-	// so one half can fill while the other is flushed, which leaves fewer SSTables to compact.
+	// Deviation: Cassandra's default is 1 / (flush writers + 1). Here one flush writer writes all memtables of a table, so one half can
+	// fill while the other is flushed, which leaves fewer SSTables to compact.
 	MemtableSpace    int64
 	CleanupThreshold float64
 	FlushWriters     int // memtable_flush_writers; 0 is 2
-	// LogSpace is commitlog_total_space. 0 means the least of 8 GiB, a quarter of the volume, and the memtable space
-	// (but at least 1 GiB). A start replays the whole log, and without a limit tables with few writes would keep it
-	// long.
+	// LogSpace is commitlog_total_space. 0 means the smallest of three sizes: 8 GiB, a quarter of the volume, and the memtable space,
+	// which counts as at least 1 GiB. The limit is needed because a start replays the whole log, and tables with few writes would
+	// otherwise keep the log from shrinking.
 	LogSpace        int64
 	ColumnIndexSize int // column_index_size, in bytes
 	// Tuning holds the settings that can change while the engine runs; nil means their defaults.
 	Tuning *tuning.Store
-	// CacheSize limits the bytes of cached SSTable pages and key positions: file_cache_size plus key_cache_size. 0
-	// means a default, a negative value no cache.
+	// CacheSize limits the cache of SSTable pages and key positions, in bytes. It is file_cache_size plus key_cache_size. 0 selects a
+	// default, and a negative value disables the cache.
 	CacheSize int64
 	// SSTableMemory limits the bytes that open SSTables keep in memory: filters, summaries, offsets and statistics. This memory is taken
 	// out of CacheSize, as far as the cache can spare it. 0 means a default.
 	SSTableMemory int64
-	// Handles bounds the open files of SSTables; nil means vfs.ProcessHandles.
+	// Handles limits how many SSTable files are open at once; nil means vfs.ProcessHandles.
 	Handles *vfs.Handles
 	// RowCacheSize limits the bytes of the row cache (row_cache_size); 0 disables it.
 	RowCacheSize int64
@@ -85,8 +85,8 @@ type Options struct {
 	Memory *ram.Pool
 	// Guardrails checks the partitions of new SSTables; nil checks nothing.
 	Guardrails *guardrail.Rails
-	// Archive, unless nil, copies a log segment, given by its path and file name. One goroutine calls it, and the
-	// segment stays until it returns nil. It must return soon after its context is cancelled.
+	// Archive, unless nil, copies a commit log segment to the archive. It receives the segment's path and file name, and only one
+	// goroutine calls it. The log keeps the segment until Archive returns nil. Archive must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error
 	// CDC configures change data capture; nil turns it off. If its folder is empty, the folder cdc_raw within the engine's folder is used.
 	CDC *cdc.Options
@@ -97,7 +97,7 @@ type Options struct {
 	DiskLost bool
 	// Restored says that an operator has put a snapshot of the whole node in place. It implies DiskLost.
 	Restored bool
-	// Generation is the generation of the metadata log from which the schema for Replay comes.
+	// Generation identifies the generation of the metadata log that supplied the schema for Replay.
 	Generation uint64
 	// LogLost, unless nil, is called by Replay when the commit log was emptied although it may have held writes. The next start cannot
 	// detect the loss any more, so LogLost must record it durably. An error ends the replay.
@@ -105,7 +105,7 @@ type Options struct {
 	// Damaged is called when a read first finds a live SSTable damaged. LogFailed is called when the commit log fails for good. Both may
 	// be nil, and must not block.
 	Damaged, LogFailed func(error)
-	// Folder is the format version of the engine's folder; if nil, the engine opens it itself.
+	// Folder holds the format version of the engine's folder. If it is nil, the engine opens the folder and reads the version itself.
 	Folder *format.Folder
 	// Compatibility chooses the version of new SSTables.
 	Compatibility format.Mode
@@ -201,13 +201,14 @@ func (o Options) validate() error {
 
 // CompactionOptions configure compaction. Zero values mean Cassandra's defaults.
 type CompactionOptions struct {
-	// Throughput limits the bytes read per second (compaction_throughput). 0 means 64 MiB, a negative value no limit.
+	// Throughput limits how many bytes compaction reads per second (compaction_throughput). 0 means 64 MiB, and a negative value means no
+	// limit.
 	Throughput int64
 	// Concurrent is the number of compactions at a time (concurrent_compactors). 0 means one per processor, but at
 	// least 2 and at most 8.
 	Concurrent int
-	// BacklogLimit is how many overlapping SSTables of a table may wait for compaction before its writes are slowed
-	// (compaction_backlog_limit). 0 means 40, and a negative value no limit.
+	// BacklogLimit is how many overlapping SSTables may wait for compaction before writes to their table are slowed
+	// (compaction_backlog_limit). 0 means 40, and a negative value means no limit.
 	BacklogLimit int
 	// Paused disables background compaction until it is enabled for a table (autocompaction_on_startup_enabled: false).
 	Paused bool
@@ -220,15 +221,15 @@ type CompactionOptions struct {
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
 	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
 	Now func() time.Time
-	// Latest is the clock that dates new tombstones, and from which the engine derives numbers that must never repeat. It may be ahead of
-	// the clock Now. If Latest is nil, Now is used.
+	// Latest is the clock for the deletion times of new tombstones. The engine also derives numbers from it that must never repeat. This
+	// clock may be ahead of CompactionOptions.Now, which is also its default.
 	Latest func() time.Time
-	// Horizon, unless nil, caps the time that decides which tombstones are purged from an answer to another node, even if the read carries
-	// a later time.
+	// Horizon, unless nil, limits the purging of tombstones from answers to other nodes. Such a purge takes the read's own time as the
+	// current time. If Horizon returns an earlier time, the purge uses that time instead.
 	Horizon func() time.Time
 }
 
-// now returns the time that decides what has expired.
+// now returns the current time from the clock that decides whether data has expired.
 func (o *Options) now() time.Time {
 	if f := o.Compaction.Now; f != nil {
 		return f()
@@ -236,7 +237,8 @@ func (o *Options) now() time.Time {
 	return time.Now()
 }
 
-// latest returns the time for new tombstones and for numbers that must not repeat.
+// latest returns the current time from the clock CompactionOptions.Latest. The engine uses that time for new tombstones, and for numbers
+// that must not repeat.
 func (o *Options) latest() time.Time {
 	if f := o.Compaction.Latest; f != nil {
 		return f()

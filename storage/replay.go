@@ -22,13 +22,13 @@ const (
 	replayPart = 16
 	// minReplayBatch is the smallest batch worth handing to the workers, in bytes.
 	minReplayBatch = 64 << 10
-	// A replay reads the next commit log segment while it applies the current one, provided that the memtable space is at least
-	// twoSegments times the size of a segment.
+	// twoSegments is a ratio of the memtable space to the size of a commit log segment. If the actual ratio is at least this high, a
+	// replay reads the next segment while it applies the current one.
 	twoSegments = 8
 )
 
-// replay restores the data in the commit log. One goroutine reads the log and distributes the mutations to workers by token, so that the
-// mutations of one partition stay in order. The workers read the mutations directly from the segment's buffer.
+// replay applies the records of the commit log at startup. One goroutine reads the log and distributes the mutations to workers by token,
+// so that the mutations of one partition stay in order. The workers read the mutations directly from the segment's buffer.
 type replay struct {
 	fs      vfs.FS
 	logDir  string
@@ -133,7 +133,7 @@ func (r *replay) buffer(size int) []byte {
 	return m.bytes[:size]
 }
 
-// table returns the replayTable with an id, or nil.
+// table returns the replayTable for the given table id, or nil.
 func (r *replay) table(id schema.UUID) *replayTable {
 	if r.last == nil || r.last.id != id {
 		r.last = r.tables[id]
@@ -199,8 +199,8 @@ func (r *replay) give() {
 	}
 }
 
-// makeRoomInReplay limits the memory of memtables during a replay. It starts flushes once they use half of the memtable space, and waits
-// while they use more than all of it. If they stay below half, nothing is flushed until the replay is over.
+// makeRoomInReplay limits the memory of memtables during a replay. It starts flushes once the memtables use half of the memtable space,
+// and it blocks while they exceed that space. If the memtables stay below half, nothing is flushed until the replay is over.
 func (e *Engine) makeRoomInReplay(seq uint64, idle *sync.WaitGroup) error {
 	if e.MemoryBytes() <= e.opts.MemtableSpace/2 {
 		return nil
@@ -307,7 +307,7 @@ func (r *replay) apply(it *replayItem, segment []byte, sc *scratch) error {
 	return t.store.Apply(&sc.mutation, it.seq, &sc.buffers)
 }
 
-// recapture adds a replayed record to the log of change data capture, which lost it in the crash.
+// recapture adds a replayed record to the change data capture log again, because that log lost the record in the crash.
 func (r *replay) recapture(rec commitlog.Record) error {
 	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
 		if t := r.table(id); t != nil && cdc.Captured(t.table) {

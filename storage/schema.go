@@ -47,8 +47,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		e.noteSchema(s, dropped)
 	}
 	viewed := s.Views().Len() > 0
-	// Keep e.viewed set until the stores have been replaced. Until then, writes must still update the materialized views of the old
-	// schema.
+	// Keep the flag e.viewed, which says that materialized views exist, until the stores have been replaced. Until then, writes must still
+	// update the views of the old schema.
 	e.viewed.Store(viewed || e.viewed.Load())
 	indexes := e.tables.Replace(next, e.listed, s.ByID, changed)
 	e.viewed.Store(viewed)
@@ -87,15 +87,15 @@ func (e *Engine) SetGeneration(generation uint64) {
 	e.generation = generation
 }
 
-// isDropped reports whether a table that the schema s lacks is known to be dropped. The caller must hold the lock e.change, unless it is
-// Replay.
+// isDropped reports whether a table that is missing from the schema s is known to have been dropped. Every caller except Replay must hold
+// the lock e.change.
 func (e *Engine) isDropped(table schema.UUID, s *schema.Snapshot) bool {
 	return e.dir == "" || e.before.IsDropped(table, e.generation, s.Epoch)
 }
 
 // noteSchema durably records the epoch and the tables of the schema s in the file run.journal. It must be called before any write uses s.
-// The record also names the tables that s drops, so that a start after a crash finishes their removal. The caller must hold the lock
-// e.change, unless it is Replay.
+// The record also names the tables that s drops, so that a start after a crash finishes their removal. Every caller except Replay must
+// hold the lock e.change.
 func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	if e.dir == "" {
 		return

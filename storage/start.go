@@ -25,15 +25,16 @@ type Stats struct {
 	Tables int
 	folder.Findings
 	transfer.Adoption
-	// Waiting names the folders and journals with data of tables that the schema lacks, although no DROP is known.
+	// Waiting lists the folders and journals that hold data of unknown tables. Such a table is missing from the schema, although no DROP
+	// is known for it.
 	Waiting []string
-	// LogLost says that the commit log was emptied although it may have held writes.
+	// LogLost is true if the commit log was emptied although it may have held writes.
 	LogLost bool
 }
 
 // Replay starts the engine with the schema s, which it passes to SetSchema. It opens the SSTables, and replays the commit log records that
-// are not in them yet. If the log is damaged in a way that a crash cannot explain, or an SSTable is missing, the error wraps ErrCorrupt
-// and names file and offset. Missing index entries are rebuilt in the background.
+// were not flushed. If an SSTable is missing, or the log has damage that a crash cannot explain, the error wraps ErrCorrupt and gives the
+// file name and offset. Missing index entries are rebuilt in the background.
 func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 	e.SetSchema(s)
 	var stats Stats
@@ -109,7 +110,7 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 }
 
 // openTables opens the live SSTables of all stores, and deletes the files of SSTables that are no longer live. No reads or writes run
-// during the call. The flag emptied says that the operator has emptied the commit log.
+// during the call. The boolean argument is true if the operator has emptied the commit log.
 func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) error {
 	if err := e.voidReplacedIndexes(); err != nil {
 		return err
@@ -149,8 +150,8 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 }
 
 // voidReplacedIndexes marks a table's classic (not storage-attached) indexes as not built if an operator has replaced some of the table's
-// SSTables. A replaced file is recognised by being newer than the last edit of the manifest. So this must be the first edit of a start:
-// after any other edit and a crash, the next start would miss the replacement.
+// SSTables. A file counts as replaced if it is newer than the manifest's last edit. So this function must make the first manifest edit of
+// a start. If another edit came first and the node then crashed, the next start would miss the replacement.
 func (e *Engine) voidReplacedIndexes() error {
 	var void []*index.Index
 	for st := range e.tables.All().Values() {
@@ -161,7 +162,8 @@ func (e *Engine) voidReplacedIndexes() error {
 	return e.tables.NoteBuilt(void, false)
 }
 
-// recallIndexes marks the indexes that lack entries as not built, and deletes the files of dropped indexes.
+// recallIndexes restores the build state of a table's indexes at startup. If an index is incomplete, it marks the table's indexes as not
+// built. It also deletes the files of dropped indexes.
 func (e *Engine) recallIndexes(st *table.Store, list []*table.Store) error {
 	v := st.Current()
 	whole := true
@@ -197,8 +199,8 @@ func (e *Engine) noteCleared(st *table.Store, emptied bool) (bool, error) {
 // Instructions for restores and upgrades often tell the operator to empty the commit log. After a drain, emptying the log loses nothing.
 // Otherwise the writes that were not flushed are gone, and the engine reports the loss.
 
-// openLog lets the commit log go on after an operator has emptied it, or has restored the data without it. It reports
-// whether a log that had records is empty now.
+// openLog prepares the commit log to continue its numbering after an operator has emptied the log, or has restored the data without the
+// log. It reports whether a log that once had records is now empty.
 func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 	first, found, err := e.log.First()
 	if err != nil {
@@ -221,7 +223,7 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 		if e.before != nil { // the manifest may have been deleted too
 			gone = max(gone, e.before.Truncation.Seq)
 		}
-		// The positions of change data capture are sequence numbers of the commit log, and must not go back.
+		// Change data capture uses the commit log's sequence numbers as its positions, so these numbers must not go back.
 		if e.changes != nil {
 			gone = max(gone, e.changes.Covered())
 		}

@@ -12,13 +12,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// writeThrottle delays or refuses writes while memory or disk are short. The maintenance loop sets its pressure.
+// writeThrottle delays or refuses writes while memory or disk space is low. The maintenance loop decides how strongly it throttles.
 type writeThrottle struct {
 	bg       *background.Group
 	space    int64         // Options.MemtableSpace
 	wake     chan struct{} // capacity 1; wakes the maintenance loop
 	pressure atomic.Pointer[pressure]
-	// turn is the earliest time of the next write while writes are throttled, in nanoseconds since paceBase.
+	// turn is the earliest time at which the next throttled write may proceed, in nanoseconds since paceBase.
 	turn     atomic.Int64
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
@@ -49,11 +49,11 @@ const (
 	maxSleep = 100 * time.Millisecond
 )
 
-// paceBase is the time from which writeThrottle.turn is measured. Measuring from a fixed time.Time makes that field follow the monotonic
+// paceBase is the origin for the times in writeThrottle.turn. Measuring from a fixed time.Time makes those times follow the monotonic
 // clock.
 var paceBase = time.Now()
 
-// pace delays a write of the given size so that all writes together stay below rate.
+// pace delays a write of the given size, so that all writes together stay below the given rate in bytes per second.
 func (t *writeThrottle) pace(rate float64, bytes int) {
 	now := int64(time.Since(paceBase))
 	took := int64(float64(bytes) / rate * float64(time.Second))
@@ -110,9 +110,9 @@ func overloaded(format string, args ...any) error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf(format, args...)}
 }
 
-// maxUnseen limits how far writes run ahead of the maintenance loop: when 1/maxUnseen of the memtable space has been written since the
-// last check, writers wait for the next check. They also wait when they may have used half of the free disk space, because the commit log
-// and the flush both need room for each byte.
+// maxUnseen limits how far writes run ahead of the maintenance loop. Once 1/maxUnseen of the memtable space has been written since the
+// loop's last check, writers wait for the next check. Writers also wait when they may have used half of the free disk space, because each
+// byte needs room twice: in the commit log and in the flushed SSTable.
 const maxUnseen = 8
 
 // wrote is called by the log after it has written some bytes.
@@ -134,7 +134,7 @@ func (t *writeThrottle) logRefusal(old, next *pressure) {
 	}
 }
 
-// set replaces the pressure, and wakes the writers that the old pressure has blocked.
+// set replaces the throttling state, and wakes the writers that the old state had blocked.
 func (t *writeThrottle) set(p *pressure) {
 	old := t.pressure.Swap(p)
 	t.logRefusal(old, p)

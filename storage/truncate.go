@@ -11,13 +11,13 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ErrNotDurable is wrapped by the error of a truncation that has happened, but that a crash could still undo. It is durable
-// once Sync and SyncManifest have succeeded. The engine goes on trying by itself.
+// ErrNotDurable marks the error of a truncation that has taken effect, but that a crash could still undo. The truncation becomes durable
+// once Sync and SyncManifest have succeeded. The engine keeps retrying by itself.
 var ErrNotDurable = errors.New("the rows are gone, but may return after a crash")
 
 // Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data back.
 //
-// If the callback ready is nil, the data is gone from memory even after an error, but it may return at the next start.
+// If the callback is nil, the data is gone from memory even after an error, but it may return at the next start.
 //
 // A caller that can accept a refusal passes a callback. Truncate calls it after the Discard hook has succeeded and a test write to the
 // disk has worked. The callback's own writes become durable before the truncation does. With a callback, an error means that the data is
@@ -92,8 +92,8 @@ func (e *Engine) discard(list []*table.Store) {
 	}
 }
 
-// unlessTruncated runs f while no truncation can begin. truncations is an earlier result of st.Truncations. If the store was truncated
-// since then, unlessTruncated returns ErrTruncated and does not run f.
+// unlessTruncated runs f while no truncation can begin. The caller passes a count that it got earlier from st.Truncations. If the store
+// was truncated since then, unlessTruncated returns ErrTruncated and does not run f.
 func (e *Engine) unlessTruncated(st *table.Store, truncations int64, f func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()

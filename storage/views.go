@@ -72,11 +72,12 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 
 const leftOutOfView = "A row is left out of a materialized view, because a value is too long for the view's key"
 
-// checkViewKeys returns an error if a row that the mutations write would have too long a key in a view.
+// checkViewKeys returns an error if the mutations write a row whose key in a materialized view would be too long.
 func (e *Engine) checkViewKeys(ms []request.Mutation) error {
 	for i := range ms {
 		m := &ms[i]
-		// A view's key consists of bytes of the mutation plus a few for each column, so a mutation this small cannot exceed the limit.
+		// A view's key is built from bytes of the mutation, plus a few bytes for each column. So a mutation this small cannot produce a
+		// key that is too long.
 		if len(m.Key)+len(m.Data) < materialized.MaxKey/2 {
 			continue
 		}
@@ -102,7 +103,7 @@ func (e *Engine) checkViewKeys(ms []request.Mutation) error {
 	return nil
 }
 
-// lockBases locks the base partitions that have views.
+// lockBases locks each partition that the mutations change, if the partition's table has materialized views.
 func (e *Engine) lockBases(ms []request.Mutation) (unlock func()) {
 	stripes := make([]int, 0, 4)
 	for i := range ms {

@@ -26,15 +26,16 @@ import (
 // stay live in the manifest, and its mutations move from the commit log to a journal. The SSTables and the mutations are used again when a
 // later schema has the table.
 
-// waitingName is the format of the name of a journal that keeps the replayed mutations of a table whose schema is not known yet. The
-// journal's records have the same format as the records of the commit log.
+// waitingName is the file name pattern for the journal of a table that the schema does not have yet. The journal keeps the table's
+// replayed mutations, in the same record format as the commit log.
 const waitingName = "waiting-%x.journal"
 
-// sizeSuffix ends the name of the file that records the length of a waiting table's journal. Without that file, a journal that damage has
-// cut short would look complete.
+// sizeSuffix is the name suffix of the file that records a journal's length. Such a file accompanies each journal that holds the mutations
+// of a table missing from the schema. Without the file, a journal that damage has cut short would look complete.
 const sizeSuffix = ".size"
 
-// waitingBatch is how many bytes of mutations a replay collects before it appends them to a waiting table's journal.
+// waitingBatch is how many bytes of mutations a replay collects for a table that the schema lacks, before it appends them to that table's
+// journal.
 const waitingBatch = 4 << 20
 
 func waitingPath(dir string, table schema.UUID) string {
@@ -51,8 +52,8 @@ type strays struct {
 // stray collects the replayed mutations of one table that the schema lacks.
 type stray struct {
 	dropped bool
-	// The field done is the sequence number up to which the table's mutations were already flushed or truncated before the replay. The
-	// field last is the sequence number of the latest replayed mutation beyond that point, or 0 if there is none.
+	// These fields are commit log sequence numbers. Up to the first one, the table's mutations were already flushed or truncated before
+	// the replay. The second one belongs to the latest mutation replayed after that point, and is 0 if there is none.
 	done, last uint64
 	batch      []byte
 	// count is the number of mutations in batch.
@@ -60,7 +61,7 @@ type stray struct {
 	journal *commitlog.Journal
 }
 
-// add takes a mutation from request.SplitMutations.
+// add collects one encoded mutation, as request.SplitMutations yields it.
 func (s *strays) add(seq uint64, one []byte) error {
 	id := schema.UUID(one[:16])
 	t := s.tables[id]
@@ -96,8 +97,8 @@ func (s *strays) save(id schema.UUID, t *stray) (err error) {
 	return err
 }
 
-// finish saves the remaining batches. It then records in the manifest that no later replay needs the mutations in those batches.
-// Otherwise a replay could apply them to a new table that gets the id of their table.
+// finish saves the remaining batches of mutations to their journals. It then records in the manifest that later replays must skip these
+// mutations in the commit log. Otherwise a replay could apply them to a new table that reuses the old table's id.
 func (s *strays) finish() error {
 	var ed manifest.Edit
 	for id, t := range s.tables {
@@ -125,8 +126,8 @@ func (s *strays) close() {
 	}
 }
 
-// findWaitingWrites looks at the journals that hold the mutations of tables which an earlier schema lacked. It applies a journal if the
-// schema now has its table, and otherwise records the journal in stats as waiting.
+// findWaitingWrites looks for journals that hold the mutations of tables which an earlier schema lacked. If the schema now has a journal's
+// table, it applies the journal. Otherwise it lists the journal in stats.Waiting.
 func (e *Engine) findWaitingWrites(stats *Stats) error {
 	names, err := e.opts.FS.List(e.dir)
 	for i, name := range names {

@@ -1,9 +1,8 @@
-// Package answer encodes what a replica returns for a read: partitions with all tombstones, so that the coordinator can
-// merge the answers of several replicas, compare them, and repair replicas that lack data. Main types: Answer and
-// Partition.
+// Package answer encodes what a replica returns for a read: partitions with all their tombstones. The coordinator needs the tombstones to
+// merge and compare the answers of several replicas, and to repair replicas that lack data. The main types are Answer and Partition.
 //
-// Two replicas with the same data return the same bytes, no matter how it is spread over memtables and SSTables, so
-// comparing digests is enough. Source: org.apache.cassandra.db.ReadResponse, rows.UnfilteredRowIteratorSerializer.
+// Two replicas with the same data return the same bytes, no matter how the data is spread over memtables and SSTables. So comparing
+// digests is enough. Source: org.apache.cassandra.db.ReadResponse, rows.UnfilteredRowIteratorSerializer.
 package answer
 
 import (
@@ -21,9 +20,9 @@ import (
 type Answer struct {
 	// Partitions are in reading order.
 	Partitions []Partition
-	// More says that there may be partitions after the last.
+	// More is true if further partitions may follow the last one in this answer.
 	More bool
-	// Size is the length of the partitions' encoding, if they were decoded.
+	// Size is the length of the encoded answer in bytes. It is set only in an answer that was decoded.
 	Size int
 	// Paid holds the memory that was charged for this answer. The reader of the answer must close Paid to release the charge.
 	Paid ram.Tab
@@ -35,16 +34,16 @@ type Partition struct {
 	Token    token.Token
 	Deletion row.Deletion
 	Static   *row.Row // nil for none
-	// Items are rows and range tombstone markers. If Whole is set, they are all that the read asks for. Otherwise they are complete only
-	// up to their last row, and a marker after that row closes any range deletion that is open there. If such a list has no row, nothing
-	// is known about the partition's rows.
+	// Items holds the partition's rows and range tombstone markers. If the flag Whole is set, the list has everything that the read asks
+	// for. Otherwise the list is complete only up to its last row, and a final marker closes any range deletion that is open at that row.
+	// A partial list without any row says nothing about the partition's rows.
 	Items []row.Unfiltered
 	Whole bool
-	// End is set in a merged partition that is not whole. It is the clustering of the last row that the merge has covered. That row may be
-	// missing from Items, if one replica's answer has deleted it. End is not encoded.
+	// End is set only in a merged partition whose flag Whole is false. It is the clustering of the last row that the merge has covered.
+	// That row may be missing from Items, if one replica's answer has deleted it. End is not encoded.
 	End [][]byte
-	// Doubted is used in reads with filters or an index. It says that only some replicas returned these rows, so the coordinator must read
-	// them again. It is not encoded.
+	// Doubted is used in reads with filters or an index. It is true if only some replicas returned the partition's rows, so that the
+	// coordinator must read those rows again. The flag is not encoded.
 	Doubted bool
 }
 
@@ -109,11 +108,11 @@ const minPartition = 1 + 8 + 1 + 1 + 1
 // Decode decodes an answer for table t. Keys and values share b's memory. The error is row.ErrEncoding.
 func Decode(b []byte, t *schema.Table) (*Answer, error) { return DecodeFor(ram.Account{}, b, t) }
 
-// The memory of a decoded partition, and of a row or marker without its cells.
+// These constants are the memory in bytes that is charged for a decoded partition, and for a decoded row or marker without its cells.
 const partitionBytes, itemBytes = 128, 256
 
-// DecodeFor decodes an answer as Decode does, and charges the memory of b and of the result to account. The caller releases that memory by
-// closing Answer.Paid.
+// DecodeFor decodes an answer as Decode does. It charges the given account for the memory of b and of the result. The caller releases that
+// memory by closing Answer.Paid.
 func DecodeFor(account ram.Account, b []byte, t *schema.Table) (*Answer, error) {
 	a := &Answer{Paid: account.Tab(), Size: len(b)}
 	var r decoder
@@ -134,7 +133,7 @@ func DecodeFor(account ram.Account, b []byte, t *schema.Table) (*Answer, error) 
 	return a, nil
 }
 
-// decoder is a row.Reader that charges the memory of what it decodes to tab, if the answer is large.
+// decoder is a row.Reader with memory accounting. If the answer is large, it charges the memory of the decoded data to its ram.Tab.
 type decoder struct {
 	row.Reader
 	large   bool
@@ -257,7 +256,7 @@ func (s *source) Next() *row.Partition {
 	return &s.part
 }
 
-// with returns the partition with rows as its iterator.
+// with returns the partition as a row.Partition that reads its rows from the given iterator.
 func (p *Partition) with(rows *items) row.Partition {
 	rows.left = p.Items
 	return row.Partition{Key: p.Key, Token: p.Token, Deletion: p.Deletion, Static: p.Static, Rows: rows}

@@ -12,7 +12,7 @@ type Chain struct {
 	rd         *request.Read
 	out        []byte
 	partitions int
-	// rows and bytes are the number of rows and the number of bytes that may still be added to the joined answer.
+	// These fields say how many more rows, and how many more bytes, may be added to the joined answer.
 	rows, bytes int
 	// added is the number of ranges whose answers were added.
 	added int
@@ -34,7 +34,8 @@ func (c *Chain) Left() int {
 	return len(c.rd.Within) - c.added
 }
 
-// Read returns the read of one range that was not added yet. i is 0 for the next range.
+// Read returns the read request for one of the ranges whose answers are still missing. The index i counts those ranges, so 0 selects the
+// next one.
 func (c *Chain) Read(i int) *request.Read {
 	one := *c.rd
 	one.Range, one.Within, one.RowLimit, one.MaxBytes = c.rd.Within[c.added+i], nil, c.rows, c.bytes

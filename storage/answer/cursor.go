@@ -20,7 +20,8 @@ type Cursor struct {
 	Token token.Token
 }
 
-// Open begins to read b. The memory of b and of the partitions that Take decodes is charged to tab.
+// Open begins to read the encoded answer b. It charges the given ram.Tab for the memory of b, and later for the partitions that Take
+// decodes.
 func (c *Cursor) Open(b []byte, t *schema.Table, tab *ram.Tab) {
 	c.clustering = len(t.Clustering)
 	c.more, c.left = c.in.begin(b, tab)
@@ -49,7 +50,7 @@ func (c *Cursor) Ended() bool { return c.left == 0 || c.in.Bad }
 // replica's later partitions.
 func (c *Cursor) Short() bool { return c.left == 0 && c.more || c.in.Bad }
 
-// Before reports whether the next partition of c comes before the next partition of other.
+// Before reports whether the next partition of c sorts before the next partition of the given cursor.
 func (c *Cursor) Before(other *Cursor) bool {
 	return comparePartitions(&Partition{Key: c.Key, Token: c.Token}, &Partition{Key: other.Key, Token: other.Token}) < 0
 }
@@ -66,7 +67,7 @@ func (c *Cursor) Take(p *Partition) []byte {
 	return encoded
 }
 
-// Skip skips the next partition if its encoding equals encoded, and reports whether it did.
+// Skip skips the next partition if its encoding equals the given bytes, and reports whether it did.
 func (c *Cursor) Skip(encoded []byte) bool {
 	if c.Ended() || !bytes.HasPrefix(c.in.B, encoded) {
 		return false

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Diff returns the mutations that repair a replica. The parameter theirs is the replica's answer, and merged is the merge of all replicas'
-// answers. The mutations hold the data that merged has and theirs lacks. Diff needs the columns that the read asked for (nil means all),
-// because answers carry no values of other columns. Source: org.apache.cassandra.service.reads.repair.RowIteratorMergeListener.
+// Diff returns the mutations for the read repair of one replica. It compares the merge of all replicas' answers with that replica's own
+// answer, and the mutations hold the data that the replica lacks. Diff needs the columns that the read asked for (nil means all), because
+// answers carry no values of other columns. Source: org.apache.cassandra.service.reads.repair.RowIteratorMergeListener.
 func Diff(l *row.Layout, merged, theirs *Answer, columns []schema.ColumnID, reversed bool) []request.Mutation {
 	var out []request.Mutation
 	d := differ{l: l, columns: columns, reversed: reversed}
@@ -40,8 +40,8 @@ type differ struct {
 	changed  bool
 }
 
-// partition adds to the builder the data that the merged partition m has and the replica's partition t lacks. It reports whether there was
-// any.
+// partition compares the merged partition m with the replica's partition t, and adds the data that t lacks to the mutation builder. It
+// reports whether t lacked anything.
 func (d *differ) partition(m, t *Partition) bool {
 	d.b.Reset(d.l.Table, m.Key, m.Token)
 	d.changed = false
@@ -57,7 +57,8 @@ func (d *differ) partition(m, t *Partition) bool {
 	return d.changed
 }
 
-// rows adds to the builder the row data that merged has and the replica's list theirs lacks. Both lists have the same order.
+// rows compares the merged rows with the replica's rows, and adds the data that the replica lacks to the mutation builder. Both lists must
+// have the same order.
 func (d *differ) rows(merged, theirs []row.Unfiltered) {
 	for i := range merged {
 		r := merged[i].Row
@@ -75,8 +76,8 @@ func (d *differ) rows(merged, theirs []row.Unfiltered) {
 	}
 }
 
-// row adds to the builder the data that the merged row m has and the replica's row t lacks. t may be nil. open starts the row in the
-// builder.
+// row compares the merged row m with the replica's row t, and adds the data that t lacks to the mutation builder. t may be nil. The
+// callback starts the row in the builder, and is called only if there is something to add.
 func (d *differ) row(m, t *row.Row, open func()) {
 	if t == nil {
 		t = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}
@@ -132,8 +133,9 @@ func sameCell(a, b *row.Cell) bool {
 	return a.Timestamp == b.Timestamp && a.TTL == b.TTL && a.Local == b.Local && bytes.Equal(a.Value, b.Value)
 }
 
-// ranges adds to the builder the range deletions that the merged partition m has and the replica's partition t lacks. It walks the
-// intervals between the markers of both partitions, and adds m's deletion for an interval if it is newer than t's.
+// ranges compares the merged partition m with the replica's partition t, and adds the range deletions that t lacks to the mutation
+// builder. The markers of both partitions divide the rows into intervals. For each interval, m's deletion is added if it is newer than
+// t's.
 func (d *differ) ranges(m, t *Partition) {
 	ours, theirs := markers(m.Items), markers(t.Items)
 	mine, their := row.Live, row.Live

@@ -8,11 +8,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Element is a hash of one part of an answer: a row, or the head of a partition, which is its deletion, its static row
-// and its range deletions. Replicas with equal parts get equal hashes.
+// Element is a hash of one part of an answer. A part is either a row or a partition's head. The head consists of the partition deletion,
+// the static row and the range deletions. Replicas with equal parts get equal hashes.
 type Element uint64
 
-// Elements returns the hashes of all parts of an answer, except of empty heads.
+// Elements returns the hashes of all rows and partition heads in an answer. It skips empty heads.
 func (a *Answer) Elements() []Element {
 	var out []Element
 	var n namer
@@ -30,7 +30,8 @@ func (a *Answer) Elements() []Element {
 	return out
 }
 
-// Pick returns an answer with only those parts whose hashes are wanted. It shares a's memory.
+// Pick returns an answer with only the rows and partition heads whose hashes the predicate accepts. The result shares memory with the
+// original answer.
 func (a *Answer) Pick(wanted func(Element) bool) *Answer {
 	out := &Answer{}
 	var n namer

@@ -18,17 +18,17 @@ const (
 	MaxBytes = 1 << 20
 )
 
-// limitsOf returns after how many live rows, and after how many bytes, the answer to a read ends.
+// limitsOf returns the limits for the answer to a read: the number of live rows and the number of bytes at which the answer ends.
 func limitsOf(rd *request.Read) (rows, bytes int) {
 	return min(cmp.Or(max(rd.RowLimit, 0), MaxRows), MaxRows), min(cmp.Or(rd.MaxBytes, MaxBytes), MaxBytes)
 }
 
-// Append encodes the answer to a read from the data in src, and closes src. The answer holds everything that the read asks for, or only
-// its first part if that part has as many live rows as the reader needs.
+// Append encodes the answer to a read from the data in src, and closes src. The answer holds everything that the read asks for, unless it
+// ends early because it has as many live rows as the reader needs.
 //
-// Append drops the tombstones that p purges, as if all data had been compacted, and turns data that have expired at p.Now into tombstones.
-// For a column that the read does not ask for, it includes only enough to show that the row exists, without the value. longestTTL is the
-// longest TTL that the table's values have had (see merge.LapseOf).
+// Append drops the tombstones that the purger p allows, as if all data had been compacted. Data that has expired at p.Now becomes
+// tombstones. Cells of columns that the read does not ask for are included without their values, only to show that the row exists.
+// longestTTL is the longest TTL that the table's values have had (see merge.LapseOf).
 func Append(dst []byte, l *row.Layout, rd *request.Read, src row.Source, p merge.Purger, longestTTL int32) ([]byte, error) {
 	e := row.New[encoder](rd.Scratch)
 	e.out, e.l, e.rd, e.inPartition = dst, l, rd, rd.PartitionLimit
@@ -72,7 +72,8 @@ type encoder struct {
 	out []byte
 	l   *row.Layout
 	rd  *request.Read
-	// rows is the number of live rows that the answer may still take. inPartition is the limit of live rows per partition, or 0 for none.
+	// The first field is the number of live rows that the answer may still take. The second is the limit of live rows per partition, or 0
+	// for no limit.
 	rows, inPartition int
 	maxBytes          int
 	row, static       row.Row

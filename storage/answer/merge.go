@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Merge merges several answers to the same read. It stops where the shortest answer ends, because that answer's replica could have a
-// deletion or newer data beyond this point. The result shares memory with the answers.
+// Merge merges several answers to the same read. It stops where the shortest answer ends, because the replica that sent that answer could
+// have a deletion or newer data beyond that point. The result shares memory with the answers.
 func Merge(l *row.Layout, answers []*Answer, reversed bool) (*Answer, error) {
 	if len(answers) == 1 {
 		return answers[0], nil
@@ -62,7 +62,7 @@ func comparePartitions(a, b *Partition) int {
 	return bytes.Compare(a.Key, b.Key)
 }
 
-// MergePartition merges the versions of one partition that several replicas have returned. An element of parts may be nil.
+// MergePartition merges the versions of one partition that several replicas have returned. A version in the given slice may be nil.
 func MergePartition(l *row.Layout, parts []*Partition, reversed bool) (*Partition, error) {
 	out := &Partition{Whole: true}
 	var last *row.Row // the last row that all parts cover
@@ -138,8 +138,8 @@ func compareRows(l *row.Layout, a, b *row.Row, reversed bool) int {
 	return c
 }
 
-// until returns the rows and markers of list up to the row last, and closes a range deletion that is open at that row. If last is nil, it
-// returns nothing.
+// until cuts a list of rows and markers off after the given row, and closes any range deletion that is open at that row. If the given row
+// is nil, the result is empty.
 func until(l *row.Layout, list []row.Unfiltered, last *row.Row, reversed bool) []row.Unfiltered {
 	if last == nil {
 		return nil

@@ -6,9 +6,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Since returns the part of an answer whose timestamps are at or above least. Older data cannot hide newer data. So replicas that agree on
-// the newer data get the same result, whatever older data their answers have. Partitions that become empty are dropped. The result shares
-// a's memory.
+// Since returns only the data of an answer that has the given timestamp or a later one. Older data cannot hide newer data. So replicas
+// that agree on the newer data get the same result, whatever older data their answers have. Partitions that become empty are dropped. The
+// result shares memory with the original answer.
 func (a *Answer) Since(least int64) *Answer {
 	out := &Answer{More: a.More}
 	for i := range a.Partitions {
@@ -19,7 +19,7 @@ func (a *Answer) Since(least int64) *Answer {
 	return out
 }
 
-// Since returns the part of a partition whose timestamps are at or above least.
+// Since returns only the data of a partition that has the given timestamp or a later one.
 func (p *Partition) Since(least int64) Partition {
 	out := Partition{Key: p.Key, Token: p.Token, Whole: p.Whole, Deletion: deletionSince(p.Deletion, least), Static: rowSince(p.Static, least)}
 	for _, u := range p.Items {
@@ -48,7 +48,7 @@ func deletionSince(d row.Deletion, least int64) row.Deletion {
 	return d
 }
 
-// rowSince returns r without its older parts, or nil if nothing is left. r may be nil, and is not changed.
+// rowSince returns r without the data that is older than the given timestamp, or nil if nothing is left. r may be nil, and is not changed.
 func rowSince(r *row.Row, least int64) *row.Row {
 	if r == nil {
 		return nil
@@ -64,7 +64,7 @@ func rowSince(r *row.Row, least int64) *row.Row {
 	return new(out)
 }
 
-// without returns the elements of a list that are not old. It copies the list only if it has both kinds.
+// without returns a list without the elements that match the predicate. It makes a copy only if some elements match and others do not.
 func without[T any](list []T, old func(T) bool) []T {
 	switch {
 	case !slices.ContainsFunc(list, old):

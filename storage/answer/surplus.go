@@ -8,11 +8,12 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Surplus compares two answers, ours and theirs, and returns mutations that delete the data which only ours has. Data that theirs has in
-// any version is never deleted.
+// Surplus returns mutations that delete the data which the first answer has and the second answer lacks. If the second answer has any
+// version of a piece of data, that data is never deleted.
 //
-// The timestamps limit the deletions further: data is deleted only if its timestamp is below before(token) or above after. The function
-// before returns 0 for a partition that must be left alone.
+// The last two arguments protect a window of timestamps. The callback returns the window's start for a partition's token, and the int64 is
+// the window's end. Only data with a timestamp outside the window is deleted. If the callback returns 0, the whole partition is left
+// alone.
 func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
 	next := 0
 	for i := range ours.Partitions {

@@ -24,7 +24,7 @@ const (
 	archiveWithin = 10 * time.Second
 )
 
-// archivedName is a journal in the commit log's folder. Its last record is the id of the last archived segment.
+// archivedName is the name of a journal in the commit log's folder. The journal's last record is the id of the last archived segment.
 const archivedName = "archived.journal"
 
 // archived reads the id of the last archived segment. If the journal is unreadable, all segments are archived again.
@@ -42,10 +42,10 @@ func (a *Archiver) archived() (id uint64) {
 	return id
 }
 
-// Archiver passes each complete commit log segment to a function that copies it, oldest first. The log must keep
-// a segment until that has succeeded. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
+// Archiver passes each complete commit log segment to a function that copies it, oldest first. The log must keep a segment until the copy
+// has succeeded. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
 //
-// Deviation: Cassandra leaves the last segment of a quiet log alone, so its writes cannot be restored.
+// Deviation: Cassandra does not archive the last segment of a quiet log, so the writes in that segment cannot be restored.
 type Archiver struct {
 	opts Options
 	log  *commitlog.Log
@@ -55,8 +55,8 @@ type Archiver struct {
 	// turn is a semaphore of capacity 1 that is held while segments are archived. It guards the fields below.
 	turn chan struct{}
 	last uint64 // id of the last archived segment
-	// cutAt is the sequence number of the last empty record that was appended to close a segment. since is the time when writes in the
-	// current segment were first seen, and is zero while it has none.
+	// cutAt is the sequence number of the last empty record that was appended to close a segment. The time Archiver.since says when writes
+	// were first seen in the current segment. That time is zero while the segment has no writes.
 	cutAt   uint64
 	since   time.Time
 	failing bool
@@ -104,8 +104,8 @@ func (a *Archiver) Run() {
 	}
 }
 
-// CatchUp archives the closed commit log segments, and reports whether it succeeded. If the current segment has held writes for the
-// duration archiveWithin, CatchUp closes it first. With the flag all, it closes that segment however recent its writes are.
+// CatchUp archives the closed commit log segments, and reports whether it succeeded. It first closes the current segment if that segment
+// has held writes for at least archiveWithin. If the boolean argument is true, it closes the segment however recent the writes are.
 func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 	select {
 	case a.turn <- struct{}{}:
@@ -145,9 +145,9 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 // archived.
 const outgoingName = "archiving"
 
-// archive passes a segment to Options.Copy. From format.V7 on it passes a copy whose header names the version of the data folder. Older
-// programs then refuse the copy, instead of restoring expiry times after 2038 and cutting them short. The log's own segment cannot name
-// that version, because the first programs with V7 would treat it as torn and delete it.
+// archive passes a segment to Options.Copy. From format.V7 on, it passes a copy of the segment instead, with the data folder's format
+// version in the header. Older programs refuse such a copy. They would otherwise restore it and cut expiry times after 2038 short. The
+// version cannot go into the log's own segment, because the first programs with V7 would treat that segment as torn and delete it.
 func (a *Archiver) archive(ctx context.Context, segment string) error {
 	fsys, name, v := a.opts.FS, path.Base(segment), a.opts.Folder.Version()
 	if v < format.V7 {
@@ -156,7 +156,7 @@ func (a *Archiver) archive(ctx context.Context, segment string) error {
 	dir := path.Join(a.opts.Dir, outgoingName)
 	outgoing := path.Join(dir, name)
 	err := vfs.InOrder(
-		// A copy that a crash has left may be hard-linked into the archive, so remove it instead of overwriting it.
+		// A crash may have left an old copy that is hard-linked into the archive. So remove the old copy instead of overwriting it.
 		func() error { return vfs.RemoveAll(fsys, dir) },
 		func() error { return fsys.MkdirAll(dir) },
 		func() error { return commitlog.CopyWithVersion(fsys, segment, outgoing, v) },

@@ -29,7 +29,7 @@ type Target struct {
 	Flush func(ctx context.Context, tables ...schema.UUID) error
 	// Admit returns an error if a table must not get rows now. The restore ends with that error.
 	Admit func(*schema.Table) error
-	// LateExpiry says that the engine keeps expiry times after 2038.
+	// LateExpiry is true if the engine can store expiry times after 2038.
 	LateExpiry bool
 }
 
@@ -43,10 +43,10 @@ type RestoreStats struct {
 	TornBytes                 int
 }
 
-// restoredName is a journal in the engine's folder, with one record for each segment and point in time that Restore has finished. It is
-// always written whole, and its first and last record are restoredFence. The fences reveal a journal that was cut short. Such a journal
-// would have old segments restored again, which would bring deleted rows back. Older versions wrote no fences, and read a fence as the
-// record of an unknown segment.
+// restoredName is the name of a journal in the engine's folder. The journal has one record for each pair of a segment and a point in time
+// that Restore has finished. It is always written whole, with restoredFence as its first and last record. These fences reveal a journal
+// that was cut short. With such a journal, old segments would be restored again, and deleted rows would come back. Older versions wrote no
+// fences, and read a fence as the record of an unknown segment.
 const restoredName, restoredFence = "restored.journal", "-"
 
 // readRestored returns the records of the journal of restored segments, without the fence records at its ends.
@@ -84,15 +84,16 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 	return journal.Close()
 }
 
-// Restore applies archived commit log segments, from this node or another, as writes with their original timestamps,
-// and flushes the result. Segments may come in any order; each is read before the next is requested. It skips mutations
-// with any timestamp later than until, in Unix microseconds; math.MaxInt64 skips none. Existing data stays: the later
-// timestamp wins, but deleted data returns if its tombstone was purged. Nobody should write during a restore. After a
-// successful one the segments are recorded, and a repeated restore to the same time skips them. After an error it can
-// be called again.
+// Restore applies archived commit log segments as writes with their original timestamps, and flushes the result. The segments may come
+// from any node and in any order. Each segment is read before the next is requested.
 //
-// Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.maybeRestoreArchive,
-// CommitLogReplayer.pointInTimeExceeded.
+// The int64 argument is the point in time to restore to, in Unix microseconds. A mutation with any later timestamp is skipped, so
+// math.MaxInt64 skips none. Existing data stays, and the later timestamp wins. Deleted data returns if its tombstone was purged.
+//
+// Nobody should write during a restore. A successful restore records its segments, and a repeated restore to the same time skips them.
+// After an error, Restore can be called again.
+//
+// Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.maybeRestoreArchive, CommitLogReplayer.pointInTimeExceeded.
 func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[string, error]) (RestoreStats, error) {
 	r := restore{to: to, until: until}
 	journal := path.Join(to.Dir, restoredName)
@@ -121,7 +122,7 @@ func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[str
 type restore struct {
 	to    Target
 	until int64
-	// done identifies the segments that earlier restores have applied. marks identifies the segments that this restore has applied.
+	// These lists identify the segments that have been applied: the first by earlier restores, and the second by this restore.
 	done, marks []string
 	stats       RestoreStats
 }

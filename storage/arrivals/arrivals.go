@@ -1,13 +1,13 @@
-// Package arrivals tracks what has reached a table since a range of it was last repaired, so that the next scheduled
-// repair compares only that. Main type: Tracker.
+// Package arrivals tracks which data has reached a table since each token range was last repaired, so that the next scheduled repair
+// compares only that data. The main type is Tracker.
 //
-// For each range it keeps one number: the lowest timestamp among the data that have arrived since the last round of
-// repair began. Data with lower timestamps were here before that round, so all replicas have them. It goes by arrival
-// and not by the clock, so a hint, an import or a write with an old timestamp only lowers the number.
+// For each range, the tracker keeps one number: the lowest timestamp among the data that has arrived since the last repair round began.
+// Data with lower timestamps was here before that round, so all replicas have it. What counts is when data arrives, and not what its
+// timestamp says. So a hint, an import or a write with an old timestamp simply lowers the number.
 //
-// The tracker is not on the write path. It looks at the memtables and at the list of SSTables. An SSTable has arrived
-// unless the tracker knows it or a compaction has written it. If a known SSTable is gone and no compaction has replaced
-// it, rows may be lost, and the tracker forgets the table. A table that it does not know is compared in full.
+// The tracker is not on the write path. It looks at the memtables and at the list of SSTables. An SSTable counts as newly arrived unless
+// the tracker already knows it or a compaction has written it. If a known SSTable is gone and no compaction has replaced it, rows may be
+// lost, and the tracker forgets the table. A repair compares all data of a table that the tracker does not know.
 package arrivals
 
 import (
@@ -26,10 +26,11 @@ import (
 // Nothing is the value of Baseline.Oldest while no data has arrived.
 const Nothing = math.MaxInt64
 
-// Baseline is what a replica knows of a range since its last scheduled repair.
+// Baseline describes the data that has reached a replica since the last scheduled repair of a token range.
 type Baseline struct {
 	Range token.Range `json:"range"`
-	// Round identifies that repair. Baselines of several replicas can be combined only if they name the same round.
+	// Round identifies the last scheduled repair round of the range. Baselines of several replicas can be combined only if they name the
+	// same round.
 	Round schema.UUID `json:"round"`
 	// Oldest is the lowest timestamp of the data that have arrived since the round began, in any range of the table.
 	Oldest int64 `json:"oldest"`
@@ -48,14 +49,15 @@ type Tracker struct {
 
 // record is the state of a table that has had a scheduled repair.
 type record struct {
-	// The record is valid only for this store, and only while store.Truncations still returns truncations.
+	// The record is valid only for this store, and only until the store is truncated. So the store's count of truncations must still equal
+	// record.truncations.
 	store       *table.Store
 	truncations int64
 	// known holds the ids of the SSTables whose data are already reflected in the baselines. The value is true if the SSTable is expected
 	// to be live. It is false while a compaction is about to add or remove the SSTable.
 	known map[string]bool
-	// settled holds the baselines of finished repair rounds, and begun holds the baselines of rounds that are still running. Within each
-	// list, the ranges do not overlap.
+	// The first list holds the baselines of finished repair rounds, and the second holds the baselines of rounds that are still running.
+	// Within each list, the ranges do not overlap.
 	settled, begun []Baseline
 }
 
@@ -64,9 +66,9 @@ func New(tables *table.Set, p token.Partitioner) *Tracker {
 	return &Tracker{tables: tables, partitioner: p, records: map[schema.UUID]*record{}}
 }
 
-// Begin starts a round of repair for a range of a table, and returns the range's baseline from the previous round. ok is false if there is
-// no baseline. Data that arrive from now on are left to the next round. Begin may first flush a memtable whose age exceeds the duration
-// stale.
+// Begin starts a repair round for a token range of a table. It returns the range's baseline from the previous round, or false if there is
+// none. Data that arrives from now on is left to the next round. Begin may first flush the table's memtable, if that memtable is older
+// than the given duration.
 func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, round schema.UUID, stale time.Duration) (last Baseline, ok bool) {
 	st := t.tables.Get(id)
 	if st == nil || st.Dir == "" {
@@ -90,12 +92,13 @@ func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, roun
 	return Baseline{}, false
 }
 
-// worthFlushing is a threshold in bytes. A stale memtable is flushed if its old timestamps make each repair round read more than this much
-// of the SSTables again.
+// worthFlushing is the threshold, in bytes, for flushing an old memtable before a repair round. The old timestamps in a memtable force
+// every round to reread some SSTables. The memtable is flushed if those SSTables together are larger than this threshold.
 const worthFlushing = 1 << 20
 
-// holdsBack reports whether a store's memtable is older than stale and makes each repair round read SSTables again. Everything in a
-// memtable counts as newly arrived. Without a flush, the memtable of an idle table would cause these reads for ever.
+// holdsBack reports whether a store's memtable should be flushed before a repair round. That is so if the memtable is older than the given
+// duration, and its timestamps force the round to reread more than worthFlushing bytes of SSTables. Everything in a memtable counts as
+// newly arrived. So without a flush, an idle table would cause these reads in every round.
 func holdsBack(st *table.Store, stale time.Duration) bool {
 	v := st.Acquire()
 	defer v.Release()
@@ -109,8 +112,8 @@ func holdsBack(st *table.Store, stale time.Duration) bool {
 	return size > worthFlushing
 }
 
-// Finish records that a repair round has made all replicas of its range equal. If the round has compared all data, full is the round's
-// start time. Otherwise full is zero.
+// Finish records that a repair round has made all replicas of its range equal. The time argument is the round's start if the round has
+// compared all data, and otherwise zero.
 func (t *Tracker) Finish(id, round schema.UUID, full time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -130,7 +133,7 @@ func (t *Tracker) Finish(id, round schema.UUID, full time.Time) {
 	rec.begun, rec.settled = slices.Delete(rec.begun, i, i+1), append(outside(rec.settled, next.Range), next)
 }
 
-// outside deletes the baselines that overlap a range.
+// outside returns the list without the baselines that overlap the given range. It changes the list in place.
 func outside(list []Baseline, r token.Range) []Baseline {
 	return slices.DeleteFunc(list, func(b Baseline) bool { return b.Range.Contains(r.End) || r.Contains(b.Range.End) })
 }
@@ -142,7 +145,7 @@ func (t *Tracker) Forget(id schema.UUID) {
 	delete(t.records, id)
 }
 
-// observeLocked accounts for all data that a store has now, and returns its record.
+// observeLocked updates the baselines with all data that a store holds now, and returns the tracker's record for that store.
 func (t *Tracker) observeLocked(st *table.Store) *record {
 	truncations := st.Truncations()
 	moment := table.Compactable{Store: st}.Acquire()
@@ -159,7 +162,7 @@ func (t *Tracker) observeLocked(st *table.Store) *record {
 	return rec
 }
 
-// misses reports whether an SSTable that the record knows has disappeared from the live SSTables without being replaced by a compaction.
+// misses reports whether a known SSTable has disappeared, although no compaction has replaced it. The argument lists the live SSTables.
 func (rec *record) misses(live []compaction.Live) bool {
 	missing := 0
 	for _, mustLive := range rec.known {
@@ -183,7 +186,7 @@ func (rec *record) account(x *compaction.Table) {
 	}
 }
 
-// lower notes that data with a timestamp have arrived.
+// lower records the arrival of data with the given timestamp. It lowers Baseline.Oldest in every baseline where that field is higher.
 func (rec *record) lower(timestamp int64) {
 	for _, list := range [...][]Baseline{rec.settled, rec.begun} {
 		for i := range list {

@@ -18,8 +18,9 @@ const fileName = "arrivals.json"
 
 // saved is the entry of a table in the file.
 type saved struct {
-	// SSTables is a checksum of the list of SSTables. The baselines are valid only for exactly that list. So they become invalid when
-	// SSTables change without the file being saved again: in a restore, in a run that crashes, or in a run of an older version.
+	// SSTables is a checksum of the table's list of SSTables. The baselines are valid only for exactly that list. So they become invalid
+	// if the SSTables change and the baselines are not saved again. That happens in a restore, in a run that crashes, and in a run of an
+	// older version.
 	SSTables  uint64     `json:"sstables"`
 	Baselines []Baseline `json:"baselines"`
 }

@@ -11,18 +11,18 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// ErrUnusable is wrapped by the errors about a file that has to be built again.
+// ErrUnusable marks an error which means that an index file must be rebuilt.
 var ErrUnusable = errors.New("the index file is unusable")
 
 type directory struct {
-	// Of identifies the SSTable.
+	// The field Of identifies the SSTable to which the index file belongs.
 	Of string
-	// Rows maps row ids to positions. Sum is the checksum of the rows' prints, the 32-bit hashes of their primary keys.
+	// Rows holds the parts of the map from row ids to primary keys. Sum is a checksum over the 32-bit hashes of all primary keys.
 	Rows []part
 	Sum  uint32
 	// Indexes maps the signature of each index to the pieces in which that index is stored.
 	Indexes map[string][]part
-	// Pages is nil in the files of earlier versions.
+	// Pages locates the checksums of the file's pages. It is nil in files that older versions wrote.
 	Pages *pageSums `json:",omitempty"`
 }
 
@@ -37,8 +37,8 @@ type part struct {
 	// keys. Both are nil in the files that older versions wrote.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`
-	// The remaining fields are set only in a part of a vector index. Flat says that a search graph was tried for these vectors and would
-	// not speed up searches.
+	// The remaining fields are set only in a part of a vector index. Flat is true if a build tried a search graph for these vectors, and
+	// found that the graph would not speed up searches.
 	Vectors *shape      `json:",omitempty"`
 	Graph   *graphBlobs `json:",omitempty"`
 	Flat    bool        `json:",omitempty"`
@@ -47,8 +47,8 @@ type part struct {
 // blob locates a run of bytes in the index file by its offset and its length.
 type blob [2]int64
 
-// File holds the indexes of one SSTable. It is safe for concurrent use. It is open until the last of its holders calls Release. The
-// methods that only describe it still work after that.
+// File holds the indexes of one SSTable. It is safe for concurrent use. It stays open until its last holder calls Release. After that,
+// only the methods that describe the file still work.
 type File struct {
 	directory
 	pages
@@ -93,8 +93,8 @@ func (f *File) Release() {
 // window returns a reader of the file's pages for the access pattern u.
 func (f *File) window(u use) window { return window{pages: &f.pages, use: u} }
 
-// guard calls the function work, which reads the file, and turns a panic into an error. Reads panic on a checksum mismatch, a disk error
-// or a truncated file. Such a failure must not end the process.
+// guard runs a function that reads the file, and turns a panic into an error. Reads panic on a checksum mismatch, a disk error or a
+// truncated file. Such a failure must not end the process.
 func (f *File) guard(work func()) (err error) {
 	if f.holders.Load() <= 0 {
 		return ErrDropped
@@ -110,7 +110,7 @@ func (f *File) guard(work func()) (err error) {
 	return nil
 }
 
-// Damage returns why a search or a build has failed on the file, or nil. f may be nil.
+// Damage returns the error that a search or a build has met while reading the file, or nil. f may be nil.
 func (f *File) Damage() error {
 	if f == nil || f.damage.Load() == nil {
 		return nil
@@ -118,14 +118,14 @@ func (f *File) Damage() error {
 	return *f.damage.Load()
 }
 
-// Size returns the bytes of the file.
+// Size returns the size of the file in bytes.
 func (f *File) Size() int64 { return f.size }
 
 // outdatedBytes is the size above which an index file of an older version is written again in the current format.
 const outdatedBytes = 1 << 20
 
-// Outdated reports whether the file should be written again: an older version wrote it, so every start must read all of it, and it is
-// larger than outdatedBytes. f may be nil.
+// Outdated reports whether the file should be rewritten in the current format. That is so if an older version wrote the file and it is
+// larger than outdatedBytes, because every start must read such a file in full. f may be nil.
 func (f *File) Outdated() bool { return f != nil && f.taken != nil && f.size > outdatedBytes }
 
 // Has reports whether searches can use an index. f may be nil.

@@ -36,8 +36,8 @@ func (b *Build) WriteGraphs(to io.Writer) (err error) {
 	return w.finish(d)
 }
 
-// link builds the search graph for the vectors of the index part p, which is a copy of the part old. It returns p, or the smaller parts
-// into which it had to split p.
+// link builds the search graph for the vectors of an index part. The second argument is that part in the old file, and p is its copy in
+// the new file. link returns p, or several smaller parts if it had to split p.
 func (w *writer) link(p part, old *part) (parts []part, err error) {
 	r := new(vectorReader)
 	r.open(w.Old, old, building)
@@ -53,7 +53,7 @@ func (w *writer) link(p part, old *part) (parts []part, err error) {
 }
 
 // linkInMemory builds search graphs for vectors that have no quantized codes. Such a build needs the full vectors in memory. So
-// linkInMemory splits the index part p into smaller parts, each of which fits into Build.GraphMemory and consists of whole chunks of
+// linkInMemory splits the index part p into smaller parts that fit into Build.GraphMemory. Each of these parts consists of whole chunks of
 // vectors.
 func (w *writer) linkInMemory(p part, r *vectorReader) (parts []part, err error) {
 	perChunk := r.set.PerChunk()

@@ -7,14 +7,14 @@ import (
 	"sort"
 )
 
-// guide is a static search tree over the terms of one part. It finds a term with one read per level, where a binary search in the blocks
-// would read twenty pages.
+// guide is a static search tree over the terms of one index part. It finds a term with one read per level, whereas a binary search in the
+// blocks of terms would read twenty pages.
 //
-// An entry has Width bytes: the length of a term, the term with padding, its offset in the blob of terms, and the number of entries of the
-// index before it. The first level samples the terms. A node is the entries that fit into a page. Each further level has the first entry
-// of every node of the level before it. The last level is one node.
+// Each entry takes Width bytes. It holds a term's length, the padded term, the term's offset in the blob of terms, and the number of index
+// entries that precede the term. The first level holds a sample of the terms. A node consists of the entries that fit into one page. Each
+// further level holds the first entry from every node of the previous level. The last level is a single node.
 type guide struct {
-	// Low and High are the first and the last term. A search for other terms reads nothing of the part.
+	// Low and High are the first and the last term of the index part. A search for a term outside these bounds does not read the part.
 	Low, High []byte
 	Width     int
 	Levels    []blob
@@ -72,8 +72,8 @@ func (g *guideWriter) finish(w *writer) *guide {
 	}
 }
 
-// find returns the greatest term in the guide that is at most low. If there is no such term, it returns the guide's first term. The term
-// is valid until the next read through the window w.
+// find returns the greatest term in the guide that does not exceed the given term. If there is none, it returns the guide's first term.
+// The returned term is valid until the next read through the window w.
 func (g *guide) find(w *window, low []byte) (term []byte, offset, before uint32) {
 	var entry []byte
 	width, perNode, i := int64(g.Width), int64(pageBytes/g.Width), int64(0)

@@ -36,7 +36,7 @@ type kind interface {
 // memory is the data structure of one index in a memtable. It is safe for concurrent use.
 type memory interface {
 	add(r *written)
-	// size returns the number of entries, and their bytes.
+	// size returns the number of entries, and their total size in bytes.
 	size() (entries int, bytes int64)
 }
 
@@ -44,7 +44,7 @@ type memory interface {
 // cover a range of rows.
 type partWriter interface {
 	add(id uint32, r *written)
-	// held returns the bytes that flush would free.
+	// held returns how many bytes of memory a call of flush would free.
 	held() int
 	flush()
 	finish() []part
@@ -99,7 +99,8 @@ func (x *Index) ofPartition() bool {
 	return x.Def.Column.Kind == schema.PartitionKey || x.Def.Column.Kind == schema.Static
 }
 
-// written is a row that is being added to the indexes. If the field row is nil or the static row, it represents the partition as a whole.
+// written is a row that is being added to the indexes. If the row pointer is nil or points to the static row, the value represents the
+// partition as a whole.
 type written struct {
 	position
 	row *row.Row

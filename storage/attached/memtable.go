@@ -27,7 +27,8 @@ type Memtable struct {
 type filling struct {
 	*Index
 	memory
-	// whole is set once the index covers all rows of the memtable. filled is the number of entries that it had at that moment.
+	// whole is set once the index covers all rows of the memtable. The field "filled" is the number of entries that the index had at that
+	// moment.
 	whole  atomic.Bool
 	filled int
 }
@@ -49,8 +50,8 @@ func (m *Memtable) change(f func([]*filling) []*filling) {
 	m.list.Store(new(f(slices.Clone(m.all()))))
 }
 
-// Define sets the memtable's indexes. No write may run during the call. If empty is set, the memtable has no rows, so new indexes are
-// complete at once. Otherwise searches cannot use a new index until Fill has built it.
+// Define sets the memtable's indexes. No write may run during the call. The boolean argument is true if the memtable has no rows, and new
+// indexes are then complete at once. Otherwise searches cannot use a new index until Fill has built it.
 func (m *Memtable) Define(indexes []*Index, empty bool) {
 	if len(indexes) == 0 && m.all() == nil {
 		return
@@ -94,7 +95,7 @@ func (m *Memtable) Bloated(x *Index) bool {
 	return n > 2*f.filled+staleSlack
 }
 
-// Fill rebuilds an index from the memtable's rows, which it gets by calling open. Until Fill is done, searches use the previous version of
+// Fill rebuilds an index from the memtable's rows, which the callback supplies. Until Fill is done, searches use the previous version of
 // the index.
 func (m *Memtable) Fill(x *Index, open func() row.Source) error {
 	m.fills.Lock()
@@ -160,7 +161,8 @@ func (r *written) set(t *schema.Table, tok token.Token, key, clustering []byte, 
 	}
 }
 
-// eachRow calls f for each partition of a source, with its static row, and then for each of its rows.
+// eachRow calls f for every partition and row of a source. For each partition, the first call passes the static row, and one call for each
+// regular row follows.
 func eachRow(t *schema.Table, src row.Source, f func(*written) error) error {
 	var r written
 	var clustering []byte

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// maxHits is the most hits that a vector search takes from one memtable or file. If the search needs more, nearly all hits are for
-	// overwritten vectors, and a scan is cheaper.
+	// maxHits is the maximum number of hits that a vector search takes from one memtable or file. If the search needs more, nearly all
+	// hits are for overwritten vectors, and a scan is cheaper.
 	maxHits = 1 << 15
-	// tieRows is how many extra rows are read while their scores tie with the last wanted row. Scores within the relative distance
-	// tieMargin count as tied. The statement then orders these rows by Cassandra's own arithmetic.
+	// tieRows limits how many extra rows a vector search reads because their scores tie with the last row of the result. Two scores count
+	// as tied if their relative difference is within tieMargin. The statement later orders these rows by Cassandra's own arithmetic.
 	tieRows, tieMargin = 32, 2e-6
 	// A restriction that matches less than 1/siftShare of the rows is applied before the vectors are compared.
 	siftShare = 12
@@ -31,7 +31,8 @@ type hit struct {
 
 // ranking yields the vectors of one memtable, or of one part of an index file, starting with the vector most similar to the query.
 type ranking struct {
-	// best returns up to limit of the most similar vectors, and reports whether there are no others.
+	// best returns the vectors that are most similar to the query, up to the given number. The boolean result is true if there are no
+	// other vectors.
 	best  func(limit int) (hits []vector.Hit, all bool)
 	entry func(at uint32) index.Entry
 	file  *File // nil for a memtable
@@ -56,8 +57,8 @@ func (s *Search) vectorIndex() *Index {
 }
 
 // Nearest returns the rows with the most similar vectors, in token order. An overwritten vector stays in its index, so Nearest scores each
-// row again by its current vector. For that it calls read, which returns the live data of a row that matches the query, or else nil. ok is
-// false if the caller has to compare all rows.
+// row again by its current vector. The callback supplies a row's live data for that, or nil if the row does not match the query. The
+// boolean result is false if the caller has to compare all rows instead.
 func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []index.Entry, ok bool, err error) {
 	x, wanted := s.vectorIndex(), s.read.Nearest.Limit
 	if x == nil || wanted == 0 {
@@ -115,8 +116,8 @@ func (l *leaders) offer(e index.Entry, r *row.Row) {
 	}
 }
 
-// beats reports whether the search already has the wanted number of rows, and all of them score better than the given score by more than
-// tieMargin.
+// beats reports whether a hit with the given score is too weak for the result. That is so if the search already has enough rows, and each
+// of them scores higher by more than tieMargin.
 func (l *leaders) beats(score float32) bool {
 	if len(l.list) < l.wanted {
 		return false
@@ -134,8 +135,8 @@ func (l *leaders) areSafeFrom(score float32) bool {
 	return l.beats(score) || l.ties > tieRows && score <= l.list[l.wanted-1].score
 }
 
-// entries returns the best rows in token order. Besides the wanted number of rows, it includes the rows whose score ties with the last of
-// them.
+// entries returns the best rows in token order. It may return more rows than the query asks for, because it includes the rows that tie
+// with the last requested one.
 func (l *leaders) entries() (list []index.Entry) {
 	for _, h := range l.list {
 		if !l.beats(h.score) {
@@ -146,8 +147,8 @@ func (l *leaders) entries() (list []index.Entry) {
 	return list
 }
 
-// siftFirst builds filters (sieves) from the restrictions if they leave few rows, so that fewer vectors are compared. Otherwise the
-// restrictions are tested only on the rows that are read.
+// siftFirst turns the query's restrictions into Bloom filters if few rows satisfy the restrictions, so that fewer vectors are compared.
+// Otherwise the restrictions are tested only on the rows that are read.
 func (s *Search) siftFirst() {
 	if s.driver == nil || s.driver.index.ofPartition() || s.read.Keys != nil || s.expected() > float64(s.rows()/siftShare+pageSize) {
 		return
@@ -157,7 +158,8 @@ func (s *Search) siftFirst() {
 	}
 }
 
-// nextHit returns the best remaining hit of all rankings. more is false when no hit is left, or when a ranking has reached maxHits.
+// nextHit returns the best remaining hit of all rankings. The boolean result is false when no hit is left, or when a ranking has reached
+// maxHits.
 func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 	var first *ranking
 	for _, r := range rankings {
@@ -165,8 +167,8 @@ func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 			if r.limit >= maxHits {
 				return h, false
 			}
-			// A search with a higher limit returns the earlier hits again, and the caller skips them. The list is read from its start
-			// because the wider search may have found better hits.
+			// Search again with a higher limit. The new list repeats the earlier hits, which the caller skips. It must still be read from
+			// the start, because the wider search may have found better hits.
 			r.limit = max(4*r.limit, 2*wanted+4)
 			s.guardIn(r.file, func() { r.hits, r.all = r.best(r.limit) })
 		}
@@ -244,8 +246,9 @@ func (s *Search) rankPart(f *File, p *part, window [2]uint32, query []float32) *
 	}}
 }
 
-// bestOfPart returns the most similar vectors among the positions [first, end). all says that no other vector qualifies. It searches the
-// graph if the query's restrictions leave most of the vectors. Otherwise it compares the remaining vectors one by one.
+// bestOfPart returns the most similar vectors among the positions [first, end) of an index part. The boolean result is true if no other
+// vector qualifies. If most vectors satisfy the query's restrictions, bestOfPart searches the graph. Otherwise it compares the qualifying
+// vectors one by one.
 func (s *Search) bestOfPart(r *vectorReader, first, end uint32, query []float32, limit int) (hits []vector.Hit, all bool) {
 	var subset vector.Subset
 	g, top, left := r.graph(), vector.Top{Limit: limit}, int(end-first)

@@ -25,15 +25,15 @@ import (
 const (
 	magic      = 0x48415801 // the last byte counts the changes of the format
 	footerSize = 16
-	// alignment is the multiple of bytes at which each blob in the file begins. It is the size of a cache line.
+	// alignment is the size of a cache line in bytes. Each blob in an index file begins at a multiple of it.
 	alignment = 64
-	// directoryStart is how each directory begins.
+	// directoryStart is the text with which the JSON directory of every index file begins.
 	directoryStart = `{"Of":`
 )
 
 // Options say how a file is read.
 type Options struct {
-	// Of identifies the SSTable that the file must belong to.
+	// The field Of identifies the SSTable to which the file must belong.
 	Of          string
 	Partitioner token.Partitioner
 	// Cache, Waits and Handles may be nil.
@@ -107,7 +107,8 @@ func (f *File) describe(of string) (err error) {
 	return nil
 }
 
-// readDirectory returns the text of the directory, and whether it matches a checksum of its own.
+// readDirectory returns the JSON text of an index file's directory. The boolean result is true if the directory has its own checksum and
+// matches it.
 func readDirectory(in vfs.File, size int64) (text []byte, checked bool, err error) {
 	if size < footerSize {
 		return nil, false, fmt.Errorf("%w: it is too short", ErrUnusable)
@@ -153,7 +154,8 @@ func readFull(in vfs.File, b []byte, at int64) error {
 	return err
 }
 
-// sumPages checks a whole file against the checksum in its last four bytes. If keep is set, it also returns the checksum of each page.
+// sumPages checks a whole file against the checksum in its last four bytes. If the last argument is true, it also returns the checksum of
+// each page.
 func sumPages(in vfs.File, size int64, keep bool) ([]uint32, error) {
 	if size < footerSize {
 		return nil, errDamaged

@@ -13,7 +13,7 @@ import (
 const (
 	// pageBytes is the size of a page: the unit that is read, checked and cached.
 	pageBytes = 4 << 10
-	// maxRun is the most pages in one read from the disk.
+	// maxRun is the maximum number of pages in one disk read.
 	maxRun = 64
 	// The cache holds vectors and graphs in sheets, which are runs of sheetPages pages. A search looks up thousands of scattered items.
 	// With fewer and larger cache entries, fewer of these lookups miss the processor's cache.
@@ -32,14 +32,14 @@ const (
 type pageSums struct {
 	// Length is the number of bytes that the pages cover. It leaves out the last blob of checksums, and the directory.
 	Length int64
-	// Seed is the value from which the CRC-32C of each page starts. It is drawn for each file, so that no page of another
-	// index file passes as a page of this one.
+	// Seed is the initial value for the CRC-32C of each page. Each file gets a random seed, so that a page of another index file cannot
+	// pass as a page of this one.
 	Seed  uint32
 	Blobs []blob
 }
 
-// pages is a file that is read through the node's cache. It is not mapped: a goroutine that waits in a page fault keeps its
-// processor, so a few cold searches would stop all requests. It is safe for concurrent use.
+// pages is a file that is read through the node's cache. It is safe for concurrent use. The file is not memory-mapped, because a goroutine
+// that waits in a page fault keeps its processor, and a few cold searches would then stop all requests.
 type pages struct {
 	in    *vfs.Handle
 	name  string
@@ -48,17 +48,19 @@ type pages struct {
 	id    uint64
 	waits *sstable.DiskWaits
 	pageSums
-	// taken holds the checksums of all pages if the file stores none. They were computed when the whole file was checked.
+	// taken holds the checksums of all pages, for a file that stores no page checksums itself. The checksums were computed when the whole
+	// file was verified.
 	taken []uint32
 }
 
-// stretch is a run of bytes from an index file, starting at the offset base. Their checksums have been verified.
+// stretch is a run of bytes from an index file, together with the file offset at which the run begins. The checksums of these bytes have
+// been verified.
 type stretch struct {
 	base int64
 	b    []byte
 }
 
-// from returns the bytes from a position to the end of the stretch, or nil if it does not have that position.
+// from returns the bytes from the given file offset to the end of the stretch. It returns nil if the offset lies outside the stretch.
 func (s *stretch) from(at int64) []byte {
 	if i := uint64(at - s.base); i < uint64(len(s.b)) {
 		return s.b[i:]
@@ -70,15 +72,15 @@ func (s *stretch) from(at int64) []byte {
 type use uint8
 
 const (
-	// searching caches the pages that it needs, because a search comes back to them. A page that was only read ahead is cached only if the
-	// cache would admit it.
+	// searching is the access pattern for searches. It caches the pages that are needed, because a search comes back to them. A page that
+	// was only read ahead is cached only if the cache would admit it.
 	searching use = iota
-	// scanning is for vectors and graphs. It reads and caches a whole sheet of pages if the cache would admit it, and otherwise reads
-	// single pages.
+	// scanning is the access pattern for vectors and graphs. It reads and caches a whole sheet (a run of sheetPages pages) if the cache
+	// would admit the sheet, and otherwise reads single pages.
 	scanning
-	// sampling is for reads of scattered items. It caches pages in the same way as the pattern scanning, but does not read ahead.
+	// sampling is the access pattern for scattered items. It caches pages as the "scanning" pattern does, but does not read ahead.
 	sampling
-	// building is for index builds. It bypasses the cache, and its reads do not count as disk waits of requests.
+	// building is the access pattern for index builds. It bypasses the cache, and its reads do not count as disk waits of requests.
 	building
 )
 
@@ -87,11 +89,11 @@ const (
 type window struct {
 	*pages
 	use use
-	// last is the data that was accessed last: a cached page, or the pages in the buffer run. joined is a copy of bytes that cross a page
-	// boundary.
+	// The first stretch is the data that was accessed most recently: a cached page, or the pages of the last disk read. The second stretch
+	// is a copy of bytes that cross a page boundary.
 	last, joined stretch
 	run          []byte
-	// next is the number of the page that follows the last read from the disk. ahead is the number of pages in that read.
+	// These fields describe the last disk read: the number of the page that follows it, and how many pages it covered.
 	next, ahead int64
 	// sums has the checksums of the pages from firstSum on.
 	sums     []uint32
@@ -103,7 +105,8 @@ func (w *window) open(p *pages, u use) {
 	*w = window{pages: p, use: u, run: w.run[:0], joined: stretch{b: w.joined.b[:0]}}
 }
 
-// bytes returns at least n bytes from the offset at. It panics if they are damaged, so call it only within File.guard.
+// bytes returns at least n bytes, starting at the given file offset. It panics if the bytes are damaged, so call it only within
+// File.guard.
 func (w *window) bytes(at int64, n int) []byte {
 	if b := w.last.from(at); len(b) >= n {
 		return b
@@ -126,8 +129,9 @@ func must(b []byte, err error) []byte {
 	return b
 }
 
-// read returns at least n bytes of the file, starting at the offset at. If they are not cached, it reads from the disk, and continues up
-// to the offset until. If until is 0, it never reads from the disk, and returns nil for bytes that are not cached.
+// read returns at least n bytes, starting at the given file offset. If the bytes are not cached, it reads from the disk, and the last
+// argument is the offset up to which that disk read continues. If the last argument is 0, the disk is never read, and the result is nil
+// for bytes that are not cached.
 func (w *window) read(at int64, n int, until int64) ([]byte, error) {
 	if at < 0 || n < 0 || int64(n) > w.Length-at {
 		return nil, fmt.Errorf("%d bytes at %d lie outside of the file", n, at)
@@ -196,8 +200,8 @@ func (w *window) sheet(n int64, mayRead bool) ([]byte, error) {
 	return b, nil
 }
 
-// load reads and checks the given number of pages, starting at the page number first. It also reads ahead if the window is moving through
-// the file in order.
+// load reads consecutive pages and verifies their checksums. Its arguments are the number of the first page and the count of pages. It
+// also reads ahead if the window is moving through the file in order.
 func (w *window) load(first, needed int64) error {
 	inOrder := w.ahead > 0 && first == w.next && w.use != sampling
 	if w.ahead *= 2; !inOrder {
@@ -236,7 +240,7 @@ func (w *window) offerRun() {
 	}
 }
 
-// alignedBytes returns memory whose address suits all numbers.
+// alignedBytes allocates n bytes at an address that is aligned for every numeric type.
 func alignedBytes(n int) []byte { return make([]byte, n, (n+15)&^15) }
 
 // readPages fills p with consecutive pages, starting at the given page number, and verifies their checksums.
@@ -293,8 +297,8 @@ func (w *window) sumOf(page int64) (uint32, error) {
 // summer computes a checksum for each page of a file. It must be given the file's bytes in order, from the beginning.
 type summer struct {
 	seed uint32
-	// sums holds the checksums of the complete pages. open is the running checksum of the next page, and filled is the number of bytes
-	// that this page has so far.
+	// sums holds the checksums of the complete pages. For the page in progress, summer.open is the running checksum, and summer.filled is
+	// the number of bytes so far.
 	sums   []uint32
 	open   uint32
 	filled int
@@ -313,7 +317,7 @@ func (s *summer) add(b []byte) {
 	}
 }
 
-// endPage ends the open page, if there is one. Only the last page of a file may be short.
+// endPage finishes the checksum of the page in progress, if there is one. Only the last page of a file may be shorter than a full page.
 func (s *summer) endPage() {
 	if s.filled > 0 {
 		s.sums, s.filled = append(s.sums, s.open), 0

@@ -17,7 +17,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type position struct {
 	index.Entry
 	// print is a 32-bit hash of the row's primary key, and so is the same in all memtables and SSTables. A row's cells may lie in several
-	// of them, so restrictions are intersected by print and not by row id.
+	// memtables and SSTables. So the results of restrictions are intersected by this hash, and not by row id.
 	print uint32
 }
 
@@ -97,8 +97,8 @@ func (s *sieve) add(p uint32) { s.words[p>>(s.shift&31)] |= bitsOf(p) }
 
 func (s *sieve) has(p uint32) bool { return bitsOf(p)&^s.words[p>>(s.shift&31)] == 0 }
 
-// index returns the position of the first of the prints that passes the sieve, or len(prints) if none does.
-// When it is not inlined, the loop keeps all its variables in registers.
+// index returns the position of the first hash in the slice that passes the Bloom filter, or the slice's length if none does. The function
+// is not inlined, so that its loop can keep all variables in registers.
 //
 //go:noinline
 func (s *sieve) index(prints []uint32) int {

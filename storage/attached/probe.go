@@ -12,8 +12,8 @@ import (
 type probe struct {
 	index *Index
 	spans []span
-	// ranged says that the probe has a single span, which comes from inequalities on a single value. Further inequalities can narrow that
-	// span.
+	// ranged is true if the probe looks up a single range of terms that comes from inequalities, such as x > 1. Further inequalities on
+	// the same value can narrow that range.
 	ranged bool
 	// count is the estimated number of index entries that the probe finds.
 	count int
@@ -48,8 +48,8 @@ func probesOf(indexes []*Index, r *request.Read) (list []*probe) {
 	return list
 }
 
-// narrow applies the inequality f to the range lookup that list has for this index, and returns the list. If the list has no such lookup
-// yet, narrow adds one.
+// narrow adds the inequality f to a list of index lookups, and returns the list. If the list already has a range lookup for this index, f
+// narrows that range. Otherwise a new range lookup is appended.
 func (k termKind) narrow(list []*probe, f *request.Filter) []*probe {
 	i := slices.IndexFunc(list, func(p *probe) bool { return p.index == k.Index && p.ranged })
 	if i < 0 {

@@ -21,7 +21,7 @@ const (
 	blockRows = 16
 	// rowPartBytes is the size in bytes at which the writer ends one part of the row map and begins the next.
 	rowPartBytes = 1 << 20
-	// sampleRows is the number of rows for which tokenSamples has one token.
+	// sampleRows is the sampling interval of tokenSamples, in rows.
 	sampleRows = 16 * blockRows
 )
 
@@ -86,7 +86,7 @@ func (f *File) rowMap() rowMap {
 	return rowMap{file: f, entries: w, offsets: w, prints: w}
 }
 
-// memory returns the bytes of the buffers, which only grow with reads from the disk.
+// memory returns the total size of the buffers in bytes. Only reads from the disk make the buffers grow.
 func (m *rowMap) memory() int { return cap(m.entries.run) + cap(m.offsets.run) + cap(m.prints.run) }
 
 func (f *File) rowCount() uint32 {
@@ -105,8 +105,8 @@ func (m *rowMap) seek(id uint32) uint32 {
 	return id - m.part.First
 }
 
-// printsFrom returns the prints (32-bit hashes of primary keys) of the row id and of any number of following rows. If it has to read from
-// the disk, the read covers the prints of the rows in [id, end).
+// printsFrom returns the 32-bit hashes of the primary keys of consecutive rows, starting with the given row. It returns at least one hash.
+// If it has to read from the disk, the read covers the hashes of the rows in [id, end).
 func (m *rowMap) printsFrom(id, end uint32) []uint32 {
 	i := m.seek(id)
 	at, left := m.part.Blobs[2][0]+4*int64(i), m.part.End-id
@@ -146,9 +146,9 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	return e
 }
 
-// samplesAround narrows a search for a token down to the rows between two neighbouring token samples. The function above must report
-// whether a token prefix lies beyond the searched place. The result before is the row id of the last sample for which above is false. The
-// result after is the row id of the next sample.
+// samplesAround narrows the search for a token down to the rows between two neighbouring token samples. The predicate must report whether
+// a token prefix lies beyond the place that is sought. The first result is the row id of the last sample for which the predicate is false.
+// The second result is the row id of the next sample.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })
@@ -162,8 +162,8 @@ func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after ui
 	return before, before + min(sampleRows, p.End-before)
 }
 
-// search returns the first row id for which the predicate reached is true. Once true, the predicate must be true for all later rows. It
-// must be false for rows whose token prefix is below the given prefix, and true for rows whose token prefix is above it.
+// search returns the first row id for which the predicate is true. Once true, the predicate must stay true for all later rows. The given
+// token prefix narrows the search: the predicate must be false for rows with a lower prefix, and true for rows with a higher one.
 func (m *rowMap) search(prefix uint64, reached func(index.Entry) bool) uint32 {
 	low, high := uint32(0), m.file.rowCount()
 	if high > 0 && m.file.Rows[0].Tokens != nil {

@@ -48,9 +48,9 @@ const (
 	scanCost, candidateCost = 10, 200
 )
 
-// Search finds the candidates for a read, in order. The index lookup (probe) with the fewest entries yields the candidates. Each other
-// probe is turned into a filter (sieve) once reading the candidates has cost as much as building that filter would. A Search is for one
-// goroutine.
+// Search finds the candidate rows for a read, in order. The index lookup with the fewest entries yields the candidates. Each other lookup
+// can become a Bloom filter that rejects candidates. The search builds such a filter once it has spent as much on reading candidates as
+// the filter would cost. A Search is for one goroutine.
 type Search struct {
 	sources Sources
 	read    *request.Read
@@ -59,8 +59,8 @@ type Search struct {
 	// windows holds, for each index file, the range of row ids that the read covers.
 	windows [][2]uint32
 	usable  bool
-	// driver is the probe that yields the candidates, or nil if no probe is worth its cost. others holds the remaining probes, sorted by
-	// their counts.
+	// driver is the index lookup that yields the candidates, or nil if no lookup is worth its cost. The remaining lookups are in
+	// Search.others, sorted by their number of entries.
 	driver *probe
 	others []*probe
 	sieves sieves
@@ -71,16 +71,16 @@ type Search struct {
 	last    index.Entry
 	yielded int
 	err     error
-	// terms and vectors are the readers for the parts of index files. They are reused from one part to the next. vectors is nil until it
-	// is needed.
+	// These are the readers for the term indexes and the vector indexes in index files. They are reused from one index part to the next.
+	// The vector reader is nil until it is needed.
 	terms   termReader
 	vectors *vectorReader
-	// vectorBytes is the memory that was charged to s.paid for the buffers of s.vectors.
+	// vectorBytes is the memory that the read has been charged for the buffers of the vector reader.
 	vectorBytes int
 }
 
-// NewSearch plans the index search for a read of a range or of one partition. It takes over the references to the index files in sources.
-// The caller must call Close.
+// NewSearch plans the index search for a read of a range or of one partition. The search takes over the references to index files that the
+// given Sources holds. The caller must call Close.
 func NewSearch(sources Sources, r *request.Read) *Search {
 	s := &Search{sources: sources, read: r, span: r.Range, paid: r.Memory.Tab()}
 	if r.Keys != nil {
@@ -134,7 +134,8 @@ func (s *Search) guard(f *File, work func()) {
 	}
 }
 
-// charge charges the growth of a buffer to the read's memory account. *paid is the size that was charged so far, and size is the new size.
+// charge charges the growth of a buffer to the read's memory account. The pointer refers to the size that was charged so far, and the
+// second argument is the buffer's new size.
 func (s *Search) charge(paid *int, size int) {
 	if size > *paid {
 		s.err, *paid = cmp.Or(s.err, s.paid.Take(size-*paid)), size
@@ -190,7 +191,8 @@ func (s *Search) termMemory(m *Memtable, p *probe) *termMemory {
 	return &termMemory{termKind: termKind{p.index}}
 }
 
-// rows estimates the total number of rows among which the entries of s.driver, the lookup that yields the candidates, were counted.
+// rows estimates how many rows the searched memtables and index parts have in total. It looks at the index of s.driver, the lookup that
+// yields the candidates.
 func (s *Search) rows() (n int) {
 	for _, m := range s.sources.Memtables {
 		entries, _ := s.termMemory(m, s.driver).size()
@@ -223,7 +225,7 @@ func (s *Search) Worthwhile() bool {
 	}
 }
 
-// expected estimates the candidates, as if the columns were independent.
+// expected estimates the number of candidates, on the assumption that the restricted columns are independent.
 func (s *Search) expected() float64 {
 	n, rows := float64(s.driver.count), float64(max(s.rows(), 1))
 	for _, p := range s.others {
@@ -246,8 +248,8 @@ func (s *Search) use(x *Index) {
 	}
 }
 
-// sift builds a Bloom filter (sieve) of the rows that the lookup p finds, and adds it to the search. The more rows will be tested, the
-// larger the filter must be to keep false positives few.
+// sift builds a Bloom filter of the rows that the lookup p finds, and adds the filter to the search. The second argument is the number of
+// rows that will be tested against the filter. A higher number needs a larger filter to keep false positives rare.
 func (s *Search) sift(p *probe, tested int) {
 	into := newSieve(max(p.count, tested/64))
 	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {
@@ -289,8 +291,8 @@ func (s *Search) open() {
 	heap.Init(&s.cursors)
 }
 
-// Page appends the next candidates to dst, and appends nothing when all were returned. Call it only if Worthwhile is true. Some candidates
-// may lie just outside of the read's range.
+// Page appends the next candidates to dst. It appends nothing once all candidates have been returned. Call it only if Worthwhile is true.
+// Some candidates may lie just outside of the read's range.
 func (s *Search) Page(dst []index.Entry) ([]index.Entry, error) {
 	size := pageSize
 	if limit := s.read.RowLimit; limit > 0 {

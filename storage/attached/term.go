@@ -30,7 +30,7 @@ const (
 	maxDigits = 18
 )
 
-// appendTerm appends the index term of a value to dst. The result exact says that no other value has the same term.
+// appendTerm appends the index term of a value to dst. The boolean result is true if no other value has the same term.
 func appendTerm(dst []byte, t *types.Type, v []byte) (out []byte, exact bool) {
 	n := len(dst)
 	if len(v) == 0 {
@@ -226,7 +226,7 @@ func (k termKind) eachOfValue(r *written, v []byte, yield func([]byte)) {
 // span is the range of terms [low, high). If high is nil, the range has no upper limit.
 type span struct{ low, high []byte }
 
-// after returns the least term that is greater than term.
+// after returns the smallest term that is greater than the given one.
 func after(term []byte) []byte { return append(slices.Clip(term), 0) }
 
 func only(term []byte) span { return span{term, after(term)} }
@@ -237,7 +237,7 @@ func (s span) isPoint() bool {
 
 func (s span) endsBefore(term []byte) bool { return s.high != nil && bytes.Compare(s.high, term) <= 0 }
 
-// beginning returns the span of the texts with a prefix.
+// beginning returns the range of all terms that start with the given prefix.
 func beginning(prefix []byte) span {
 	prefix = prefix[:min(len(prefix), keptBytes)]
 	for n, b := range slices.Backward(prefix) {

@@ -142,16 +142,17 @@ func appendRows(dst []byte, ids []uint32) []byte {
 // termReader reads the terms of one file, and is positioned at one term of one part. Use it only within File.guard.
 type termReader struct {
 	*part
-	// terms reads the current part's dictionary of terms. leads reads the structure that locates a term in that dictionary: the part's
-	// search tree (guide), or else its list of blocks.
+	// The first window reads the current part's dictionary of terms. The second window reads the structure that locates a term in that
+	// dictionary, which is the part's search tree (guide) or else its list of blocks.
 	terms, leads window
-	// at is where the next term begins in the file, and end where the part's terms end.
+	// These are file offsets: the start of the next term, and the end of the part's terms.
 	at, end int64
 	buf     [maxTerm]byte
 	n       int // bytes of the term
-	// before is the number of index entries that precede the current term, and count is the number of entries of that term.
+	// The first number counts the index entries that precede the current term. The second counts the entries of the current term itself.
 	before, count int
-	// ids locates the term's row ids in the file. If the term has a single row, its id is in only instead.
+	// ids locates the current term's row ids in the file. If the term has just one row, that row's id is stored in termReader.only
+	// instead.
 	ids  blob
 	only uint32
 }
@@ -202,7 +203,7 @@ func (r *termReader) begin(offset, before uint32) bool {
 	return r.next()
 }
 
-// seek goes to the first term that is not below low, and reports whether there is one.
+// seek moves to the first term that is at or after the given term, and reports whether there is one.
 func (r *termReader) seek(low []byte) (ok bool) {
 	if g := r.Guide; g != nil {
 		term, offset, before := g.find(&r.leads, low)
@@ -242,8 +243,8 @@ func (r *termReader) entries(spans []span) (sum int) {
 	return sum
 }
 
-// each yields the ids of the rows that have a term in the given ranges. It passes single ids to the function one, and bitmaps of ids to
-// the function many. The ids come in no order, and may be repeated.
+// each yields the ids of the rows that have a term in the given ranges. It passes single ids to the first callback, and bitmaps of ids to
+// the second. The ids come in no order, and may be repeated.
 func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.Bitmap)) {
 	for _, in := range spans {
 		for ok := !r.Guide.excludes(in) && r.seek(in.low); ok && !in.endsBefore(r.term()); ok = !in.isPoint() && r.next() {
@@ -274,8 +275,8 @@ func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.
 func (r *termReader) rows(spans []span) *roaring.Bitmap {
 	var sets []*roaring.Bitmap
 	var few []uint32
-	// dense is a plain bitset. It replaces the slice few once sorting the ids in that slice would take longer than clearing and scanning
-	// the bitset.
+	// dense is a plain bitset. The ids are first collected in a slice. They move to the bitset once sorting the slice would take longer
+	// than clearing and scanning the bitset.
 	var dense []uint64
 	r.each(spans, func(id uint32) {
 		if dense == nil && len(few) < int(r.End-r.First)>>9 {
@@ -310,17 +311,17 @@ type fileCursor struct {
 	spans  []span
 	// parts holds the parts of the index that the cursor has not begun to read.
 	parts []part
-	// batch holds the next row ids of the current part, and ids yields the ones after them. Both count from base, the part's first id. The
-	// ids that are left to return lie in [at, end).
+	// The field batch holds the next row ids of the current part, and the iterator yields the ids after those. All these ids are relative
+	// to c.base, the part's first row id. The ids that remain to be returned lie in [c.at, c.end).
 	ids   roaring.IntPeekable
 	batch []uint32
 	buf   [batchRows]uint32
-	// prints holds the primary key hashes of the rows in buf. It is valid only if sifted is set.
+	// prints holds the primary key hashes of the rows in buf. The hashes are valid only if the flag fileCursor.sifted is set.
 	prints [batchRows]uint32
 	sifted bool
 	// filled is the number of valid row ids in buf.
 	filled int
-	// paid is the memory that was charged for the buffers of rows.
+	// paid is the memory that was charged for the buffers of the cursor's row map.
 	paid          int
 	base, at, end uint32
 }
@@ -376,13 +377,13 @@ func (c *fileCursor) advance() (p position, ok bool) {
 	}
 }
 
-// mayHave reports whether the bounds of a part allow for a term in spans.
+// mayHave reports whether an index part may have a term in the given ranges, judging by the part's first and last term.
 func (p *part) mayHave(spans []span) bool {
 	return slices.ContainsFunc(spans, func(in span) bool { return !p.Guide.excludes(in) })
 }
 
-// addPrints adds to a Bloom filter (sieve) the primary key hashes of the rows that the lookup p finds among the file's row ids in [first,
-// end).
+// addPrints adds rows to the given Bloom filter, by the hashes of their primary keys. It adds the rows that the lookup p finds in the file
+// f. Index parts that lie outside the row ids [first, end) are skipped.
 func (r *termReader) addPrints(f *File, p *probe, first, end uint32, into *sieve) {
 	rows, parts := f.rowMap(), f.Indexes[p.index.signature]
 	var ids, prints [batchRows]uint32

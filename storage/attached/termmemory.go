@@ -39,8 +39,8 @@ func (k termKind) newMemory() memory { return &termMemory{termKind: k} }
 
 func shardOf(e index.Entry) int { return int(e.Token.Prefix >> (64 - shardBits)) }
 
-// compare returns a function that compares an entry of the shard with the given term and primary key. If the primary key at is nil, it
-// sorts before all entries of that term.
+// compare returns a function that compares an entry of the shard with the given term and primary key. A nil primary key sorts before all
+// entries of that term.
 func (m *termMemory) compare(s *termShard, term []byte, at *index.Entry) slab.Compare {
 	return func(ref uint32) int {
 		b := s.arena.At(slab.Ref(ref))
@@ -88,8 +88,8 @@ func (m *termMemory) size() (entries int, bytes int64) {
 	return entries, bytes
 }
 
-// walk calls yield for each of a shard's entries in a span of terms, until yield returns false. The parameter from is the position at
-// which to start among the entries of the first term.
+// walk calls yield for each entry of a shard whose term is in the given range, until yield returns false. Among the entries of the range's
+// first term, it starts at the given primary key.
 func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(ref slab.Ref) bool) {
 	if in.endsBefore(in.low) {
 		return
@@ -106,10 +106,11 @@ func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(r
 	}
 }
 
-// countedEntries is the most entries that termMemory.count walks over in one shard.
+// countedEntries is the maximum number of entries that termMemory.count visits in one shard.
 const countedEntries = 1024
 
-// count estimates the entries in spans. If a shard has too many to count, it assumes that an eighth of the shard's entries match.
+// count estimates how many entries have a term in the given ranges. If a shard has too many to count, it assumes that an eighth of the
+// shard's entries match.
 func (m *termMemory) count(spans []span) (sum int) {
 	for i := range m.shards {
 		s, n := &m.shards[i], 0
@@ -144,8 +145,8 @@ type memoryCursor struct {
 	search *Search
 	spans  []span
 	shard  int
-	// from is the position at which the search of the current shard continues. found holds the next entries, whose positions are stored in
-	// chunks.
+	// The field "from" is the primary key at which the search of the current shard continues. The field "found" holds the entries to
+	// return next. The primary keys of those entries are stored in the field "chunks".
 	from   index.Entry
 	found  []foundEntry
 	chunks slab.Chunks
@@ -172,8 +173,8 @@ func (c *memoryCursor) next() (p position, ok bool) {
 	}
 }
 
-// gather loads the cursor's next entries into its list found. The entries of a single term are already in order, so they are loaded one
-// page at a time.
+// gather loads the cursor's next entries into c.found. The entries of a single term are already in order, so they are loaded one page at a
+// time.
 func (c *memoryCursor) gather() {
 	s, start := &c.shards[c.shard], c.search.start.Token.Prefix
 	point := len(c.spans) == 1 && c.spans[0].isPoint()

@@ -18,16 +18,16 @@ type vectorReader struct {
 	// chunk.
 	sizes [vector.TwinArray + 1]int
 	shift int
-	// inOrder is the window for sequential reads by Run. scattered has one window for each item of a batch, so that all items are valid at
-	// once.
+	// inOrder is the window for the sequential reads of the method Run. Batch reads use the array "scattered", which has one window for
+	// each item of a batch, so that all items are valid at once.
 	inOrder, ids, center window
 	scattered            [vector.Batch]window
 	items                [vector.Batch][]byte
 	rows                 rowMap
-	// sheets remembers the sheets (runs of pages) that the cache has returned for this part, so that a search in memory looks each one up
-	// only once. A read from the disk clears it, because the cache may then be evicting them.
+	// sheets remembers the sheets (runs of pages) that the cache has returned for this part, so that a search in memory looks up each
+	// sheet only once. A disk read clears the array, because the cache may then be evicting those sheets.
 	sheets [1024]stretch
-	// loaded says that a batch was read from the disk, so that the windows hold memory.
+	// loaded is true once a batch has been read from the disk. The windows then hold memory.
 	loaded bool
 }
 
@@ -62,7 +62,7 @@ func (r *vectorReader) release() {
 	vectorReaders.Put(r)
 }
 
-// memory returns the bytes of the buffers.
+// memory returns the total size of the reader's buffers in bytes.
 func (r *vectorReader) memory() int {
 	n := cap(r.inOrder.run) + r.rows.memory()
 	for i := range r.scattered {
@@ -127,7 +127,7 @@ func (r *vectorReader) Run(a vector.Array, first, end uint32) []byte {
 
 // gap is a run of items in a batch that are not cached, and that lie so close together that one read gets them all.
 type gap struct {
-	// first and last are the indexes, within the batch, of the run's first and last item.
+	// These are the indexes, within the batch, of the run's first and last item.
 	first, last int
 	from, to    int64
 	bytes       []byte
@@ -164,7 +164,7 @@ func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
 	return items
 }
 
-// loadItems fills in the nil elements of items, by reading them from the disk.
+// loadItems reads the items that are still nil in the given slice from the disk.
 func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
 	size, gaps := int64(r.sizes[a]), make([]gap, 0, len(at))
 	for i, x := range at {
@@ -179,7 +179,7 @@ func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
 		}
 	}
 	load := func(g *gap) { g.bytes, g.err = r.scattered[g.first].read(g.from, int(g.to-g.from), g.to) }
-	// Goroutines only pay if the reads wait for a disk.
+	// Separate goroutines are worth their cost only if the reads wait for a disk.
 	cold := r.file.waits.Cold()
 	var loading sync.WaitGroup
 	for i := range gaps {
@@ -212,7 +212,7 @@ func (p *part) idOf(ids *window, at uint32) uint32 {
 	return ids.uint32(p.Blobs[0], at)
 }
 
-// firstFrom returns the position, within the current part, of the first vector whose row id is at least id.
+// firstFrom finds the first vector whose row id is at least the given id. It returns that vector's position within the current part.
 func (r *vectorReader) firstFrom(id uint32) uint32 {
 	switch p := r.part; {
 	case id <= p.First:

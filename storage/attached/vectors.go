@@ -19,7 +19,7 @@ type graphBlobs struct {
 	Center, Codes, Links, Twins blob
 	Scale, Longest              float32
 	Width                       int
-	// NoTwins says that Twins holds only zeros, so that a search need not read it.
+	// NoTwins is true if the array Twins holds only zeros, so that a search need not read that array.
 	NoTwins bool `json:",omitempty"`
 }
 
@@ -67,7 +67,7 @@ func (m *vectorMemory) size() (entries int, bytes int64) {
 	return len(m.positions), int64(len(m.positions))*4*int64(m.set.Dim+1) + m.arena.Bytes()
 }
 
-// view returns the vectors so far.
+// view returns the vectors that have been added so far.
 func (m *vectorMemory) view() (vector.Set, []slab.Ref, slab.Chunks) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -128,8 +128,8 @@ func (w *vectorWriter) finish() []part {
 	return w.parts
 }
 
-// flatFloats is the amount of work, counted in floats, up to which comparing all vectors is about as fast as searching a graph. Each
-// vector counts as its dimension plus vectorOverhead.
+// flatFloats is the threshold below which comparing all vectors is about as fast as searching a graph. It is an amount of work, counted in
+// floats. Each vector counts as its dimension plus vectorOverhead.
 const flatFloats, vectorOverhead = 1 << 20, 32
 
 // isFew reports whether there are so few vectors that comparing all of them is as fast as searching a graph.

@@ -17,15 +17,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Build describes the file for one SSTable.
+// Build describes the index file to write for one SSTable.
 type Build struct {
-	// Of identifies the SSTable, and Rows returns its content.
+	// The field Of identifies the SSTable. The function Rows returns the SSTable's content.
 	Of   string
 	Rows func() row.Source
 
 	Table   *schema.Table
 	Indexes []*Index
-	// Old, unless nil, is the SSTable's former file. The indexes that it has are copied.
+	// Old, unless nil, is the SSTable's previous index file. The build copies the indexes that this file already has.
 	Old *File
 	// Memory limits the bytes that Write holds in memory, and GraphMemory limits the bytes that WriteGraphs holds. An index that needs
 	// more is written in several parts.
@@ -46,7 +46,8 @@ type writer struct {
 	at  int64
 	// sum is the checksum of all bytes written so far.
 	sum uint32
-	// summer holds the page checksums that have not been written to the file yet. written locates the checksums that have been written.
+	// summer holds the page checksums that are not in the file yet. The list writer.written locates the checksums that are already in the
+	// file.
 	summer  summer
 	written []blob
 }
@@ -121,7 +122,7 @@ func (w *writer) finish(d *directory) error {
 	return cmp.Or(err, w.out.Flush())
 }
 
-// ErrRenumbered says that the previous index file, Build.Old, gives the rows different ids, as happens after a column was dropped. The
+// ErrRenumbered means that the rows have different ids in the previous index file, Build.Old. That happens after a column was dropped. The
 // build must be repeated without that file.
 var ErrRenumbered = errors.New("the rows have other numbers than in the former index file")
 
@@ -137,8 +138,8 @@ func (b *Build) Write(to io.Writer) error {
 		if _, twice := d.Indexes[x.signature]; twice {
 			continue
 		}
-		// Build the term indexes of an outdated file again, because they lack guides and are quick to build. Copy its vector indexes,
-		// because their graphs would take long.
+		// Rebuild the term indexes of an outdated file, because they lack search trees and are quick to build. Copy the file's vector
+		// indexes, because rebuilding their graphs would take long.
 		_, terms := x.kind.(termKind)
 		if d.Indexes[x.signature] = nil; !b.Old.Has(x) || terms && b.Old.Outdated() {
 			fresh = append(fresh, x)

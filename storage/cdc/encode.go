@@ -56,7 +56,8 @@ type shard struct {
 	Count int64       `json:"count"`
 }
 
-// Encode returns the changes of the captured tables among some mutations, as a JSON array on one line; nil if there are none.
+// Encode returns the changes that the mutations make to tables with cdc = true, as a JSON array on one line. It returns nil if there are
+// no such changes.
 func Encode(ms []request.Mutation) ([]byte, error) {
 	var events []event
 	for i := range ms {
@@ -77,8 +78,8 @@ func Encode(ms []request.Mutation) ([]byte, error) {
 	return json.Marshal(events)
 }
 
-// value returns a value as SELECT JSON does, or its bytes in hexadecimal if that is no valid JSON. Numbers that are not
-// finite become strings, because null would lose them.
+// value formats a value as SELECT JSON does. If the result is not valid JSON, it returns the value's bytes in hexadecimal instead. NaN and
+// infinities become strings, because null would lose them.
 func value(t *types.Type, v []byte) json.RawMessage {
 	b := t.AppendJSON(nil, v)
 	switch {

@@ -1,12 +1,12 @@
-// Package cdc keeps the changes of tables with cdc = true for consumers. A change is one record of the commit log as a
-// line of JSON, and its position is the record's sequence number.
+// Package cdc keeps the changes of tables with cdc = true for consumers. A change is one commit log record, encoded as a line of JSON. Its
+// position is the record's sequence number.
 //
-// Changes are written in the background, after the commit log has them on disk. The commit log keeps a record until a
-// checkpoint covers it, so a start can add again what a crash has lost here. A consumer sees each position once, and
-// never one that a crash could take back.
+// Changes are written in the background, after the commit log has them on disk. The commit log keeps a record until a checkpoint of this
+// package covers it, so the next start can restore any changes that a crash has lost. A consumer sees each position once, and never sees a
+// change that a crash could take back.
 //
-// A segment is named changes-<position before its first change>.log. Each line is the crc32 of the rest in 8 hex
-// digits, the position in 16, and the JSON.
+// A segment is named changes-<position before its first change>.log. Each line has three parts: the crc32 of the rest of the line in 8 hex
+// digits, the position in 16 hex digits, and the JSON.
 package cdc
 
 import (
@@ -27,7 +27,7 @@ import (
 // Options configure a Log.
 type Options struct {
 	Dir string
-	// Space limits the bytes of all changes (cdc_total_space). 0 means the least of 4 GiB and an eighth of the volume.
+	// Space limits the total size of all changes in bytes (cdc_total_space). 0 means 4 GiB or an eighth of the volume, whichever is less.
 	Space int64
 	// Overwrite drops the oldest changes at the limit, instead of refusing writes (cdc_block_writes: false).
 	Overwrite bool
@@ -42,8 +42,8 @@ const (
 	maxSegment     = 8 << 20
 	// maxPending limits the bytes of changes that are not on disk yet. Beyond it, writers wait.
 	maxPending = 4 << 20
-	// decidedReserve is the number of bytes by which the log may exceed Options.Space for writes that the cluster has already decided on.
-	// It is far more than the size of the writes that are under way when the log becomes full.
+	// decidedReserve is extra space beyond Options.Space, in bytes. Only writes that the cluster has already decided on may use it. The
+	// reserve is far larger than the writes that are under way when the log becomes full.
 	decidedReserve = 256 << 20
 )
 
@@ -56,15 +56,15 @@ type Log struct {
 
 	adding  sync.Mutex // keeps pending in the order of positions
 	pending []change
-	// used counts the bytes of all changes. unwritten counts the bytes that are not on disk yet.
+	// The first counter is the total size of all changes in bytes. The second is the part of that size that is not on disk yet.
 	used, unwritten atomic.Int64
 
 	writing sync.Mutex // guards the files, taken and covered; taken before the other locks
-	// taken holds the changes that Flush has taken from pending but not written yet.
+	// taken holds the changes that Flush has removed from l.pending but has not written yet.
 	taken   []change
 	covered uint64 // no record up to here is missing
 
-	// mu guards the fields below. To modify them, the lock named writing must be held as well.
+	// mu guards the fields below. To modify them, a goroutine must hold the mutex l.writing as well.
 	mu       sync.Mutex
 	segments []segment // oldest first; not empty after Start
 	last     uint64
@@ -178,8 +178,8 @@ func (l *Log) Start(end uint64) error {
 // Admit returns an error if no change may be added now. It waits if too many changes have not been written to the disk yet.
 func (l *Log) Admit() error { return l.admit(l.opts.Space) }
 
-// AdmitDecided returns why a change that the cluster has already decided on cannot be added now. Unlike Admit, it lets the log exceed
-// Options.Space by decidedReserve.
+// AdmitDecided returns an error if the log cannot take a write that the cluster has already decided on. Unlike Admit, it lets the log
+// exceed Options.Space by decidedReserve.
 func (l *Log) AdmitDecided() error { return l.admit(l.opts.Space + decidedReserve) }
 
 func (l *Log) admit(space int64) error {
@@ -194,8 +194,8 @@ func (l *Log) admit(space int64) error {
 	return nil
 }
 
-// Add adds the changes in body, which is a result of Encode. It calls the function place, which must append the corresponding record to
-// the commit log and return the record's position.
+// Add queues the given changes, which come from Encode. The callback must append the corresponding record to the commit log, and return
+// that record's position.
 func (l *Log) Add(body []byte, place func() (uint64, error)) error {
 	l.adding.Lock()
 	defer l.adding.Unlock()
@@ -308,7 +308,7 @@ func (l *Log) Checkpoint(position uint64) error {
 	return journal.Close()
 }
 
-// Release deletes the segments that have no change after a position.
+// Release deletes the segments whose changes are all at or before the given position.
 func (l *Log) Release(position uint64) (err error) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -326,8 +326,8 @@ func (l *Log) Release(position uint64) (err error) {
 	return err
 }
 
-// Status describes the log of changes. The log holds the changes whose positions are above Released and at most Last. Used is its size and
-// Space its size limit, in bytes.
+// Status describes the log of changes. The log holds the changes with positions in the range (Released, Last]. The fields Used and Space
+// are the log's size and its size limit, in bytes.
 type Status struct {
 	Released, Last uint64
 	Used, Space    int64

@@ -42,7 +42,7 @@ func parseLine(line []byte) (c change, ok bool) {
 	return c, err == nil && binary.BigEndian.Uint32(head[:]) == crc32.ChecksumIEEE(line[sumDigits:])
 }
 
-// scan calls f for the changes of a segment from an offset on, and returns the offset after the last good one.
+// scan calls f for each change in a segment, starting at the given offset. It returns the offset after the last valid change.
 func (l *Log) scan(s segment, offset int64, f func(position uint64, body []byte) error) (int64, error) {
 	file, err := l.fs.Open(l.path(s))
 	if err != nil {
@@ -73,7 +73,7 @@ type Cursor struct {
 	read  segment // the part of the current segment that has been read
 }
 
-// Cursor returns a cursor for the changes after a position; 0 means all that are kept.
+// Cursor returns a cursor for the changes after the given position. The position 0 selects all changes that the log still has.
 func (l *Log) Cursor(after uint64) *Cursor {
 	if after == 0 {
 		after = l.Status().Released

@@ -21,7 +21,7 @@ type Segment struct {
 	Last uint64
 }
 
-// Closed returns the closed segments with ids greater than after, oldest first.
+// Closed returns the closed segments whose ids are greater than the given id, oldest first.
 func (l *Log) Closed(after uint64) []Segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -46,8 +46,7 @@ type ArchivedSegment struct {
 	ID      uint64
 	Created int64 // Unix microseconds
 	Records int
-	// Torn is the number of bytes after the last valid record, without zeros at the end. It is 0 for a segment that was
-	// closed.
+	// Torn is the number of bytes after the last valid record, not counting trailing zeros. It is 0 for a segment that was closed.
 	Torn int
 }
 

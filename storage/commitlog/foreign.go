@@ -11,9 +11,9 @@ import (
 // maxForeignHeader limits the header of a segment of Cassandra's commit log, in bytes.
 const maxForeignHeader = 14 + 1<<16 + 12
 
-// EmptyForeign reports whether a segment of Cassandra's commit log has no writes: no sync sections after the header, or
-// only empty ones, as a drained node leaves it. It supports Cassandra 3.0 and later, whose headers have parameters.
-// Source: org.apache.cassandra.db.commitlog.CommitLogDescriptor, CommitLogSegment.writeSyncMarker.
+// EmptyForeign reports whether a segment of Cassandra's commit log has no writes. Such a segment has no sync sections after its header, or
+// only empty ones, as on a drained node. EmptyForeign supports Cassandra 3.0 and later, whose headers have parameters. Source:
+// org.apache.cassandra.db.commitlog.CommitLogDescriptor, CommitLogSegment.writeSyncMarker.
 func EmptyForeign(fsys vfs.FS, name string) (bool, error) {
 	f, err := fsys.Open(name)
 	if err != nil {

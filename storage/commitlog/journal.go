@@ -47,8 +47,8 @@ type Journal struct {
 	closed  bool
 }
 
-// OpenJournal opens or creates the journal called name and returns its records. The error wraps ErrCorrupt if the file
-// is damaged, and is a format.NewerError if its version is unknown.
+// OpenJournal opens or creates the journal with the given file name, and returns its records. The error wraps ErrCorrupt if the file is
+// damaged, and is a format.NewerError if its version is unknown.
 func OpenJournal(fsys vfs.FS, name string) (*Journal, [][]byte, error) {
 	f, err := fsys.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,8 +65,8 @@ func OpenJournal(fsys vfs.FS, name string) (*Journal, [][]byte, error) {
 	return j, records, nil
 }
 
-// ReadJournal returns the records of the journal called name. It changes nothing, and leaves an incomplete last record
-// in place.
+// ReadJournal returns the records of the journal with the given file name. It changes nothing, and leaves an incomplete last record in
+// place.
 func ReadJournal(fsys vfs.FS, name string) ([][]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -132,8 +132,8 @@ func (j *Journal) load(fsys vfs.FS, name string) ([][]byte, error) {
 			return nil, err
 		}
 	}
-	// The process that wrote the last record, or put the file here, may have been killed before it was durable. The
-	// caller will act on these records, so make them durable first.
+	// The process that wrote the last record, or that put the file here, may have been killed before it synced the file. The caller will
+	// act on these records, so make them durable first.
 	if err := j.file.Sync(); err != nil {
 		return nil, err
 	}
@@ -191,9 +191,9 @@ func parseVersion(body []byte) (v format.Version, ok bool) {
 // newJournal is the suffix of a journal that is about to replace another.
 const newJournal = ".new"
 
-// ReplaceJournal atomically replaces the journal called name by one with the given records, whose format version is at
-// most v. After a crash there is either the old journal or the new one. The old journal must not be used any more, even
-// after an error; then ReplaceJournal can be called again.
+// ReplaceJournal atomically replaces a journal with a new one that holds the given records. The records' format version must be at most v.
+// A crash leaves either the old journal or the new one. The old journal must not be used any more, even if the call fails. After an error,
+// ReplaceJournal can be called again.
 func ReplaceJournal(fsys vfs.FS, name string, v format.Version, records [][]byte) (*Journal, error) {
 	f, err := fsys.Create(name + newJournal)
 	if err != nil {

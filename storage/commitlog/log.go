@@ -17,8 +17,9 @@ import (
 // Mode says when an append is acknowledged. Source: Config.CommitLogSync.
 type Mode uint8
 
-// The modes of commitlog_sync. Periodic acknowledges at once and syncs every Period. Batch acknowledges after a sync
-// that began after the append. Group does the same, but starts syncs at least a Window apart.
+// These are the modes of commitlog_sync. The mode Periodic acknowledges an append at once, and syncs every Options.Period. The mode Batch
+// acknowledges an append after a sync that began later than the append. The mode Group acknowledges as Batch does, but leaves at least
+// Options.Window between the starts of two syncs.
 const (
 	Periodic Mode = iota
 	Batch
@@ -32,7 +33,7 @@ const (
 	// Defaults of commitlog_sync_period and commitlog_sync_group_window.
 	DefaultPeriod = 10 * time.Second
 	DefaultWindow = time.Second
-	// writeDelay is the longest time that a periodic append stays in the buffer if nobody calls Flush.
+	// writeDelay applies to periodic mode. It is the longest time that a record stays in the buffer if nobody calls Flush.
 	writeDelay = 100 * time.Millisecond
 	// The buffer is written as soon as it holds writeBytes bytes. Appends wait while it holds maxBuffered bytes.
 	writeBytes  = 256 << 10
@@ -41,7 +42,8 @@ const (
 	fillStep = 1 << 20
 	// keepBuffer is the largest buffer that is reused.
 	keepBuffer = 4 << 20
-	// maxLargeRecord is the largest record of AppendLarge, in bytes: positions in a segment are 32-bit numbers.
+	// maxLargeRecord is the size limit for a record of AppendLarge, in bytes. A limit is needed because positions in a segment are 32-bit
+	// numbers.
 	maxLargeRecord = 1 << 30
 )
 
@@ -58,13 +60,13 @@ type Options struct {
 	Mode        Mode
 	Period      time.Duration // sync interval in Periodic mode
 	Window      time.Duration // minimum time between syncs in Group mode
-	// MinSequence is the sequence number of a record that is known to be synced, or 0. A log that ends before it has
-	// lost records.
+	// MinSequence is the sequence number of a record that is known to be synced, or 0. If the log ends before that record, it has lost
+	// records.
 	MinSequence uint64
-	// Released is the last sequence number passed to Release. Records up to it may be missing.
+	// Released is the last sequence number passed to Release. Records up to that number may be missing.
 	Released uint64
-	// InStep makes appends prepare new segments themselves instead of a separate goroutine, so that simulations are
-	// deterministic.
+	// InStep makes each appending goroutine prepare new segments itself, so that simulations are deterministic. Otherwise a background
+	// goroutine prepares them.
 	InStep bool
 	// Notify, unless nil, is called by the appending goroutine after every NotifyBytes bytes.
 	Notify      func()
@@ -89,15 +91,15 @@ type Log struct {
 
 	mu   sync.Mutex // guards the rest
 	room sync.Cond  // signalled when buffered decreases or err is set
-	// segment, first, seq and pos give the position of the next record. segment is the id of its segment, and first is that segment's
-	// first sequence number. seq is the record's sequence number, and pos is its offset.
+	// These fields give the position of the next record. The field "segment" is the id of the record's segment, and "first" is the first
+	// sequence number in that segment. The field "seq" is the record's own sequence number, and "pos" is its offset.
 	segment, first, seq uint64
 	pos                 int
-	// open says that the current segment accepts records. Otherwise the next record starts a new segment.
+	// open is true if the current segment accepts records. Otherwise the next record starts a new segment.
 	open bool
-	// cut says that the current segment accepts no more records although it has room.
+	// cut is true if the current segment accepts no more records although it has room.
 	cut bool
-	// closed lists the earlier segments, oldest first. durable is the newest segment whose header is on disk.
+	// closed lists the earlier segments, oldest first. The field "durable" is the id of the newest segment whose header is on disk.
 	closed  []segmentInfo
 	durable uint64
 	// unnoticed counts the bytes since the last call of Notify.
@@ -105,8 +107,8 @@ type Log struct {
 	// synced is the offset up to which the current segment is on disk.
 	synced int
 	sums   summer
-	// parts holds the records to be written, in order; buffered is their size in bytes. spare is reused for the next
-	// ones.
+	// parts holds the records that wait to be written, in order. The field "buffered" is their total size in bytes. The field "spare"
+	// keeps old buffers for reuse.
 	parts    []part
 	buffered int
 	spare    [][]byte
@@ -115,8 +117,8 @@ type Log struct {
 	idle     bool       // the syncer is waiting for kick
 	late     bool       // periodic mode: the last sync is overdue, so appends wait
 	full     bool       // the disk is too full to write accepted records, so their writers wait
-	// prepared is the id of the newest segment whose disk space is allocated. ready lists the segments that have their space but no
-	// records yet. lack is the error that kept the next segment from being allocated, or nil.
+	// prepared is the id of the newest segment whose disk space is allocated. The field "ready" lists the segments that have their space
+	// but no records yet. The field "lack" is the error that kept the next segment from being allocated, or nil.
 	prepared uint64
 	ready    []file
 	lack     error
@@ -129,8 +131,7 @@ type Log struct {
 	rolled    chan struct{} // capacity 1: wakes the goroutine that prepares segments
 	done      sync.WaitGroup
 
-	// last is the sequence number of the last record. written is the sequence number of the last record that was passed to the operating
-	// system.
+	// These are the sequence numbers of the last record that was appended, and of the last record that was passed to the operating system.
 	last, written atomic.Uint64
 
 	writing sync.Mutex // held while writing records; guards the fields below; taken before mu
@@ -138,9 +139,9 @@ type Log struct {
 	ended   []file     // earlier segments that are not synced yet, oldest first
 	past    []part     // already written, reused for the next parts
 
-	// The following fields belong to the goroutine that syncs the log. taken is the sequence number of the first record that this
-	// goroutine has not seen yet. crowd estimates the number of concurrent writers. It is the number of records that the last sync made
-	// durable, plus the number that arrived during that sync.
+	// The following fields belong to the goroutine that syncs the log. The field taken is the sequence number of the first record that
+	// this goroutine has not seen yet. The field crowd estimates the number of concurrent writers. The estimate is the number of records
+	// that the last sync made durable, plus the number that arrived during that sync.
 	taken, crowd uint64
 	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
 	hasty int
@@ -239,7 +240,7 @@ func (l *Log) AppendLarge(pieces ...[]byte) (uint64, Commit, error) {
 	return l.appendUpTo(max(l.MaxRecord(), maxLargeRecord), pieces)
 }
 
-// appendUpTo appends a record of at most limit bytes.
+// appendUpTo appends a record, unless its size in bytes exceeds the given limit.
 func (l *Log) appendUpTo(limit int, pieces [][]byte) (uint64, Commit, error) {
 	length, sum := 0, uint32(0)
 	for _, b := range pieces {
@@ -298,8 +299,8 @@ func (l *Log) appendUpTo(limit int, pieces [][]byte) (uint64, Commit, error) {
 	return seq, c, nil
 }
 
-// awaitRoomLocked waits until a record of the given size has a place in a segment with allocated disk space, or returns
-// the reason why it gets none.
+// awaitRoomLocked waits until a record of the given size fits into a segment whose disk space is allocated. It returns an error if the
+// record cannot get such a place.
 func (l *Log) awaitRoomLocked(size int) error {
 	for {
 		err := l.refusedLocked()
@@ -362,10 +363,9 @@ func (l *Log) partLocked() *part {
 // wake wakes the syncer, or makes it skip its next sleep.
 func (l *Log) wake() { wake.Up(l.kick) }
 
-// Flush returns when everything appended before has been passed to the operating system, so that a killed process does
-// not lose it. Call it before telling anyone about a record. If there is nothing new it only costs an atomic read. In
-// modes where appends wait for a sync it does nothing. After an error, some records may be lost, and nobody must be
-// told about them.
+// Flush passes all records appended so far to the operating system, so that they survive if the process is killed. Call it before telling
+// anyone about a record. If there is nothing new, it costs only an atomic read. It does nothing in the modes where appends wait for a
+// sync. After an error, some records may be lost, and nobody must be told about them.
 func (l *Log) Flush() error {
 	last := l.last.Load()
 	if l.opts.Mode != Periodic || l.written.Load() >= last {
@@ -393,7 +393,7 @@ func (l *Log) Failed() bool {
 	return l.err != nil
 }
 
-// Sync makes everything appended before durable.
+// Sync makes all records appended so far durable.
 func (l *Log) Sync() error {
 	l.mu.Lock()
 	if err := l.refusedLocked(); err != nil {

@@ -9,10 +9,9 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Accepted records are in the memtables, where clients can read them, before they are written to the log. So the log
-// must not accept a record that may not fit on the disk. A segment accepts records only when disk space for its full
-// size is allocated, and the next segment is prepared in the meantime. Its file stays empty until the segment is used.
-// A replay deletes such empty files.
+// Clients can read an accepted record from the memtables before the record is written to the log. So the log must not accept a record that
+// may not fit on the disk. A segment therefore accepts records only once disk space for its full size is allocated. While one segment
+// fills, the next one is prepared. A prepared segment's file stays empty until it is used, and a replay deletes such empty files.
 
 // prepare keeps one segment ready after the current one, until the log closes or fails.
 func (l *Log) prepare() {
@@ -70,7 +69,7 @@ func (l *Log) newSegment(id uint64) (vfs.File, error) {
 }
 
 // enlargeNextLocked allocates more disk space for the next segment, if that segment must hold a record larger than SegmentSize. The
-// parameter size is the length that the segment needs.
+// argument is the length that the segment needs.
 func (l *Log) enlargeNextLocked(size int) error {
 	if size <= l.opts.SegmentSize {
 		return nil

@@ -51,8 +51,8 @@ func (l *Log) sizeLocked() int64 {
 	return n
 }
 
-// Excess returns the sequence number up to which records must be released to shrink the log to size bytes. It is 0 if
-// the log is small enough, or consists only of the current segment.
+// Excess returns the sequence number up to which records must be released, so that the log shrinks to the given size in bytes. It returns
+// 0 if the log is small enough, or consists only of the current segment.
 func (l *Log) Excess(size int64) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -65,8 +65,9 @@ func (l *Log) Excess(size int64) uint64 {
 	return seq
 }
 
-// Releasable returns the greatest sequence number, at most seq, whose release deletes a segment; ok is false if there
-// is none. The caller must durably store it, to be passed as Options.Released, before it calls Release.
+// Releasable finds the segments that a Release of seq would delete, and returns the last sequence number in them. It returns false if no
+// segment would be deleted. Before calling Release, the caller must store the returned number durably, and it must pass that number as
+// Options.Released at the next start.
 func (l *Log) Releasable(seq uint64) (uint64, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -77,8 +78,8 @@ func (l *Log) Releasable(seq uint64) (uint64, bool) {
 	return l.lastLocked(n - 1), true
 }
 
-// releasableLocked returns the number of oldest segments without records above seq. The newest segment with a header on
-// disk always stays, because it preserves the sequence number.
+// releasableLocked counts the oldest segments whose records are all at or below seq. The newest segment with a header on disk is never
+// counted, because it must stay to preserve the sequence number.
 func (l *Log) releasableLocked(seq uint64) int {
 	n := 0
 	for n < len(l.closed) && l.closed[n].id < l.durable && l.lastLocked(n) <= seq {
@@ -87,8 +88,8 @@ func (l *Log) releasableLocked(seq uint64) int {
 	return n
 }
 
-// Release deletes the segments without records above seq. The caller must have made their content durable elsewhere.
-// After an error it can be called again.
+// Release deletes the segments whose records are all at or below seq. The caller must have made the content of these records durable
+// elsewhere. After an error, Release can be called again.
 func (l *Log) Release(seq uint64) error {
 	l.releasing.Lock()
 	defer l.releasing.Unlock()

@@ -31,11 +31,11 @@ type Stats struct {
 	TornBytes int
 }
 
-// ReplayInto calls fn with every record, oldest first, and prepares the log for appends after the last. It cuts off an incomplete record
-// at the end. The error wraps ErrCorrupt for damage that a crash cannot explain. An error of fn ends the replay.
+// ReplayInto calls fn with every record, oldest first, and prepares the log to append after the last record. It cuts off an incomplete
+// record at the end. The error wraps ErrCorrupt for damage that a crash cannot explain. An error from fn ends the replay.
 //
-// buffer returns the memory into which a segment is read. The bodies of that segment's records stay valid until buffer returns the same
-// memory again.
+// The first callback supplies the memory into which each segment is read. The bodies of a segment's records stay valid until that callback
+// returns the same memory again.
 func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (Stats, error) {
 	var stats Stats
 	ids, err := l.segments()
@@ -79,8 +79,8 @@ func (l *Log) advice() string {
 	return "If the log is damaged, or it or the data were put back from a copy, move all files out of " + l.dir + ": that gives up the writes which were not flushed"
 }
 
-// First returns the sequence number of the oldest record, or 0 if it is not known. found is false if the log has no
-// file at all. Call it before ReplayInto.
+// First returns the sequence number of the oldest record, or 0 if it is not known. The boolean result is false if the log has no file at
+// all. Call it before ReplayInto.
 func (l *Log) First() (seq uint64, found bool, err error) {
 	ids, err := l.segments()
 	if err != nil || len(ids) == 0 {
@@ -113,11 +113,12 @@ func (l *Log) Forgo(seq uint64) {
 	l.opts.Released, l.opts.MinSequence = seq, max(l.opts.MinSequence, seq)
 }
 
-// NumberFrom makes a log without files give its segments ids above id. Call it before ReplayInto.
+// NumberFrom sets the starting point for segment ids in a log that has no files. New segments get ids above the given one. Call it before
+// ReplayInto.
 func (l *Log) NumberFrom(id uint64) { l.segment = id }
 
-// dropReleased deletes segments whose records are all released, which may have reappeared after a crash, and returns
-// the others.
+// dropReleased deletes the segments whose records are all released, and returns the ids of the other segments. A released segment can
+// reappear after a crash.
 func (l *Log) dropReleased(ids []uint64) ([]uint64, error) {
 	for len(ids) > 1 {
 		first, ok, err := l.header(ids[1])
@@ -273,8 +274,8 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	return true, nil
 }
 
-// synced is called for an offset pos at which a segment has no valid record. It reports whether the segment is known to have been synced
-// beyond that offset, which means that the segment is damaged.
+// synced reports whether a segment is known to have been synced beyond the offset pos. It is called when there is no valid record at that
+// offset, so true means that the segment is damaged.
 func (r *replayer) synced(b []byte, id uint64, pos int) bool {
 	if id < r.log.sealed {
 		return true
@@ -283,9 +284,9 @@ func (r *replayer) synced(b []byte, id uint64, pos int) bool {
 	return at >= 0 && int(rec.synced) > pos
 }
 
-// find searches the rest of a segment, from the offset pos, for valid records. Each record says up to which offset the segment had been
-// synced when it was made. find returns the record with the highest such offset, and its position. The position is -1 if there is no valid
-// record.
+// find searches the rest of a segment for valid records, starting at the offset pos. Each record stores how far the segment had been
+// synced when the record was made. find returns the record that proves the furthest sync, and that record's position. The position is -1
+// if there is no valid record.
 func (r *replayer) find(b []byte, id uint64, pos int, next uint64) (best record, at int) {
 	at = -1
 	for ; pos+recordHeader <= len(b); pos += alignment {

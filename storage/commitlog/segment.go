@@ -10,11 +10,11 @@
 //	  int64 creation, Unix microseconds | uint32 crc32c of the 40 bytes before | uint32 seal, or 0
 //	records, each aligned to 8 bytes: uint32 length of body | uint32 crc | uint64 sequence number | uint32 synced | uint32 0 | body
 //
-// crc is the crc32c of the body followed by segment id (uint64), offset (uint32), length, sequence number, synced and
-// the zero word, so a record is valid only at its own place in its own segment. Sequence numbers increase by one across
-// all segments. synced is the offset up to which the segment was known to be on disk when the record was made. While a
-// segment is written, the space after the last record is filled with zeros, so that a sync does not have to change
-// metadata. A finished segment is cut to its length.
+// A record's crc is a crc32c. It covers the body, and then the segment id (uint64), the record's offset (uint32), and the
+// header fields for length, sequence number, "synced" and the zero word. So a record is valid only at its own place in its
+// own segment. Sequence numbers increase by one across all segments. The field "synced" is the offset up to which the segment
+// was known to be on disk when the record was made. While a segment is written, the space after the last record is filled
+// with zeros, so that a sync does not have to change metadata. A finished segment is cut to its length.
 //
 // The log's own segments have version 1. A copy for an archive may have a later one: see CopyWithVersion.
 //
@@ -84,7 +84,8 @@ func appendSegmentHeader(dst []byte, id, firstSeq uint64, created int64) []byte 
 	return append(dst, 0, 0, 0, 0)
 }
 
-// parseSegmentHeader returns the first sequence number of segment id; ok is false if b does not begin with its header.
+// parseSegmentHeader returns the first sequence number of the segment with the given id. It returns false if b does not begin with that
+// segment's header.
 func parseSegmentHeader(b []byte, id uint64) (firstSeq uint64, ok bool) {
 	if len(b) < segmentHeader || string(b[:8]) != segmentMagic {
 		return 0, false
@@ -116,7 +117,7 @@ func appendSeal(dst []byte, id uint64) []byte {
 // local buffer that is passed to crc32 would be allocated on the heap.
 type summer struct{ b [32]byte }
 
-// sum completes the checksum of a record; body is the checksum of its body.
+// sum completes the checksum of a record. Its first argument is the checksum of the record's body.
 func (s *summer) sum(body uint32, segment uint64, pos, length uint32, seq uint64, synced uint32) uint32 {
 	b := s.b[:]
 	binary.LittleEndian.PutUint64(b, segment)

@@ -25,7 +25,7 @@ func (l *Log) run() {
 	l.finish()
 }
 
-// runBatch syncs whenever there is something to sync; in group mode not before the window since the last sync is over.
+// runBatch syncs whenever there is something to sync. In group mode, it first waits until the group window has passed since the last sync.
 func (l *Log) runBatch() {
 	var last time.Time
 	var took time.Duration // duration of the last sync
@@ -43,15 +43,15 @@ func (l *Log) runBatch() {
 	}
 }
 
-// Waiting for more writers before a sync does not always pay off. If such a wait for fewer than fewWriters writers took longer than a
-// sync, the next hastySyncs syncs skip the wait, as long as the writers stay that few.
+// Waiting for more writers before a sync does not always pay off. Suppose that there are fewer writers than fewWriters, and that waiting
+// for them took longer than a sync. The next hastySyncs syncs then skip the wait, as long as the number of writers stays that low.
 const (
 	fewWriters = 8
 	hastySyncs = 100
 )
 
-// gather briefly delays the next sync, so that the writers which the last sync has released can append again and share it. Otherwise the
-// first writer would start a sync for itself, and the others would have to wait for two syncs.
+// gather briefly delays the next sync, so that the writers released by the last sync can append again and share the next one. Otherwise
+// the first writer would start a sync for itself, and the others would have to wait for two syncs.
 //
 // gather yields the processor until there are as many new records as writers. It gives up when no more records arrive, or when it has
 // taken longer than the last sync did. If other work keeps the processors busy, the delay pays off only with many writers.
@@ -96,7 +96,8 @@ func (l *Log) awaitWork() bool {
 	}
 }
 
-// awaitWindow sleeps until the group commit window that began at the time last is over, a sync is requested, or the log closes.
+// awaitWindow sleeps until the end of the group commit window that began at the given time. It returns early if a sync is requested or the
+// log closes.
 func (l *Log) awaitWindow(last time.Time) {
 	timer := time.NewTimer(l.opts.Window - time.Since(last))
 	defer timer.Stop()
@@ -115,8 +116,8 @@ func (l *Log) awaitWindow(last time.Time) {
 	}
 }
 
-// runPeriodic writes records that nobody has flushed after writeDelay, or earlier if there are many. It syncs one
-// period after the first unsynced record appeared. Without work it sleeps until it is woken.
+// runPeriodic is the syncer's loop in periodic mode. It writes buffered records after writeDelay unless somebody has flushed them, and
+// earlier if there are many. It syncs one period after the first unsynced record appeared. Without work it sleeps until it is woken.
 func (l *Log) runPeriodic() {
 	lag := time.AfterFunc(time.Hour, l.setLate)
 	lag.Stop()
@@ -124,10 +125,9 @@ func (l *Log) runPeriodic() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	synced := l.taken // the sequence number after the last synced record
-	// seen is the next sequence number of the log, as the previous iteration saw it.
+	// seen is the value that the log's next sequence number had in the previous iteration.
 	seen := synced
-	// unsynced is the time since which records have waited to be synced. buffered is the time since which records have waited to be
-	// written.
+	// These times say since when records have been waiting: the first for a sync, and the second for a write.
 	var unsynced, buffered time.Time
 	for {
 		l.mu.Lock()
@@ -198,7 +198,7 @@ func (l *Log) drained() bool {
 	return l.buffered == 0 && !l.asked
 }
 
-// write writes the buffered records, and syncs the log if sync is set. After an error the log has stopped.
+// write writes the buffered records. If the argument is true, it also syncs the log. After an error the log has stopped.
 func (l *Log) write(sync bool) error {
 	l.mu.Lock()
 	records := l.seq - l.taken
@@ -418,7 +418,7 @@ func closeAll(files []file) error {
 	return errors.Join(lists.Map(files, file.Close)...)
 }
 
-// fill extends the zeros in a segment at least to end, in growing steps.
+// fill writes zeros into the current segment, at least up to the given offset. It extends the zeros in growing steps.
 func (l *Log) fill(end int) error {
 	if end <= l.file.filled {
 		return nil

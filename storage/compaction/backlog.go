@@ -8,13 +8,13 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The backlog of a table is the number of SSTables that overlap at one key and wait for a compaction. Each of them makes reads of that key
-// more expensive. The manager calls Options.Behind when writes let a backlog grow, so that the engine can slow them.
+// The backlog of a table is the number of SSTables that overlap at one key and wait for a compaction. Each of these SSTables makes reads
+// of that key more expensive. The manager calls Options.Behind when writes make a backlog grow, so that the engine can slow those writes.
 //
 // Slowing writes helps only while compaction works on the table. A node also must not throttle its clients for hours because of SSTables
 // that they did not write. So part of the backlog is called inherited, and does not count. A table inherits the backlog that it has at
-// startup, and what an import or a stream adds. It also inherits what accumulates while its compaction is disabled, fails, or finds
-// nothing to do.
+// startup, and any backlog that an import or a stream adds. It also inherits the backlog that accumulates while its compaction is
+// disabled, fails, or finds nothing to do.
 
 // leap is the most that flushes and compactions can add to a backlog between two measurements. A larger rise is treated as inherited: it
 // does not slow writes.
@@ -22,14 +22,15 @@ const leap = 8
 
 // backlog is what the manager knows of one table's backlog.
 type backlog struct {
-	// last is the backlog at the last measurement. inherited is the part of it that does not count towards slowing writes.
+	// The first field is the backlog at the last measurement. The second is the part of that backlog that does not count towards slowing
+	// writes.
 	last, inherited int
-	// known says that the backlog has been measured since the table was added or its compaction was resumed.
+	// known is true if the backlog has been measured since the table was added or its compaction was resumed.
 	known bool
 }
 
-// update records a new measurement of the backlog, and returns the part that counts towards slowing writes. working says that compaction
-// makes progress.
+// update records a new measurement of the backlog, and returns the part that counts towards slowing writes. The boolean argument is true
+// if compaction is making progress.
 func (b *backlog) update(now int, working bool) int {
 	switch {
 	case !working || !b.known:

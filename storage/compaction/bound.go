@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// purgeBounds decides which tombstones a compaction task can purge. A tombstone can be purged if it is older than all data that its
-// partition has in memtables and in SSTables outside of the task. purgeBounds follows changes of the store, so a memtable that is flushed
+// purgeBounds decides which tombstones a compaction task can purge. A tombstone can be purged if it is older than all of its partition's
+// data outside the task, in memtables and in other SSTables. purgeBounds follows changes of the store, so a memtable that is flushed
 // during the task counts as an SSTable from then on. It is for one goroutine. Source:
 // org.apache.cassandra.db.compaction.CompactionController.getPurgeEvaluator.
 type purgeBounds struct {
@@ -20,13 +20,13 @@ type purgeBounds struct {
 	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must be requested in
 	// ascending order, so the three fields below can sweep over this list.
 	others []other
-	// next is the position of the first SSTable in others that begins after the last requested key.
+	// next is the position in b.others of the first SSTable that begins after the last requested key.
 	next int
 	// active holds the SSTables whose range contains the last requested key, ordered by lowest timestamp.
 	active []*other
-	// soonest is the SSTable in active whose range ends first, or nil.
+	// soonest is the SSTable in b.active whose key range ends first, or nil.
 	soonest *other
-	// first and last are the lowest and the highest key of all inputs. oldest and newest are their lowest and highest timestamp.
+	// These fields hold the lowest and highest key, and the lowest and highest timestamp, of all the task's inputs.
 	first, last    Key
 	oldest, newest int64
 }
@@ -68,8 +68,8 @@ func (b *purgeBounds) refresh() {
 	slices.SortFunc(b.others, func(x, y other) int { return x.first.Compare(y.first) })
 }
 
-// at returns the other SSTables whose range contains k, which must not be before earlier keys. It first calls refresh
-// if the store has changed.
+// at returns the SSTables outside of the task whose key range contains k. Successive calls must pass keys in ascending order. If the store
+// has changed, the method first loads the store's new state.
 func (b *purgeBounds) at(k Key) []*other {
 	if b.moment == nil || !b.moment.Current() {
 		b.refresh()
@@ -89,9 +89,9 @@ func (b *purgeBounds) at(k Key) []*other {
 	return b.active
 }
 
-// of returns the lowest timestamp, in microseconds, that a partition's data may have in memtables and in SSTables outside of the task. The
-// result any is false if they have no data of the partition. SSTables that are newer than all inputs are ignored, because no tombstone of
-// an input can hide their data.
+// of returns the lowest timestamp, in microseconds, that a partition's data may have outside of the task, in memtables or other SSTables.
+// It returns false if the partition has no data there. SSTables that are newer than all inputs are ignored, because no tombstone of an
+// input can hide their data.
 func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	least = math.MaxInt64
 	for _, o := range b.at(Key{tok, key}) {

@@ -13,16 +13,17 @@ import (
 
 // cleanup is the progress of one call of CleanupBy. The manager's mutex guards its fields.
 type cleanup struct {
-	// left holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges one of them, the
-	// ids of its outputs replace that id.
+	// left holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges such an SSTable,
+	// the compaction's outputs take its place in the set.
 	left idSet
-	// stopped says that one of the cleanup's tasks was stopped, which ends the cleanup.
+	// stopped is true if one of the cleanup's tasks was stopped, which ends the cleanup.
 	stopped bool
 	errs    []error
 }
 
-// CleanupBy drops the data outside of the ranges that keep returns (nodetool cleanup). It calls keep at the moment when it chooses the
-// SSTables, so they cannot contain data of a range that the node gains later. jobs limits the concurrent tasks, unless it is 0.
+// CleanupBy drops the data outside of the node's token ranges (nodetool cleanup). The callback returns those ranges. CleanupBy calls it at
+// the moment when it chooses the SSTables, so the chosen SSTables cannot contain data of a range that the node gains later. The last
+// argument limits the number of concurrent tasks, unless it is 0.
 //
 // A cleanup can take many hours, so the table's compactions go on meanwhile. A first pass claims the SSTables one at a time, and skips any
 // that a compaction has taken. A second pass claims the skipped SSTables, or their compaction outputs, all at once.
@@ -103,7 +104,8 @@ func (m *Manager) cleanIfFree(ctx context.Context, st *member, c *cleanup, t *Ta
 	c.errs, c.stopped = append(c.errs, err), c.stopped || errors.Is(err, ErrStopped)
 }
 
-// follow updates c.left when a job has ended. If the job has read an SSTable that still needed cleaning, its outputs need cleaning too.
+// follow updates the set of SSTables that still need cleaning, after a job has ended. If one of the job's inputs needed cleaning, the
+// job's outputs need cleaning too.
 func (c *cleanup) follow(job *Job) {
 	if !slices.ContainsFunc(job.tables, func(id string) bool { return c.left[id] }) {
 		return
@@ -132,7 +134,8 @@ func inside(t *Table, ranges []token.Range) bool {
 // them.
 func keptOf(l Live, ranges []token.Range) (all, none bool) {
 	p, err := token.ByClass(l.Reader.Statistics().Partitioner)
-	// Give no answer for an SSTable that begins at the minimum token, because token.Ranges cannot express whether they contain that token.
+	// Give no answer for an SSTable that begins at the minimum token, because the type token.Ranges cannot express whether that token is
+	// included.
 	if err != nil || l.First.Token == p.Min() {
 		return false, false
 	}

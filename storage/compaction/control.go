@@ -40,7 +40,7 @@ func (m *Manager) SetAuto(table schema.UUID, on bool) {
 	wake.Up(m.wake)
 }
 
-// Auto reports whether background compaction is enabled for a table, here and in the table's options.
+// Auto reports whether background compaction is enabled for a table, both by SetAuto and by the table's options.
 func (m *Manager) Auto(table schema.UUID) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -59,7 +59,7 @@ func (m *Manager) Pending(table schema.UUID) int {
 	return m.strategiesLocked(st).Pending(m.inventoryLocked(st))
 }
 
-// Written returns the bytes that the tasks of a table have written since the start.
+// Written returns how many bytes a table's compaction tasks have written since the node started.
 func (m *Manager) Written(table schema.UUID) int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -101,7 +101,7 @@ func (m *Manager) Stop(kind Kind) (n int) {
 	return m.stopJobs(func(j *Job) bool { return j.kind == kind })
 }
 
-// StopID stops the job with an id and reports whether there was one.
+// StopID stops the job with the given id, and reports whether such a job exists.
 func (m *Manager) StopID(id string) bool {
 	return m.stopJobs(func(j *Job) bool { return j.id == id }) > 0
 }

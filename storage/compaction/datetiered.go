@@ -16,11 +16,12 @@ type dateTiered struct {
 	checked int64
 }
 
-// target is a time window. It holds the timestamps t for which t/size equals position. limit is the largest size that a window may have.
+// target is a time window. It holds the timestamps t for which t/size == position. Its third field is the largest size that a window may
+// have.
 type target struct{ size, position, limit int64 }
 
-// older returns the time window before t. At a point where enough windows of t's size add up to a window of the next larger size, it
-// returns that larger window.
+// older returns the time window before t. Windows grow with age. So if t begins on a boundary of the next larger window size, and that
+// size is allowed, the result has the larger size.
 func (t target) older(base int64) target {
 	if t.position%base > 0 || t.size*base > t.limit {
 		return target{t.size, t.position - 1, t.limit}

@@ -6,9 +6,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// garbage is a row source that drops data which is made obsolete by SSTables outside of the task. Deletions in those SSTables always make
-// data obsolete. If the field cells is set, so do newer versions of cells. Identical data is kept, because two SSTables that are rewritten
-// at the same time could otherwise both drop it. Source: org.apache.cassandra.db.compaction.CompactionIterator.GarbageSkipper.
+// garbage is a row source that drops data which SSTables outside of the task have made obsolete. Deletions in those SSTables always make
+// data obsolete. Newer versions of cells do so only if the flag garbage.cells is set. Identical data is kept, because two SSTables that
+// are rewritten at the same time could otherwise both drop it. Source:
+// org.apache.cassandra.db.compaction.CompactionIterator.GarbageSkipper.
 type garbage struct {
 	src    row.Source
 	layout *row.Layout
@@ -58,7 +59,8 @@ func (g *garbage) Next() *row.Partition {
 	return &g.part
 }
 
-// shadow returns the merged data of a partition in other SSTables that may make parts of p obsolete, or nil.
+// shadow reads the partition p from the SSTables outside of the task, and returns the merged data, or nil. That data may make parts of p
+// obsolete.
 func (g *garbage) shadow(p *row.Partition) (*row.Partition, error) {
 	var parts []*row.Partition
 	for _, o := range g.bounds.at(Key{p.Token, p.Key}) {
@@ -82,16 +84,16 @@ func (g *garbage) Err() error { return g.err }
 // Close implements row.Source.
 func (g *garbage) Close() { g.src.Close() }
 
-// garbageRows drops the obsolete rows and markers of one partition. It walks through them side by side with the same partition in the
-// SSTables outside of the task.
+// garbageRows drops the obsolete rows and markers of one partition. It iterates over two versions of the partition side by side: the one
+// being compacted, and the one in the SSTables outside of the task.
 type garbageRows struct {
 	cells  bool
 	layout *row.Layout
 	of, by row.Unfiltereds
-	// over is the partition deletion in the other SSTables.
+	// This field is the partition deletion in the SSTables outside of the task.
 	over row.Deletion
-	// open is the open range deletion of the partition, and byOpen is the open range deletion in the other SSTables. kept is the range
-	// deletion that is open in the output.
+	// These are the range deletions that are open at the current position: in the partition being compacted, in the SSTables outside of
+	// the task, and in the output.
 	open, byOpen, kept row.Deletion
 	next, nextBy       *row.Unfiltered
 	begun              bool
@@ -124,8 +126,8 @@ func (g *garbageRows) Next() *row.Unfiltered {
 	}
 }
 
-// step consumes the next row or marker. If order is negative, it takes the item from the partition being compacted. If order is positive,
-// it takes the item from the other SSTables, and if order is 0, from both. It returns the part of the partition's item that is not
+// step consumes the next row or marker. A negative argument takes the item from the partition being compacted, a positive argument takes
+// it from the SSTables outside of the task, and 0 takes one from each. step returns the part of the compacted partition's item that is not
 // obsolete, or nil.
 func (g *garbageRows) step(order int) *row.Unfiltered {
 	var of, by *row.Unfiltered
@@ -176,7 +178,8 @@ func (g *garbageRows) step(order int) *row.Unfiltered {
 	return out
 }
 
-// hold gives the row or marker out its own copy of its bytes. They belong to an iterator that is about to advance and overwrite them.
+// hold makes the given row or marker own a copy of its bytes. The original bytes belong to an iterator that is about to advance and
+// overwrite them.
 func (g *garbageRows) hold(out *row.Unfiltered) {
 	if out.Row != nil {
 		out.Row = out.Row.Clone()
@@ -205,8 +208,8 @@ func (g *garbageRows) compare(a, b *row.Unfiltered) int {
 	return row.CompareCuts(t, a.Marker.Cut, b.Marker.Cut)
 }
 
-// row returns what remains of the row x after its obsolete data is dropped, or nil if nothing remains. The parameter by is the same row in
-// the SSTables outside of the task, or nil. The parameter over is the deletion in those SSTables that covers the row.
+// row returns the row x without its obsolete data, or nil if nothing remains. The other two arguments come from the SSTables outside of
+// the task. They are that row's version in those SSTables, which may be nil, and the deletion that covers the row there.
 func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	if over.IsLive() && by == nil {
 		return x
@@ -240,8 +243,8 @@ func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	return out
 }
 
-// complexOf returns the deletion that covers a multi-cell column. That is the newer of two deletions: the parameter over, and the column's
-// own deletion in the given row.
+// complexOf returns the deletion that covers a multi-cell column. That is the given deletion or the column's own deletion in the given
+// row, whichever is newer.
 func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Deletion {
 	if by != nil {
 		for _, c := range by.Complex {
@@ -253,7 +256,8 @@ func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Delet
 	return over
 }
 
-// replaced reports whether the given row has a different cell for the same column and path that wins over the cell c.
+// replaced reports whether the given row has a cell that supersedes c. Such a cell has the same column and path as c, differs from c, and
+// wins when the two are reconciled.
 func replaced(by *row.Row, c *row.Cell) bool {
 	if by == nil {
 		return false

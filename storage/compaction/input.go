@@ -23,7 +23,7 @@ type input struct {
 // positioned is a scan that reports how many uncompressed bytes it has read.
 type positioned interface{ Position() int64 }
 
-// The inputs of a task share a read-ahead of aheadBytes. Each input gets at least minAhead and at most maxAhead bytes of it.
+// The inputs of a task share aheadBytes of memory for reading ahead. Each input's share is at least minAhead and at most maxAhead bytes.
 const (
 	aheadBytes = 8 << 20
 	maxAhead   = 256 << 10
@@ -37,7 +37,7 @@ func newInput(l *row.Layout, t Live, n int) *input {
 	return in
 }
 
-// inputOf returns the input for the SSTable t, whose partitions come from the source scan.
+// inputOf returns the task input for the SSTable t. The given source supplies the SSTable's partitions.
 func inputOf(t Live, scan row.Source) *input {
 	in := &input{table: t.Table, scan: scan, src: scan, ratio: 1}
 	if n := t.Reader.DataLength(); n > 0 {
@@ -89,12 +89,12 @@ func damaged(err error) *Table {
 	return nil
 }
 
-// tickRows is the number of rows between two checks of the clock, the throughput limit and the context. It is low
+// tickRows is the number of rows after which a task checks the clock, the throughput limit and its context again. The number is low
 // because rows may be large.
 const tickRows = 16
 
 // meter wraps the merged inputs of a task. It enforces the throughput limit, records progress, and ends when the task is stopped. It does
-// that between rows as well as between partitions, so that a large partition does not escape it.
+// all this between rows as well as between partitions, so that a large partition cannot delay the checks.
 type meter struct {
 	ctx    context.Context
 	job    *Job

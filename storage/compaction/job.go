@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// ErrStopped is wrapped by the error of a stopped task: by an operator, a major compaction, or the end of the process.
-// Source: org.apache.cassandra.db.compaction.CompactionInterruptedException.
+// ErrStopped is wrapped by the error of a task that was stopped. An operator, a major compaction, or the end of the process can stop a
+// task. Source: org.apache.cassandra.db.compaction.CompactionInterruptedException.
 var ErrStopped = errors.New("the compaction was stopped")
 
 // Job is a running task.
@@ -24,16 +24,16 @@ type Job struct {
 	tables []string
 	// started is the time at which the job started.
 	started time.Time
-	// These four fields count bytes of input SSTables on disk. total is the input of the current step, and completed is the part of it
-	// that is done. past is the input of the steps that have ended, and planned is the input of all steps.
+	// These four fields count bytes of input SSTables on disk. In order, they are the input of the current step, the part of that input
+	// already processed, the input of the finished steps, and the input of all steps.
 	total, completed, past, planned atomic.Int64
-	// outputs and removed are the ids of the SSTables that the job has written and replaced. Its outputs stay claimed until
-	// it ends. The manager's mutex guards both.
+	// These are the ids of the SSTables that the job has written, and of the SSTables that it has replaced. The job's outputs stay claimed
+	// until the job ends. The manager's mutex guards both lists.
 	outputs, removed []string
-	// reduced says that the job has left out inputs for lack of disk space. The manager's mutex guards it.
+	// reduced is true if the job has left out inputs for lack of disk space. The manager's mutex guards it.
 	reduced bool
-	// cancel is nil until the job starts. stopped is set to the reason when the job is stopped, which may happen before it starts. The
-	// manager's mutex guards both.
+	// cancel is nil until the job starts. The field "stopped" holds the reason why the job was stopped, and may be set even before the job
+	// starts. The manager's mutex guards both fields.
 	cancel  context.CancelCauseFunc
 	stopped error
 }

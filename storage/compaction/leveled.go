@@ -18,7 +18,7 @@ const (
 	// starved is the number of tasks that may run without writing to the highest level. After that, a task includes one SSTable of that
 	// level.
 	starved = 25
-	// fullScore is the ratio of a level's size to its target at which it is compacted.
+	// fullScore is the threshold for compacting a level. The strategy compares it with the level's size divided by its target size.
 	fullScore = 1.001
 )
 
@@ -30,19 +30,18 @@ const (
 	tinyPart = 128
 )
 
-// leveled keeps SSTables of a fixed size in levels. SSTables in one level do not overlap, and each level is fanout
-// times as large as the previous one. Source: LeveledCompactionStrategy, LeveledManifest, LeveledGenerations.
+// leveled keeps SSTables of a fixed size in levels. SSTables in one level do not overlap, and each level is larger than the previous one
+// by the factor fanout_size. Source: LeveledCompactionStrategy, LeveledManifest, LeveledGenerations.
 type leveled struct {
 	o *options
-	// rounds counts, for each level, the tasks since the last one that wrote to it.
+	// rounds[n] counts the tasks that have run since a task last wrote to level n.
 	rounds [maxLevels]int
 }
 
 // levels holds the SSTables by level. From level 1 up they are sorted by key and do not overlap.
 type levels [maxLevels][]*Table
 
-// split distributes SSTables over their levels, older ones first. One that overlaps others of its level counts as level
-// 0.
+// split distributes SSTables over their levels, starting with the oldest. An SSTable that overlaps others of its level counts as level 0.
 func split(tables []*Table) *levels {
 	var l levels
 	for _, t := range tables {
@@ -67,9 +66,9 @@ func split(tables []*Table) *levels {
 	return &l
 }
 
-// appendDisjoint distributes a chain of overlapping SSTables between level and rejected, and returns both lists. All SSTables in chain
-// must come after the SSTables in level. Starting with the oldest, each SSTable is inserted into level in key order, unless it would
-// overlap an SSTable there. In that case it is appended to rejected.
+// appendDisjoint adds SSTables from a chain of overlapping SSTables to a level. Its arguments are the level, a list of rejected SSTables,
+// and the chain. It returns the first two, extended. The whole chain must sort after the level's SSTables. Starting with the oldest, each
+// SSTable is inserted into the level in key order, or is rejected if it would overlap an SSTable there.
 func appendDisjoint(level, rejected, chain []*Table) (_, _ []*Table) {
 	slices.SortFunc(chain, func(a, b *Table) int { return cmp.Or(cmp.Compare(a.CreationMs, b.CreationMs), compareIDs(a, b)) })
 	from := len(level)
@@ -125,7 +124,7 @@ func (s *leveled) Next(v *Inventory) *Task {
 	return s.tombstones(v, l)
 }
 
-// leveledTask returns the task that merges picked into a level.
+// leveledTask returns the task that merges the given SSTables into the given level.
 func (s *leveled) leveledTask(v *Inventory, picked []*Table, level int) *Task {
 	t := s.o.task(v, Compact, picked)
 	t.Level, t.MaxSize = level, s.o.tableSize
@@ -133,7 +132,8 @@ func (s *leveled) leveledTask(v *Inventory, picked []*Table, level int) *Task {
 	return t
 }
 
-// tierL0 returns a task that merges SSTables of level 0 by size, if their number exceeds the parameter least. The output stays in level 0.
+// tierL0 returns a task that merges SSTables of level 0 by size. It returns nil unless level 0 has more SSTables than the given number.
+// The output stays in level 0.
 func (s *leveled) tierL0(v *Inventory, l *levels, least int) *Task {
 	if len(l[0]) <= least {
 		return nil
@@ -146,8 +146,9 @@ func (s *leveled) tierL0(v *Inventory, l *levels, least int) *Task {
 	return s.o.task(v, Compact, pick)
 }
 
-// pick returns an SSTable of a level together with the SSTables of the next level that it overlaps. It skips a candidate if any of these
-// SSTables is being compacted or is suspect. The search continues after the last key of the level's previous task.
+// pick chooses an SSTable from the given level, and returns it together with the SSTables that it overlaps in the next level. It skips a
+// candidate if any of these SSTables is being compacted or is suspected of damage. The search continues after the last key of the level's
+// previous task.
 func (s *leveled) pick(v *Inventory, l *levels, level int) []*Table {
 	if level+1 >= maxLevels {
 		return nil
@@ -167,8 +168,8 @@ func (s *leveled) pick(v *Inventory, l *levels, level int) []*Table {
 	return nil
 }
 
-// lastWritten returns the last key of the newest of a level's SSTables, or nil if there is none. That key is where the last compaction
-// into the level ended.
+// lastWritten finds the newest of a level's SSTables and returns its last key, or nil if there is none. The last compaction into the level
+// ended at that key.
 func lastWritten(tables []*Table) *Key {
 	var newest *Table
 	for _, t := range tables {
@@ -182,7 +183,7 @@ func lastWritten(tables []*Table) *Key {
 	return &newest.Last
 }
 
-// meeting returns the SSTables of a level above 0 that have tokens in [first, last].
+// meeting returns the SSTables of a level that have tokens in [first, last]. The level must not be level 0.
 func meeting(first, last token.Token, level []*Table) []*Table {
 	from := sort.Search(len(level), func(i int) bool { return !level[i].Last.Token.Less(first) })
 	to := sort.Search(len(level), func(i int) bool { return last.Less(level[i].First.Token) })
@@ -227,8 +228,8 @@ func (s *leveled) pickL0(v *Inventory, l *levels) []*Table {
 	return append(picked, below...)
 }
 
-// oldestL0 returns up to maxL0 of the free SSTables of level 0. It takes them oldest first, each together with the SSTables that overlap
-// it. It leaves out SSTables that overlap the token span of the SSTables being compacted.
+// oldestL0 picks up to maxL0 SSTables of level 0 that no task is using. It takes them oldest first, each together with the SSTables that
+// overlap it. It leaves out any SSTable that overlaps the token span of running compactions.
 func oldestL0(free []*Table, running *overlapIndex) (picked []*Table) {
 	slices.SortFunc(free, byMaxTimestamp)
 	index, taken := newOverlapIndex(free), idSet{}
@@ -290,9 +291,9 @@ func (s *leveled) nextLevel(l *levels, picked []*Table) int {
 	return high
 }
 
-// feed keeps the highest level from being starved of compactions. If no task has written to that level for a long time, feed adds one of
-// its SSTables to the picked SSTables, provided that one lies within their key range. Without this, a highest level with too little data
-// would never be compacted away. Source: LeveledManifest.getOverlappingStarvedSSTables.
+// feed keeps the highest level from being starved of compactions. If no task has written to that level for a long time, feed adds an
+// SSTable from that level to a task's inputs. The added SSTable must lie within the key range of the inputs. Without this, a highest level
+// with too little data would never be compacted away. Source: LeveledManifest.getOverlappingStarvedSSTables.
 func (s *leveled) feed(v *Inventory, l *levels, to int, picked []*Table) []*Table {
 	for n := 1; n < maxLevels; n++ {
 		s.rounds[n]++

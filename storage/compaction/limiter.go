@@ -11,7 +11,7 @@ import (
 type Limiter struct {
 	mu   sync.Mutex // guards the rest
 	rate int64      // bytes per second, 0 for no limit
-	// free is the time from which the next bytes may pass.
+	// free is the earliest time at which the limiter lets the next bytes through.
 	free time.Time
 	// changed is closed when the rate changes, so that waiting tasks recompute their delay.
 	changed chan struct{}
@@ -38,10 +38,10 @@ func (l *Limiter) SetRate(rate int64) {
 	l.changed = make(chan struct{})
 }
 
-// burst is how far ahead of the rate bytes may pass.
+// burst is how far the readers may run ahead of the rate limit, measured in time.
 const burst = 100 * time.Millisecond
 
-// Wait returns when n more bytes may pass, or with the context's error.
+// Wait blocks until the rate limit allows n more bytes. It returns the context's error if the context ends first.
 func (l *Limiter) Wait(ctx context.Context, n int64) error {
 	l.mu.Lock()
 	if l.rate == 0 {

@@ -24,8 +24,7 @@ import (
 // Options configure a Manager.
 type Options struct {
 	FS vfs.FS
-	// Throughput limits the bytes of inputs that all tasks together read per second (compaction_throughput); 0 means no
-	// limit.
+	// Throughput limits how many bytes per second all tasks together read from their inputs (compaction_throughput); 0 means no limit.
 	Throughput int64
 	// Concurrent is the number of concurrent tasks (concurrent_compactors); 0 means 2.
 	Concurrent int
@@ -46,7 +45,7 @@ type Options struct {
 	Salvaging func(s Store, l Live, lost []token.Range) error
 	// Damaged, unless nil, is called when a task has found an SSTable damaged. It must not block.
 	Damaged func(error)
-	// Owed, unless nil, returns the bytes of disk space that tasks must leave for flushes.
+	// Owed, unless nil, returns how much disk space tasks must leave free for flushes, in bytes.
 	Owed func() int64
 	// Log receives messages for operators; nil means the default logger.
 	Log *slog.Logger
@@ -54,8 +53,8 @@ type Options struct {
 	Paused bool
 	// Completed, unless nil, is called after each completed task by the goroutine that ran it.
 	Completed func(Entry)
-	// Replacing, unless nil, is called before a task replaces SSTables of a table. The function that it returns is called afterwards, with
-	// whether the replacement succeeded.
+	// Replacing, unless nil, is called before a task replaces SSTables of a table. It returns a function, which is called afterwards and
+	// is told whether the replacement succeeded.
 	Replacing func(table schema.UUID, t *Task, removed []*Table, added []Output) (done func(replaced bool))
 	// Behind, unless nil, reports a table whose compaction is behind. It is first called when the table's backlog exceeds BacklogLimit,
 	// and then each time the backlog changes. When the backlog has fallen to three quarters of the limit, it is called with 0. It must not
@@ -67,8 +66,8 @@ type Options struct {
 // historySize is the number of completed tasks to remember.
 const historySize = 512
 
-// The manager checks all tables for work every lookEvery. After a background task has failed, it waits retryAfter before it tries that
-// table again.
+// The manager checks all tables for work at the interval lookEvery. After a background task has failed, the manager waits for retryAfter
+// before it tries that table again.
 const lookEvery, retryAfter = time.Minute, 5 * time.Second
 
 // Manager runs the compactions of all stores. Methods are safe for concurrent use, but must not be called while holding
@@ -91,11 +90,11 @@ type Manager struct {
 	behind     map[schema.UUID]int
 	jobs       map[*Job]bool
 	concurrent int
-	// active counts the slots in use. waiting counts the operations that wait for a slot; they go before background
-	// tasks.
+	// The first counter is the number of task slots in use. The second is the number of operator commands that wait for a slot. These
+	// commands get a slot before any background task does.
 	active, waiting int
-	// running holds, for each table, the ids of the SSTables that jobs have claimed. damaged holds the ids of the SSTables that were found
-	// to be damaged.
+	// Both maps hold SSTable ids by table. The first has the SSTables that jobs have claimed, and the second has the SSTables that were
+	// found to be damaged.
 	running, damaged map[schema.UUID]map[string]bool
 	history          []Entry
 	stats            Stats
@@ -110,16 +109,16 @@ type member struct {
 	auto bool
 	// held counts the operations that wait for the store's jobs to end. No other job starts meanwhile.
 	held int
-	// schema is the definition for which strategies were created.
+	// schema is the table definition from which the store's compaction strategies were created.
 	schema     *schema.Table
 	strategies *Strategies
-	// retry is set after a failure, and ends the pause that follows it.
+	// retry is a timer that is started when a task fails. Background compaction of the store pauses until the timer fires.
 	retry *time.Timer
 	// turn is the sequence number of the store's last background task. The store with the lowest number is served first.
 	turn uint64
-	// written counts the bytes of outputs.
+	// written is the total size of the outputs that the store's tasks have written, in bytes.
 	written int64
-	// background counts the running background tasks. failing says that the last one has failed or lacked disk space.
+	// background counts the running background tasks. The flag "failing" is true if the last such task failed or lacked disk space.
 	background int
 	failing    bool
 	backlog    backlog
@@ -184,7 +183,7 @@ func (m *Manager) Add(s Store) {
 	wake.Up(m.wake)
 }
 
-// Remove unregisters a dropped store. It stops its jobs and waits until they have ended.
+// Remove unregisters a dropped store. It stops the store's jobs and waits until they have ended.
 func (m *Manager) Remove(table schema.UUID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -207,7 +206,7 @@ func (m *Manager) Notify(table schema.UUID) {
 
 func (m *Manager) now() time.Time { return m.opts.Now() }
 
-// grace returns which tombstones of t can be purged now.
+// grace returns the rules that say which tombstones of the table t can be purged now.
 func (m *Manager) grace(t *schema.Table) merge.Purger {
 	return m.opts.PurgeLimit.Purger(t, m.now().Unix())
 }
@@ -220,12 +219,12 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 	return merge.LapseOf(t, m.now().Unix(), m.opts.LongestTTL(t.ID))
 }
 
-// PurgeLimit returns a time in Unix seconds. A table's tombstones from that time or later must be kept whatever their age, because other
-// nodes may still have data that they hide. shared says that other nodes have the table too. A nil PurgeLimit means that there are no
-// other nodes.
+// PurgeLimit returns the deletion time, in Unix seconds, from which on a table's tombstones must be kept regardless of their age. Other
+// nodes may still have data that these tombstones hide. The boolean result is true if other nodes have the table too. A nil PurgeLimit
+// means that there are no other nodes.
 type PurgeLimit func(t *schema.Table) (from int64, shared bool)
 
-// Purger returns which tombstones of t can be purged at a time in Unix seconds.
+// Purger returns the rules that say which tombstones of the table t can be purged at the given time, which is in Unix seconds.
 func (limit PurgeLimit) Purger(t *schema.Table, now int64) merge.Purger {
 	p := merge.Purger{Now: now, GCBefore: now - int64(t.Options.GCGraceSeconds), Strict: t.IsStrict()}
 	if limit != nil {
@@ -335,7 +334,7 @@ func (m *Manager) next(st *member) (*Job, *Task) {
 	if m.closed || st.held > 0 || !st.auto || m.stores[st.Schema().ID] != st {
 		return nil, nil
 	}
-	// Any later change of the store marks it as due again.
+	// Remove the store from the set of stores to check for work. Any later change of the store adds it again.
 	delete(m.due, st.Schema().ID)
 	if !AutoCompaction(st.Schema()) {
 		return nil, nil

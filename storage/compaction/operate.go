@@ -15,7 +15,7 @@ import (
 // ErrUnknownStore is returned for a table that is not registered.
 var ErrUnknownStore = errors.New("the compaction manager does not know the table")
 
-// slot waits for a free task slot, unless the job is stopped before. The caller returns the slot with free.
+// slot waits for a free task slot, unless the job is stopped first. The caller releases the slot by calling Manager.free.
 func (m *Manager) slot(ctx context.Context, job *Job) error {
 	wake := context.AfterFunc(ctx, func() {
 		m.mu.Lock()
@@ -45,7 +45,7 @@ func (m *Manager) slot(ctx context.Context, job *Job) error {
 	return nil
 }
 
-// free returns a slot.
+// free releases a task slot.
 func (m *Manager) free() {
 	m.mu.Lock()
 	m.active--
@@ -54,14 +54,14 @@ func (m *Manager) free() {
 	wake.Up(m.wake)
 }
 
-// plan returns the tasks of an operation.
+// plan is a function that chooses the tasks for an operator's command.
 type plan func(v *Inventory, s *Strategies) []*Task
 
 // operate runs the tasks of an operator's command, such as a major compaction, and waits for all of them. The function p chooses the
-// tasks. The parameter parallel limits how many run at a time; 0 means concurrent_compactors.
+// tasks. The int argument limits how many tasks run at a time; 0 means concurrent_compactors.
 //
-// If exclusive is set, operate first stops the table's running jobs, so that p can choose among all SSTables. Background compaction goes
-// on with the SSTables that p has not taken. If one task fails, the others still run.
+// If the boolean argument is true, operate first stops the table's running jobs, so that p can choose among all SSTables. Background
+// compaction goes on with the SSTables that p has not taken. If one task fails, the others still run.
 func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool, parallel int, p plan) error {
 	tasks, jobs, err := m.claimPlan(table, exclusive, p)
 	if err != nil {
@@ -107,7 +107,7 @@ func (m *Manager) inSlot(ctx context.Context, job *Job, t *Task) error {
 		m.changed.Broadcast()
 	})
 	defer end()
-	// With a single slot, a cleanup runs without one, so that it does not block compactions for hours.
+	// If the manager has only one task slot, a cleanup runs without taking it, so that the cleanup does not block compactions for hours.
 	if t.Kind == Cleanup && m.Concurrent() == 1 && ctx.Err() == nil {
 		defer wake.Up(m.wake)
 		return m.execute(job, t)
@@ -123,8 +123,8 @@ func (m *Manager) inSlot(ctx context.Context, job *Job, t *Task) error {
 	return m.execute(job, t)
 }
 
-// Major compacts a whole table (nodetool compact). With split set, the output of a size-tiered compaction is split into
-// files of a half, a quarter and so on (--split-output).
+// Major compacts a whole table (nodetool compact). The boolean argument is the option --split-output. With it, a size-tiered compaction
+// splits its output into files of a half, a quarter and so on.
 func (m *Manager) Major(ctx context.Context, table schema.UUID, split bool) error {
 	parallel := 0
 	if m.crowded(table) {
@@ -145,8 +145,8 @@ func (m *Manager) crowded(table schema.UUID) bool {
 	return err == nil && totalSize(tablesOf(st)) > room
 }
 
-// UserDefined compacts the given SSTables together, separately for each repair state (nodetool compact --user-defined).
-// ids are values of Descriptor.String.
+// UserDefined compacts the given SSTables together, separately for each repair state (nodetool compact --user-defined). Each SSTable is
+// identified by the result of its Descriptor.String.
 func (m *Manager) UserDefined(ctx context.Context, table schema.UUID, ids []string) error {
 	var missing []string
 	err := m.operate(ctx, table, false, 0, func(v *Inventory, s *Strategies) []*Task {
@@ -191,16 +191,16 @@ func (m *Manager) ForceKeys(ctx context.Context, table schema.UUID, p token.Part
 	})
 }
 
-// GarbageCollect rewrites each SSTable by itself, without data that newer SSTables make obsolete (nodetool
-// garbagecollect). jobs is the number of concurrent tasks, 0 for as many as there are slots.
+// GarbageCollect rewrites each SSTable by itself, and drops the data that newer SSTables make obsolete (nodetool garbagecollect). The last
+// argument is the number of concurrent tasks; 0 uses all task slots.
 func (m *Manager) GarbageCollect(ctx context.Context, table schema.UUID, by Provide, jobs int) error {
 	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
 		return singles(v, s, GarbageCollect, byMaxTimestamp, nil, func(t *Task) { t.Provide = by })
 	})
 }
 
-// singles returns one task for each SSTable that is neither being compacted nor damaged, sorted by the function order. If the function
-// want is not nil, it selects the SSTables. The function edit adjusts each task.
+// singles returns one task for each SSTable that is neither being compacted nor damaged. It takes three callbacks. The first sorts the
+// SSTables, the second selects among them unless it is nil, and the third adjusts each task.
 func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int, want func(*Table) bool, edit func(*Task)) []*Task {
 	tables := lists.Filter(v.free(), func(t *Table) bool { return want == nil || want(t) })
 	slices.SortFunc(tables, order)
@@ -211,16 +211,16 @@ func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int
 	return tasks
 }
 
-// Rewrite writes the wanted SSTables again, one by one and without purging.
+// Rewrite rewrites the SSTables that the predicate selects. It rewrites each SSTable by itself, and purges nothing.
 func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want func(*Table) bool) error {
 	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
 		return singles(v, s, Upgrade, bySize, want, func(t *Task) { t.NoPurge = true })
 	})
 }
 
-// Anticompact marks data in the given ranges as repaired at the time at, in Unix milliseconds. The keys of the map whole are the ids of
-// the SSTables to process. The value is true if all data of the SSTable lies in the ranges. Any other SSTable is split into a repaired and
-// an unrepaired one. Source: CompactionManager.performAnticompaction.
+// Anticompact marks the data in the given ranges as repaired. The last argument is the repair time in Unix milliseconds. The map's keys
+// are the ids of the SSTables to process, and its value is true if an SSTable lies entirely within the ranges. Any other SSTable is split
+// into a repaired and an unrepaired one. Source: CompactionManager.performAnticompaction.
 func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[string]bool, ranges []token.Range, at int64) error {
 	return m.operate(ctx, table, false, 0, func(v *Inventory, _ *Strategies) (tasks []*Task) {
 		for _, t := range v.free() {

@@ -19,7 +19,7 @@ type options struct {
 	tombstoneThreshold float64
 	tombstoneInterval  int64 // seconds
 	uncheckedTombstone bool
-	// tombstonesAsked says that the table sets an option about tombstone compactions.
+	// tombstonesAsked is true if the table sets an option about tombstone compactions.
 	tombstonesAsked bool
 	onlyRepaired    bool
 	provide         Provide
@@ -209,8 +209,8 @@ func (m values) share(name string, def float64) float64 {
 	return f
 }
 
-// bytes reads a size such as "100MiB" or "1.5 GB". "auto", and the plain byte counts of other strategies, give the
-// default.
+// bytes reads a size such as "100MiB" or "1.5 GB". It returns the default for "auto", and for a plain number of bytes as other strategies
+// use it.
 func (m values) bytes(name string, def int64) int64 {
 	v, ok := strings.CutSuffix(strings.ReplaceAll(m[name], " ", ""), "B")
 	if !ok {

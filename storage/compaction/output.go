@@ -43,7 +43,7 @@ type written struct {
 }
 
 // If a task has at most exactKeys keys, its writer keeps the hashes of all keys in memory. The writer can then size the Bloom filter at
-// the end, when it knows their exact number.
+// the end, when it knows the exact number of keys.
 const exactKeys = 512 << 10
 
 // newOutput returns the output of a task with at least one input.
@@ -151,7 +151,7 @@ func (o *output) append(p *row.Partition) error {
 	return o.w.Append(p)
 }
 
-// full reports whether the current SSTable has reached its size.
+// full reports whether the SSTable that is being written has reached its size limit.
 func (o *output) full() bool {
 	size := o.w.Size()
 	if o.sizes < len(o.task.Sizes) {
@@ -202,7 +202,7 @@ func (o *output) outputs() []Output {
 	return lists.Map(o.done, func(d written) Output { return d.Output })
 }
 
-// size returns the bytes of data written, in the same measure as the sizes of inputs.
+// size returns the total size of the data written, in bytes. It measures the outputs in the same way as the inputs are measured.
 func (o *output) size() (n int64) {
 	return lists.Sum(o.done, func(d written) int64 { return d.size })
 }

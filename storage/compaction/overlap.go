@@ -23,7 +23,8 @@ func newOverlapIndex(tables []*Table) *overlapIndex {
 	return x
 }
 
-// fill sets reach for the subtree of tables[from:to], and returns the reach of its root.
+// fill computes x.reach, the greatest last token below each node, for the subtree x.tables[from:to]. It returns the value for the
+// subtree's root.
 func (x *overlapIndex) fill(from, to int) token.Token {
 	if from == to {
 		return token.Token{}
@@ -64,7 +65,8 @@ func (x *overlapIndex) meets(t *Table) bool {
 	return false
 }
 
-// overlapping returns each SSTable in others that overlaps an SSTable in tables and is not itself in tables.
+// overlapping returns the SSTables of the second list that overlap an SSTable of the first list. It leaves out the SSTables that are in
+// both lists.
 func overlapping(tables, others []*Table) []*Table {
 	set, index := setOf(tables), newOverlapIndex(tables)
 	return lists.Filter(others, func(o *Table) bool {

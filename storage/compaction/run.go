@@ -32,9 +32,9 @@ func (m *Manager) run(ctx context.Context, job *Job, s Store, t *Task) (err erro
 	return err
 }
 
-// step reads, merges and purges the inputs of a task, writes the outputs, replaces the inputs by them in the store, and
-// adds its figures to entry. The result is nil if no input had to be read. After an error nothing has changed and no
-// files remain. A damaged input ends the task and is marked as suspect. Source:
+// step runs one compaction. It reads, merges and purges the task's inputs, writes the outputs, and replaces the inputs with the outputs in
+// the store. It adds its statistics to the given history entry. The result is nil if no input had to be read. After an error nothing has
+// changed and no files remain. A damaged input ends the task and is marked as suspect. Source:
 // org.apache.cassandra.db.compaction.CompactionTask.runMayThrow.
 func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *Entry) (out *output, err error) {
 	if err := context.Cause(ctx); err != nil {
@@ -104,8 +104,8 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 	return out, nil
 }
 
-// exchange replaces SSTables of a store by the outputs of a job. The job claims its outputs before they become live, so that no other job
-// can take them.
+// exchange replaces SSTables of a store with the outputs of a job. The job claims its outputs before they become live, so that no other
+// job can take them.
 func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added []Output) (err error) {
 	ids := lists.Map(removed, func(x *Table) string { return x.ID })
 	m.mu.Lock()
@@ -129,8 +129,9 @@ func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added [
 	return nil
 }
 
-// open returns the input SSTables of a task, and lists which of them have fully expired. The inputs are readable until release is called.
-// A task can take hours, so open holds on to only the inputs, and not to the table's current memtables and other SSTables.
+// open returns the input SSTables of a task, and lists which of them have fully expired. The inputs stay readable until the returned
+// function is called. A task can take hours, so it holds on to its inputs only, and not to the table's current memtables and other
+// SSTables.
 func (m *Manager) open(s Store, t *Task) (inputs []Live, expired []*Table, release func(), err error) {
 	moment := s.Acquire()
 	defer moment.Release()
@@ -173,7 +174,7 @@ func stillExpired(moment Moment, t *Task, p merge.Purger) []*Table {
 // usable is the part of the free disk space that compactions may use (max_space_usable_for_compactions_in_percentage).
 const usable = 0.95
 
-// room returns the bytes of disk space that the compactions of a store may use.
+// room returns how much disk space the compactions of a store may use, in bytes.
 func (m *Manager) room(s Store) (int64, error) {
 	free, _, err := m.opts.FS.Space(s.Dir())
 	if err != nil {
@@ -223,8 +224,8 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 	}
 }
 
-// rewrite reads the inputs and writes the outputs of a task. It returns the output also after an error. merged counts
-// partitions by the number of inputs that contained them.
+// rewrite reads the inputs and writes the outputs of a task. It returns the output even after an error. In the given map, it counts the
+// partitions by how many inputs contained them.
 func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, inputs []Live, merged map[int]int64) (*output, error) {
 	table := inputs[0].Projection.Table()
 	layout := row.NewLayout(table)

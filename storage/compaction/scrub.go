@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Scrub rewrites each SSTable, including damaged ones, without its damaged partitions, and returns what was lost
-// (nodetool scrub). It purges nothing. It drops a partition completely if its rows are damaged or out of order, or if
-// the partition itself is out of order. jobs is the number of concurrent tasks, 0 for as many as there are slots.
+// Scrub rewrites every SSTable, including damaged ones, and returns what was lost (nodetool scrub). It drops a whole partition if the
+// partition is out of order, or if its rows are damaged or out of order. It purges nothing. The last argument is the number of concurrent
+// tasks; 0 uses all task slots.
 //
 // Deviation: Cassandra writes out-of-order partitions to a separate SSTable.
 func (m *Manager) Scrub(ctx context.Context, table schema.UUID, jobs int) ([]Damage, error) {
@@ -47,7 +47,7 @@ func (m *Manager) Lossless(ctx context.Context, table schema.UUID) (bool, error)
 	return true, nil
 }
 
-// MarkDamaged records that an SSTable is damaged. id is its Descriptor.String.
+// MarkDamaged records that an SSTable is damaged. The SSTable is identified by the result of its Descriptor.String.
 func (m *Manager) MarkDamaged(table schema.UUID, id string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,8 +71,8 @@ func (m *Manager) Damaged() (out []*schema.Table) {
 	return out
 }
 
-// isDamagedLocked reports whether an SSTable is known to be damaged. An SSTable that cannot be read only because it does not fit the
-// schema does not count.
+// isDamagedLocked reports whether an SSTable is known to be damaged. An SSTable does not count as damaged if it is unreadable merely
+// because it does not fit the schema.
 func (m *Manager) isDamagedLocked(table schema.UUID, l Live) bool {
 	return l.Projection != nil && (m.damaged[table][l.ID] || l.Reader.Suspect())
 }
@@ -107,8 +107,9 @@ func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]b
 	})
 }
 
-// FindDamage is the first pass of a scrub: it returns the positions of an SSTable's damaged partitions. After each partition it calls
-// progress with the position in the uncompressed data. If progress returns an error, FindDamage stops and returns it.
+// FindDamage is the first pass of a scrub: it returns the positions of an SSTable's damaged partitions. After each partition, it passes
+// the current position in the uncompressed data to the callback. If the callback returns an error, FindDamage stops and returns that
+// error.
 func FindDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (map[int64]bool, error) {
 	damaged, _, err := findDamage(l, table, progress)
 	return damaged, err
@@ -121,8 +122,8 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	defer src.Close()
 	var order merge.CheckedRows
 	damaged = map[int64]bool{}
-	// last is the token of the last intact partition. sound is the token of the intact partition before it, ignoring partitions with the
-	// same token as last. A lost range begins at sound, because a damaged partition may have the same token as last.
+	// These are the last two distinct tokens of intact partitions, with the earlier token first. A lost range begins at the earlier token,
+	// because a damaged partition may share the later one.
 	var sound, last token.Token
 	// seen is the number of damaged partitions that precede the last intact partition.
 	seen := 0

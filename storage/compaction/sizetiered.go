@@ -5,7 +5,7 @@ import "slices"
 // sizeTiered merges SSTables of similar size. Source: SizeTieredCompactionStrategy.
 type sizeTiered struct{ o *options }
 
-// A split major compaction does not halve outputs below splitMin bytes. Source:
+// splitMin is the smallest size, in bytes, down to which a major compaction with --split-output halves its outputs. Source:
 // org.apache.cassandra.db.compaction.writers.SplittingSizeTieredCompactionWriter.
 const splitMin = 50 << 20
 
@@ -29,8 +29,8 @@ func (s *sizeTiered) Major(v *Inventory, split bool) []*Task {
 	return []*Task{t}
 }
 
-// halves returns output sizes of a half, a quarter and so on of total, down to splitMin; the last output takes the
-// rest.
+// halves returns the output sizes for a major compaction with --split-output: half of the given total, a quarter, and so on down to
+// splitMin. One further output takes the remaining data.
 func halves(total int64) []int64 {
 	var out []int64
 	for size := total / 2; size >= splitMin && len(out) < 19; size /= 2 {
@@ -82,10 +82,10 @@ next:
 	return out
 }
 
-// interesting chooses a bucket to compact, and returns its SSTables. The parameter least is the minimum number of SSTables that a bucket
-// must have, and the parameter most is the maximum number to return. Among the eligible buckets, the one with the smallest SSTables is
-// chosen. The result is nil if no bucket is eligible. Source: SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an
-// SSTable is read does not count.
+// interesting chooses a bucket to compact, and returns its SSTables. The two numbers are the minimum number of SSTables that a bucket must
+// have, and the maximum number to return. Among the eligible buckets, the one with the smallest SSTables is chosen. The result is nil if
+// no bucket is eligible. Source: SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not
+// count.
 func (o *options) interesting(buckets []*bucket, least, most int) []*Table {
 	var best []*Table
 	var bestAverage int64
@@ -105,8 +105,8 @@ func (s *sizeTiered) Backlog(v *Inventory) int {
 	return depth(s.o.mergeable(v.free(), s.o.minThreshold))
 }
 
-// mergeable returns the SSTables of all buckets that are large enough to compact. The parameter least is the minimum number of SSTables in
-// such a bucket.
+// mergeable returns the SSTables of all buckets that are large enough to compact. A bucket is large enough if it has at least the given
+// number of SSTables.
 func (o *options) mergeable(tables []*Table, least int) (out []*Table) {
 	for _, b := range o.buckets(tables) {
 		if len(b.tables) >= least {

@@ -21,8 +21,8 @@ const (
 	// usualSlices is the number of slices into which the compaction of a large table is divided. mostSlices is the number of slices on a
 	// disk that is nearly full.
 	usualSlices, mostSlices = 16, 256
-	// If a task limits the size of its output SSTables, a slice is large enough to fill at least sliceOutputs of them. The last output of
-	// each slice is undersized, and such SSTables should be rare.
+	// sliceOutputs sets a minimum size for slices, in tasks that limit the size of their output SSTables. A slice must fill at least this
+	// many outputs. The reason is that each slice ends with an undersized output, and such SSTables should be rare.
 	sliceOutputs = 4
 	// leastSlice is the smallest size of a slice in bytes, unless the disk is nearly full. Smaller slices are not worth the extra steps.
 	leastSlice = 1 << 20
@@ -40,8 +40,8 @@ type slicer struct {
 	entry *Entry
 }
 
-// compact merges some SSTables of the task, and divides them into slices if that helps. round is 0 in the first call, which gets all
-// inputs, and grows each time a slice is divided again.
+// compact merges some SSTables of the task, and divides them into slices if that helps. The last argument is the recursion depth. It is 0
+// in the first call, which gets all inputs, and grows each time a slice is divided again.
 func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error {
 	room, err := s.m.room(s.store)
 	if err != nil {
@@ -117,7 +117,7 @@ func tablesOf(s Store) []*Table {
 	return lists.Map(moment.Tables(), func(l Live) *Table { return l.Table })
 }
 
-// boundsWithin returns the part of the sorted bounds that lies inside the token span of the SSTables, and so splits that span.
+// boundsWithin returns those boundary tokens that lie inside the token span of the given SSTables. The boundaries must be sorted.
 func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
 	first, last := span(tables)
 	from, _ := slices.BinarySearchFunc(bounds, first, token.Token.Compare)
@@ -125,8 +125,8 @@ func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
 	return bounds[from:to]
 }
 
-// cutsOf divides a task into slices, and returns the tokens at which one slice ends and the next begins, in order. room is the usable disk
-// space in bytes. If there is enough room, slices end where an output would end anyway.
+// cutsOf divides a task into slices, and returns the tokens between the slices, in order. The last argument is the usable disk space in
+// bytes. If there is enough space, each slice ends where an output would end anyway.
 func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	total, shardEnds := totalSize(inputs), boundsWithin(t.Bounds, inputs)
 	size := max(total/usualSlices, sliceOutputs*t.MaxSize, leastSlice)
@@ -151,8 +151,8 @@ func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	return boundsWithin(slices.Compact(cuts), inputs)
 }
 
-// prefixAt returns the token prefix between low and high below which the SSTables hold the given number of bytes. It assumes that each
-// SSTable is spread evenly over its tokens.
+// prefixAt finds the token prefix at which the SSTables, read in token order, reach the given number of bytes. It searches the range [low,
+// high], and assumes that each SSTable's data is spread evenly over its tokens.
 func prefixAt(tables []*Table, low, high uint64, bytes float64) uint64 {
 	for low < high {
 		middle, below := low+(high-low)/2, 0.0
@@ -173,14 +173,14 @@ func prefixAt(tables []*Table, low, high uint64, bytes float64) uint64 {
 	return low
 }
 
-// nearest returns the element of the sorted tokens whose prefix is closest to at.Prefix.
+// nearest searches a sorted list for the token that is closest to the given token. It compares only the tokens' prefixes.
 func nearest(tokens []token.Token, at token.Token) token.Token {
 	i := sort.Search(len(tokens)-1, func(i int) bool { return tokens[i].Prefix/2+tokens[i+1].Prefix/2 >= at.Prefix })
 	return tokens[i]
 }
 
-// fileEndNear moves a cut to the last token of the narrowest SSTable that the cut would split, so that this SSTable need not be split. It
-// considers only SSTables whose token prefixes span at most width.
+// fileEndNear moves a slice boundary to the end of an SSTable, so that this SSTable need not be split. Among the SSTables that the
+// boundary would split, it chooses the narrowest. It ignores SSTables whose token prefixes span more than the given width.
 func fileEndNear(tables []*Table, cut token.Token, width uint64) token.Token {
 	end := cut
 	for _, t := range tables {

@@ -55,10 +55,10 @@ type Store interface {
 	// Dir is the folder of the store's SSTables. Next returns an unused name for a new one.
 	Dir() string
 	Next(sstable.Needs) (sstable.Descriptor, error)
-	// Forget releases a name from Next that has no files and will not get any.
+	// Forget releases an SSTable name that the method Next has returned. The name must have no files, and must never get any.
 	Forget(d sstable.Descriptor)
-	// Exchange removes SSTables by id and adds others, whose files are complete, in one durable edit. It fails if an SSTable to remove is
-	// not live. After any error nothing has changed, and the files in added still belong to the caller.
+	// Exchange removes SSTables by id and adds new ones, in one durable edit. The files of the new SSTables must be complete. Exchange
+	// fails if an SSTable to remove is not live. After any error nothing has changed, and the new files still belong to the caller.
 	Exchange(removed []string, added []Output) error
 	// Reclaim deletes the files of the SSTables that Exchange has removed, unless they are still being read.
 	Reclaim()

@@ -39,7 +39,7 @@ type group struct {
 	inventory *Inventory
 }
 
-// groups splits v by repair state. The order only depends on the SSTables.
+// groups splits the SSTables of the inventory v by their repair state. The order of the groups depends only on the SSTables.
 func (s *Strategies) groups(v *Inventory) []group {
 	tables := map[state][]*Table{}
 	var states []state
@@ -66,7 +66,7 @@ func (s *Strategies) groups(v *Inventory) []group {
 	return out
 }
 
-// Next returns the next background task of the repair state with the most pending tasks, or nil.
+// Next returns the next background task, or nil. It serves the repair state that has the most pending tasks.
 func (s *Strategies) Next(v *Inventory) *Task {
 	groups := s.groups(v)
 	pending := make(map[Strategy]int, len(groups))
@@ -106,8 +106,8 @@ func (s *Strategies) UserDefined(v *Inventory, ids map[string]bool) []*Task {
 	return out
 }
 
-// Range returns tasks that merge the free SSTables with keys in the ranges, one for each repair state. As in Cassandra,
-// they merge the whole SSTables.
+// Range returns tasks that merge the available SSTables which have keys in the given ranges. There is one task for each repair state. As
+// in Cassandra, a task merges the whole SSTables, including their keys outside the ranges.
 func (s *Strategies) Range(v *Inventory, ranges []token.Range) []*Task {
 	ids := map[string]bool{}
 	for _, t := range v.Tables {
@@ -125,7 +125,7 @@ func meetsRange(t *Table, r token.Range) bool {
 	if r.Contains(t.First.Token) || r.Contains(t.Last.Token) {
 		return true
 	}
-	// A range that lies entirely between the SSTable's first and last key contains neither of them.
+	// Also detect a range that lies entirely between the SSTable's first and last key, and so contains neither key.
 	return t.First.Token.Less(r.End) && r.End.Less(t.Last.Token)
 }
 

@@ -1,12 +1,12 @@
-// Package compaction chooses SSTables to merge, and merges them. Main types: Table describes an SSTable to the
-// strategies; Strategy creates a Task from such descriptions and the time; Manager runs tasks. It reads, merges and
-// purges the inputs, writes the outputs, and replaces the inputs by the outputs in one edit of the store.
+// Package compaction chooses SSTables to merge, and merges them. A Table describes an SSTable to the strategies. A Strategy creates a Task
+// from such descriptions and the current time. The Manager runs tasks: it reads, merges and purges the inputs, writes the outputs, and
+// replaces the inputs with the outputs in one edit of the store.
 //
 // Strategies do no I/O, read no clock and start no goroutines, so each decision can be reproduced from its input.
 //
-// Outputs are split by size, level or shard, and all become live at the same time, when the inputs are removed. A major
-// compaction with levels or shards does that once for each slice of the token range. Cassandra's early opening does not
-// exist here. Source: org.apache.cassandra.db.compaction.
+// Outputs are split by size, level or shard. They all become live at the same time, when the inputs are removed. A major compaction with
+// levels or shards makes such a replacement once for each slice of the token range. Cassandra's early opening does not exist here. Source:
+// org.apache.cassandra.db.compaction.
 package compaction
 
 import (
@@ -58,9 +58,9 @@ type Table struct {
 	MeanCells int64
 	// Coverage is the fraction of the token space that the SSTable covers, 0 if not recorded.
 	Coverage float64
-	// Suspect says that a read found damage. Strategies skip such SSTables.
+	// Suspect is true if a read has found damage in the SSTable. Strategies skip such SSTables.
 	Suspect bool
-	// Outdated says that the SSTable would be written in another format version if it were rewritten now.
+	// Outdated is true if the SSTable would get another format version if it were rewritten now.
 	Outdated bool
 }
 
@@ -96,8 +96,8 @@ func (t *Table) overlaps(o *Table) bool {
 	return t.First.Compare(o.Last) <= 0 && o.First.Compare(t.Last) <= 0
 }
 
-// droppedBefore estimates the number of tombstones and expiring cells with a deletion time up to gcBefore, in seconds,
-// by interpolating in the histogram. Source: org.apache.cassandra.utils.streamhist.TombstoneHistogram.sum.
+// droppedBefore estimates how many tombstones and expiring cells have a deletion time at or before the given time, which is in seconds. It
+// interpolates in the SSTable's histogram. Source: org.apache.cassandra.utils.streamhist.TombstoneHistogram.sum.
 func (t *Table) droppedBefore(gcBefore int64) float64 {
 	b, sum := float64(gcBefore), 0.0
 	next := slices.IndexFunc(t.DropTimes, func(d sstable.DropTime) bool { return d.Second > b })
@@ -156,7 +156,7 @@ func (t *Table) keysOutside(others []*Table) int64 {
 	return int64(math.Round(float64(t.Keys) * (1 - covered/float64(hi-lo))))
 }
 
-// totalSize returns the bytes of tables.
+// totalSize returns the total size of the given SSTables in bytes.
 func totalSize(tables []*Table) (n int64) {
 	return lists.Sum(tables, func(t *Table) int64 { return t.Size })
 }
@@ -182,9 +182,9 @@ func compareIDs(a, b *Table) int {
 	return cmp.Or(cmp.Compare(len(a.ID), len(b.ID)), cmp.Compare(a.ID, b.ID))
 }
 
-// fullyExpired returns the candidates that can be dropped without being read. All their data was deleted or has expired
-// before p.GCBefore, and no other SSTable or memtable can have older data that they still hide. overlapping holds the
-// SSTables that overlap the candidates; memtableMin is the lowest timestamp in all memtables. Source:
+// fullyExpired returns the candidate SSTables that can be dropped without being read. All data in such an SSTable was deleted or has
+// expired before p.GCBefore, and its tombstones cannot hide older data in any other SSTable or memtable. The second list holds the
+// SSTables that overlap the candidates. memtableMin is the lowest timestamp in all memtables. Source:
 // org.apache.cassandra.db.compaction.CompactionController.getFullyExpiredSSTables.
 func fullyExpired(candidates, overlapping []*Table, p merge.Purger, memtableMin int64) []*Table {
 	lowest := memtableMin

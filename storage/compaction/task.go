@@ -59,7 +59,7 @@ func (k *Kind) UnmarshalText(name []byte) error {
 	return nil
 }
 
-// ParseKind returns the kind with a name, ignoring case.
+// ParseKind returns the task kind that has the given name, ignoring case.
 func ParseKind(name string) (k Kind, ok bool) {
 	for i, n := range kindNames {
 		if strings.EqualFold(n[0], name) {
@@ -69,8 +69,8 @@ func ParseKind(name string) (k Kind, ok bool) {
 	return 0, false
 }
 
-// Provide is the option provide_overlapping_tombstones: which data in SSTables outside of a compaction is used to drop
-// obsolete data from its inputs.
+// Provide is a value of the option provide_overlapping_tombstones. A compaction can use data from SSTables outside of it to drop obsolete
+// data from its inputs, and this option says which data it uses.
 type Provide uint8
 
 // ProvideNone uses no data from outside the compaction. ProvideRow uses deletions. ProvideCell uses deletions and newer versions of cells.
@@ -89,16 +89,17 @@ type Task struct {
 
 	// Level is the level of the outputs.
 	Level int
-	// MaxSize is the size, in bytes on disk, at which an output ends after the current partition; 0 means no limit.
+	// MaxSize is the size limit for an output, in bytes on disk. An output that reaches the limit ends after the current partition. 0
+	// means no limit.
 	MaxSize int64
-	// Sizes gives each output its own MaxSize. Once they are used up, the next output has no limit.
+	// Sizes gives each output its own size limit, in place of MaxSize. Once the list is used up, the next output has no limit.
 	Sizes []int64
-	// LevelBytes gives the bytes to write to each level before moving up to the next. The first output has
-	// level Level.
+	// LevelBytes says how many bytes to write to each level before moving up to the next. The first output goes to the level Task.Level.
 	LevelBytes []int64
 	// Bounds are tokens after which a new output begins.
 	Bounds []token.Token
-	// Sliced says that the task may replace its inputs slice by slice, to need less disk space: see slicer.
+	// Sliced allows the task to replace its inputs one slice of the token range at a time, so that it needs less disk space. See the type
+	// slicer.
 	Sliced bool
 
 	// NoPurge keeps every tombstone.
@@ -111,12 +112,12 @@ type Task struct {
 	// Reducible allows leaving out inputs if the disk space is too low for all. It is false for SSTables chosen by a
 	// user.
 	Reducible bool
-	// Relabel says that the only input just changes its level and need not be read.
+	// Relabel is true if the task's single input only changes its level, and so need not be read.
 	Relabel bool
 	// Ranges, unless nil, are the node's token ranges. Data outside of them is dropped.
 	Ranges []token.Range
-	// RepairedAt, unless 0, marks the data in Ranges as repaired. The other data are not dropped then, but go to
-	// unrepaired SSTables.
+	// RepairedAt, unless 0, is the repair time with which the data in Task.Ranges is marked. Data outside those ranges is then kept, and
+	// goes to unrepaired SSTables.
 	RepairedAt int64
 
 	// lost is the number of damaged partitions that a scrub dropped, set while the task runs.
@@ -141,17 +142,17 @@ type Inventory struct {
 	MemtableMin int64
 	// FlushBytes is the average size of flushed SSTables, 0 if there were none.
 	FlushBytes int64
-	// Bootstrapping says that the node is still receiving the data of its token ranges.
+	// Bootstrapping is true while the node is still receiving the data of its token ranges.
 	Bootstrapping bool
 	Rand          *rand.Rand
 }
 
-// free returns the SSTables that a task may take: neither suspect nor running.
+// free returns the SSTables that a task may take. These are the SSTables that are neither suspected of damage nor used by a running task.
 func (v *Inventory) free() []*Table {
 	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect && !v.Running[t.ID] })
 }
 
-// sound returns the SSTables that are not suspect.
+// sound returns the SSTables that are not suspected of damage.
 func (v *Inventory) sound() []*Table {
 	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect })
 }
@@ -170,22 +171,23 @@ func (v *Inventory) purger() merge.Purger {
 
 // Strategy creates compaction tasks. It may keep state between calls, and is used by one goroutine at a time.
 type Strategy interface {
-	// Next returns the next background task, or nil. Its inputs are neither running nor suspect.
+	// Next returns the next background task, or nil. The task's inputs are neither used by a running task nor suspected of damage.
 	Next(v *Inventory) *Task
-	// Major returns the tasks of a major compaction, which together take every free SSTable once; nil if there are
-	// none. split is nodetool compact --split-output.
+	// Major returns the tasks of a major compaction, which together take every available SSTable once. It returns nil if no SSTable is
+	// available. The boolean argument is nodetool compact --split-output.
 	Major(v *Inventory, split bool) []*Task
-	// Rewrite returns the task that merges the given SSTables, with outputs shaped as the strategy prefers. They must
-	// not be running, and must have the same level if the strategy has levels.
+	// Rewrite returns the task that merges the given SSTables, with outputs shaped as the strategy prefers. No running task may be using
+	// these SSTables. If the strategy has levels, the SSTables must all be in the same level.
 	Rewrite(v *Inventory, tables []*Table) *Task
 	// Pending estimates how many tasks Next would return in a row.
 	Pending(v *Inventory) int
-	// Backlog returns the greatest number of free SSTables that overlap at one key and that Next would merge.
+	// Backlog looks at the available SSTables that the method Next would merge, and returns the greatest number of them that overlap at
+	// one key.
 	Backlog(v *Inventory) int
 }
 
-// New returns the strategy of a table. Its options were checked when the table was created or altered, so invalid ones
-// get the default.
+// New returns the compaction strategy of a table. An invalid option silently gets its default, because the options were already checked
+// when the table was created or altered.
 func New(t *schema.Table) Strategy {
 	o := parseOptions(t.Options.Compaction)
 	switch o.class {
@@ -216,12 +218,12 @@ func (s idSet) add(tables []*Table) {
 	}
 }
 
-// meets reports whether any of tables is in the set.
+// meets reports whether any of the given SSTables is in the set.
 func (s idSet) meets(tables []*Table) bool {
 	return slices.ContainsFunc(tables, func(t *Table) bool { return s[t.ID] })
 }
 
-// without returns a new slice with the tables that are not in drop.
+// without returns a new slice with the SSTables of the first list that are not in the second list.
 func without(tables, drop []*Table) []*Table {
 	gone := setOf(drop)
 	return lists.Filter(tables, func(t *Table) bool { return !gone[t.ID] })

@@ -27,11 +27,11 @@ func (s *timeWindow) Next(v *Inventory) *Task {
 	})
 }
 
-// withExpired returns the next task of a time-based strategy. It lets the function choose make a task from the SSTables that are available
-// and not fully expired. It then adds the fully expired SSTables to that task, because dropping them costs nothing. The result is nil if
-// there is nothing to compact or drop.
+// withExpired returns the next task of a time-based strategy. The callback makes a task from the SSTables that are available and not fully
+// expired. withExpired then adds the fully expired SSTables to that task, because dropping them costs nothing. The result is nil if there
+// is nothing to compact or drop.
 //
-// The search for expired SSTables runs only periodically. *checked is the time of the last search, in Unix seconds.
+// The search for expired SSTables runs only periodically. The int64 pointer refers to the time of the last search, in Unix seconds.
 func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table) *Task) *Task {
 	candidates := v.free()
 	var gone []*Table
@@ -58,9 +58,9 @@ func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table
 }
 
 // lapsed returns the SSTables that would be fully expired if purging did not have to wait for a repair. These SSTables are compacted
-// instead of dropped, because their statistics do not show whether they hold real tombstones, which must wait.
+// instead of dropped. They may hold real tombstones, which must wait for the repair, and their statistics do not show whether they do.
 //
-// The output of such a compaction holds only tombstones, and so has no TTL. It is still included in later results, because it could keep
+// The output of such a compaction holds only tombstones, and so has no TTL. Later calls still return that output, because it could keep
 // the other SSTables from being purged.
 func (v *Inventory) lapsed(candidates []*Table) []*Table {
 	if v.Lapse.Before <= v.GCBefore {
@@ -79,8 +79,8 @@ func (s *timeWindow) window(t *Table) int64 {
 	return seconds - seconds%s.o.windowSeconds
 }
 
-// pick returns the SSTables of the newest window that needs a compaction, or nil. The current window is compacted by
-// size, older ones into one SSTable each.
+// pick returns the SSTables of the newest window that needs a compaction, or nil. The current window is compacted by size. Each older
+// window is compacted into a single SSTable.
 func (s *timeWindow) pick(candidates []*Table) []*Table {
 	windows := map[int64][]*Table{}
 	var starts []int64

@@ -8,7 +8,7 @@ import (
 
 // worthDropping reports whether compacting the SSTable t alone would purge enough tombstones. That requires three things: t is older than
 // tombstone_compaction_interval, its share of purgeable cells exceeds tombstone_threshold, and overlapping SSTables do not prevent too
-// much of the purge. The function all returns an index over all SSTables of the table. Source:
+// much of the purge. The callback returns an index over all SSTables of the table. Source:
 // AbstractCompactionStrategy.worthDroppingTombstones.
 func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex) bool {
 	if o.onlyRepaired && !t.Repaired() {
@@ -52,8 +52,8 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 	return len(others) == 0 || expired || enoughOutside(others)
 }
 
-// tombstoneTask returns a task that compacts one SSTable for its tombstones, or nil. better reports which of two
-// candidates to prefer.
+// tombstoneTask returns a task that compacts one SSTable to purge its tombstones, or nil. The callback reports whether its first SSTable
+// is a better candidate than its second.
 func (o *options) tombstoneTask(v *Inventory, candidates []*Table, better func(a, b *Table) bool) *Task {
 	var best *Table
 	all := sync.OnceValue(func() *overlapIndex { return newOverlapIndex(v.All) })

@@ -17,8 +17,8 @@ type unified struct {
 	checked int64
 }
 
-// leastCoverage is the smallest meaningful coverage of the token space. Below it, as with a single partition, the
-// coverage is ignored. Source: org.apache.cassandra.db.compaction.ShardManager.MINIMUM_TOKEN_COVERAGE.
+// leastCoverage is the smallest meaningful fraction of the token space that an SSTable can cover. A smaller fraction, such as a single
+// partition has, is ignored. Source: org.apache.cassandra.db.compaction.ShardManager.MINIMUM_TOKEN_COVERAGE.
 const leastCoverage = 1.0 / (1 << 48)
 
 // The number of shards is at most base_shard_count << maxShardShift.
@@ -44,7 +44,7 @@ func density(t *Table) float64 {
 // weight returns the scaling parameter of a level.
 func (s *unified) weight(level int) int { return s.o.scaling[min(level, len(s.o.scaling)-1)] }
 
-// fanout returns the ratio between the densities of a level and the previous one.
+// fanout returns the ratio of a level's density to the previous level's density.
 func (s *unified) fanout(level int) int {
 	if w := s.weight(level); w < 0 {
 		return 2 - w
@@ -56,7 +56,7 @@ func (s *unified) fanout(level int) int {
 // threshold returns the number of overlapping SSTables in a level that triggers a compaction.
 func (s *unified) threshold(level int) int { return max(2, 2+s.weight(level)) }
 
-// ceiling returns the maximum density of level 0. Each further level multiplies it by its fanout.
+// ceiling returns the maximum density of level 0. Each further level multiplies this maximum by that level's fanout.
 func (s *unified) ceiling(v *Inventory) float64 {
 	flush := float64(max(1<<20, v.FlushBytes, s.o.flushSize))
 	if s.o.flushSize > 0 {
@@ -98,7 +98,8 @@ func (s *unified) Next(v *Inventory) *Task {
 	})
 }
 
-// pick returns the maximum number of overlapping SSTables in a level, and which to compact; nil if there are too few.
+// pick chooses the SSTables to compact in one level. Its first result is the greatest number of SSTables that overlap in that level. Its
+// second result is the chosen SSTables, or nil if too few overlap.
 func (s *unified) pick(v *Inventory, level int, tables []*Table) (overlap int, pick []*Table) {
 	sets := overlapSets(tables)
 	overlap = -1
@@ -157,9 +158,9 @@ func overlapSets(tables []*Table) [][]*Table {
 	return out
 }
 
-// groups takes the sets of overlapping SSTables, and returns a group for each set that has at least threshold SSTables. Depending on
-// overlap_inclusion_method, the group also includes the neighbouring sets that share SSTables with that set. Source:
-// org.apache.cassandra.utils.Overlaps.assignOverlapsIntoBuckets.
+// groups forms the groups of SSTables that can be compacted together. Its input is the sets of overlapping SSTables. Each set whose size
+// reaches the given threshold starts a group. Depending on overlap_inclusion_method, neighbouring sets join the group if they share
+// SSTables with it. Source: org.apache.cassandra.utils.Overlaps.assignOverlapsIntoBuckets.
 func (s *unified) groups(sets [][]*Table, threshold int) (out [][][]*Table) {
 	last := -1
 	for i := 0; i < len(sets); i++ {
@@ -191,8 +192,8 @@ func (s *unified) groups(sets [][]*Table, threshold int) (out [][][]*Table) {
 	return out
 }
 
-// oldest chooses the SSTables to compact from a group of overlapping sets. It takes all of them, unless there are too many for one task.
-// In that case it takes the oldest ones, in a number that lets the output reach a higher level. Source:
+// oldest chooses the SSTables to compact from a group of overlapping sets. It takes all the SSTables, unless there are too many for one
+// task. In that case it takes the oldest SSTables, and enough of them that the output reaches a higher level. Source:
 // UnifiedCompactionStrategy.Bucket.constructPick.
 func (s *unified) oldest(level, overlap int, sets [][]*Table) []*Table {
 	var all []*Table
@@ -239,7 +240,7 @@ func (s *unified) oldest(level, overlap int, sets [][]*Table) []*Table {
 	return all
 }
 
-// shards returns the number of parts into which the token space is split for outputs of a density. Source:
+// shards returns the number of shards into which the token space is split for outputs with the given density. Source:
 // org.apache.cassandra.db.compaction.unified.Controller.getNumShards.
 func (s *unified) shards(density float64) int {
 	base := s.o.baseShards
@@ -274,8 +275,7 @@ func leadingZeros(n int64) int {
 	return z + 1
 }
 
-// bounds divides the token space into n equal parts, and returns the last token of each part that ends between first and
-// last.
+// bounds divides the token space into n equal parts. It returns the end tokens of these parts that lie between the two given tokens.
 func bounds(n int, first, last token.Token) []token.Token {
 	var out []token.Token
 	step := uint64(math.MaxUint64)/uint64(n) + 1 // n is a power of two times a small number; the last part takes the remainder

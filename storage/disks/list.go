@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ListName is a file in the first data directory that names the other directories, one per line. Without it, a start could mistake the
-// SSTables of an unmounted disk for SSTables that an operator has removed. A start fails if the file names a directory that the settings
-// lack.
+// ListName is the name of a file in the first data directory. The file lists the other data directories, one per line. Without it, a start
+// could mistake the SSTables of an unmounted disk for SSTables that an operator has removed. A start fails if the file lists a directory
+// that is missing from the settings.
 //
 // The file has no checksum line (vfs.Seal), because older versions would read that line as a directory. Instead, an empty first and last
 // line show that the list is complete. Older versions did not write these lines.
@@ -21,7 +21,7 @@ const ListName = "data.directories"
 
 const maxList = 1 << 20 // bytes
 
-// Listed returns the other directories that the node in a folder has used.
+// Listed reads the list of data directories from a node's first data directory. It returns the other directories that the node has used.
 func Listed(fsys vfs.FS, dir string) ([]string, error) {
 	f, err := fsys.Open(path.Join(dir, ListName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -45,7 +45,7 @@ func Listed(fsys vfs.FS, dir string) ([]string, error) {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' }), nil
 }
 
-// WriteList writes the list durably.
+// WriteList durably writes the file that lists the other data directories (see ListName).
 func (s *Set) WriteList() error {
 	return vfs.ReplaceFile(s.FS, path.Join(s.dirs[0], ListName), []byte("\n"+strings.Join(s.dirs[1:], "\n")+"\n\n"))
 }

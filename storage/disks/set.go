@@ -39,14 +39,14 @@ type Set struct {
 // or puts the files of one SSTable into different directories.
 const maxRemembered = 1024
 
-// New returns the set of at least one directory.
+// New returns a Set over the given data directories. There must be at least one directory.
 func New(fsys vfs.FS, dirs ...string) *Set {
 	s := &Set{FS: fsys, lost: make([]atomic.Bool, len(dirs)), chosen: map[string]int{}, made: map[string]bool{}, turns: map[string]int{}}
 	s.dirs = lists.Append(s.dirs, dirs, path.Clean)
 	return s
 }
 
-// Within returns the path of name relative to dir, and whether it is dir or below it.
+// Within returns the second path relative to the directory dir. The boolean result is true if that path is dir itself or lies below dir.
 func Within(dir, name string) (string, bool) {
 	dir, name = path.Clean(dir), path.Clean(name)
 	if dir == "." {
@@ -91,8 +91,8 @@ func (s *Set) Places(name string) []string {
 	return []string{name}
 }
 
-// IsFolder reports whether the path name refers to the same folder as tableDir, however the path is spelled. If fsys is a Set, the table's
-// folders in all data directories count.
+// IsFolder reports whether the last argument refers to the same folder as tableDir, however the path is spelled. If fsys is a Set, the
+// table's folders in all data directories count.
 func IsFolder(fsys vfs.FS, tableDir, name string) bool {
 	s, ok := fsys.(*Set)
 	if !ok {
@@ -112,7 +112,7 @@ func (s *Set) Logical(name string) string {
 	return name
 }
 
-// Real returns the real path of a file, in whichever data directory holds it. If the file is missing, Real returns name unchanged.
+// Real returns the real path of a file, in whichever data directory holds it. If the file is missing, Real returns its argument unchanged.
 func (s *Set) Real(name string) string {
 	if at, err := s.find(name); err == nil {
 		return at
@@ -134,8 +134,8 @@ func (s *Set) absent(at string, err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || i > 0 && s.lost[i].Load()
 }
 
-// first calls f with each real path of a name, and returns the first successful result. It reports the file as missing only if it is
-// missing in every directory.
+// first looks for a file in each data directory. It calls f with each real path that the file can have, and returns the first successful
+// result. It reports the file as missing only if it is missing in every directory.
 func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, worst error) {
 	for _, at := range s.Places(name) {
 		v, err := f(at)
@@ -149,7 +149,7 @@ func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, wo
 	return none, worst
 }
 
-// all calls f with each real path of a name. The name has to exist in at least one directory.
+// all calls f with the real path of a file or folder in each data directory. The file or folder must exist in at least one directory.
 func (s *Set) all(name string, f func(at string) error) error {
 	var missing, failed error
 	found := false
@@ -233,7 +233,7 @@ func (s *Set) Create(name string) (vfs.File, error) {
 	return s.FS.Create(at)
 }
 
-// choose returns the directory for the SSTable with this data file.
+// choose returns the index of the data directory for a new SSTable, given the name of the SSTable's data file.
 func (s *Set) choose(data string) int {
 	if at, err := s.find(data); err == nil {
 		return s.Of(at)

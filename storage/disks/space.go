@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Volume is the space of a directory, in bytes.
+// Volume holds the free and total disk space of a data directory, in bytes.
 type Volume struct {
 	Dir         string
 	Free, Total int64
@@ -24,8 +24,8 @@ func (s *Set) Volumes() (out []Volume) {
 	return out
 }
 
-// roomiest returns the directories that receive new SSTables in turn. These are the directories with at least 90% as much free space as
-// the emptiest one.
+// roomiest returns the directories that take turns to receive new SSTables. These are the directories with at least 90% as much free space
+// as the emptiest one.
 func (s *Set) roomiest() []Volume {
 	all, most := s.Volumes(), int64(0)
 	// The system reports no free space for any directory, so use all of them.
@@ -38,8 +38,8 @@ func (s *Set) roomiest() []Volume {
 	return slices.DeleteFunc(all, func(v Volume) bool { return v.Free < most-most/10 })
 }
 
-// Space implements vfs.FS. For the first directory it returns the sums over all directories. For the folder of a table it returns the
-// space of the fullest directory that may receive the next SSTable.
+// Space implements vfs.FS. For the first data directory, it returns the sums over all directories. For a table's folder, it looks at the
+// directories that may receive the next SSTable, and returns the space of the fullest one.
 func (s *Set) Space(dir string) (free, total int64, err error) {
 	whole := path.Clean(dir) == s.dirs[0]
 	if !whole && len(s.Places(dir)) == 1 || len(s.Volumes()) == 0 {

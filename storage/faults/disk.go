@@ -31,8 +31,8 @@ type disk struct {
 	m *Machine
 }
 
-// take subtracts bytes from the space that is left on a simulated full disk, and fails if there is too little. A negative number gives
-// space back. If the disk is not in the condition Full, take does nothing.
+// take subtracts the given number of bytes from the space that is left on a simulated full disk. It fails if too little space is left. A
+// negative number gives space back. If the disk is not in the condition Full, the call does nothing.
 func (m *Machine) take(bytes int64) error {
 	if m.condition != Full {
 		return nil
@@ -44,7 +44,7 @@ func (m *Machine) take(bytes int64) error {
 	return nil
 }
 
-// takeInode uses up the inode and the disk block of a new file or folder if count is 1, and gives them back if count is -1.
+// takeInode accounts for the inode and the disk block of a file or folder. The argument 1 uses them up, and -1 gives them back.
 func (m *Machine) takeInode(count int) error {
 	if m.condition == NoInodes {
 		if count > m.inodes {
@@ -55,7 +55,7 @@ func (m *Machine) takeInode(count int) error {
 	return m.take(int64(count) * block)
 }
 
-// usage returns the bytes that the content of a file takes, and how many names the file has.
+// usage returns the disk space of a file's content in bytes, and the number of hard links to the file.
 func usage(info fs.FileInfo, err error) (bytes int64, names int) {
 	if err != nil {
 		return 0, 0
@@ -64,8 +64,8 @@ func usage(info fs.FileInfo, err error) (bytes int64, names int) {
 	return st.Blocks * 512, int(st.Nlink)
 }
 
-// unlink calls do, which removes one name of a file. If that was the file's last name, unlink gives its space and its inode back to the
-// simulated disk.
+// unlink runs the callback, which removes one name of a file. If that was the file's last name, unlink gives the file's space and inode
+// back to the simulated disk.
 func (m *Machine) unlink(name string, do func() error) error {
 	bytes, names := usage(os.Stat(name))
 	if err := do(); err != nil || names != 1 {
@@ -210,8 +210,8 @@ type file struct {
 	node *inode
 }
 
-// grow reserves the disk space that the file needs to reach a size. If the disk has too little space, grow reserves all of it and returns
-// the size that fits.
+// grow reserves the disk space that the file needs to reach the given size. If the disk has too little space, grow reserves all that is
+// left, and returns the file size that fits.
 func (f *file) grow(size int64) (fits int64, err error) {
 	if f.m.condition != Full {
 		return size, nil

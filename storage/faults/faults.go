@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Variable is the environment variable with the first order. Without it the machine has no faults.
+// Variable is the name of the environment variable that holds the first Order. If it is not set, the simulated machine has no faults.
 const Variable = "MACHINE_FAULTS"
 
 // Condition is what is wrong with a disk.
@@ -41,20 +41,21 @@ type Order struct {
 	Clock  time.Duration
 	Disk   Condition
 	System FileSystem
-	// Only limits failing writes and syncs to the files with this text in their names.
+	// The field Only restricts failing writes and syncs to the files whose names contain this text.
 	Only string
-	// Stall is how long changes and syncs wait, from now.
+	// Stall makes all changes and syncs of the disk block for this long, counted from now.
 	Stall time.Duration
 	// Fuse, if positive, counts down with each change or sync of the disk. The operation that brings it to zero, and all later ones, block
 	// until the power is cut.
 	Fuse int
-	// Cut, unless 0, cuts the power and ends the process. It seeds the choice of what is lost.
+	// Cut, unless 0, cuts the power and ends the process. Its value is the seed for the random choice of which unsynced data is lost.
 	Cut uint64
 }
 
-// Answer says that an order is in force.
+// Answer is the reply to an Order. It confirms that the order is in force.
 type Answer struct {
-	// Left holds, by name, the content of each file that the power cut has changed. A nil value means that the file is gone.
+	// Left maps the name of each file that the power cut has changed to the file's remaining content. A nil value means that the file is
+	// gone.
 	Left map[string]*Remains
 }
 

@@ -21,7 +21,7 @@ type Machine struct {
 	ahead  atomic.Int64 // a time.Duration
 	system FileSystem
 
-	// mu is held during each change of the disk, and guards all below.
+	// mu is held during each change of the disk, and guards all the fields below.
 	mu        sync.Mutex
 	condition Condition
 	only      string
@@ -33,7 +33,8 @@ type Machine struct {
 	unsynced  unsynced
 }
 
-// FromEnvironment returns the machine of this process, which then obeys its parent. It returns nil without Variable.
+// FromEnvironment returns the simulated machine of this process. The machine then obeys the orders of the parent process. The result is
+// nil if the environment variable MACHINE_FAULTS is not set.
 func FromEnvironment() (*Machine, error) {
 	text, ok := os.LookupEnv(Variable)
 	if !ok {
@@ -93,13 +94,13 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 // miss the jumps of the clock.
 func (m *Machine) Wall() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
 
-// has reports whether the disk is in a condition for a file.
+// has reports whether the disk is in the condition c, and that condition applies to the named file.
 func (m *Machine) has(c Condition, name string) bool {
 	return m.condition == c && strings.Contains(path.Base(name), m.only)
 }
 
-// change runs do, an operation that writes to the disk, under the simulated faults. It waits while the disk is stalled, and for ever once
-// the power is cut. If writes are failing, it returns EIO without calling do.
+// change runs a callback that writes to the disk, and subjects it to the simulated faults. It waits while the disk is stalled, and for
+// ever once the power is cut. If writes are failing, it returns EIO without running the callback.
 func (m *Machine) change(op, name string, do func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -17,17 +17,17 @@ import (
 // sector is the unit that a power cut keeps or loses whole.
 const sector = 512
 
-// unsynced tracks the changes that a power cut may undo. It allows the same losses as vfs.Mem.CrashClone, but for real files. What earlier
-// processes wrote counts as synced.
+// unsynced tracks the changes that a power cut may undo. It allows the same losses as vfs.Mem.CrashClone, but for real files. Data that
+// earlier processes wrote counts as synced.
 type unsynced struct {
 	files map[string]*inode
-	// folders holds the changes of names since each folder's last sync, oldest first. The renamings within one change survive or are lost
-	// together.
+	// folders holds, for each folder, the changes of file names since the folder's last sync, oldest first. One change can involve several
+	// names, which survive or are lost together.
 	folders map[string][][]renaming
 }
 
-// renaming records one change of a name in a folder, so that a power cut can undo it. The field was holds the file to which the name
-// referred before, or nil if the name did not exist.
+// renaming records that a name in a folder has changed its target, so that a power cut can undo the change. It holds the name, and the
+// file to which the name referred before. That file is nil if the name did not exist.
 type renaming struct {
 	name string
 	was  *inode
@@ -45,11 +45,11 @@ type inode struct {
 
 type oldSector struct {
 	content [sector]byte
-	// dropped says that a sync of this sector has failed. As in Linux, later syncs then skip the sector until it is written again.
+	// dropped is true if a sync of this sector has failed. As in Linux, later syncs then skip the sector until it is written again.
 	dropped bool
 }
 
-// find returns the file with a name, or nil if there is none.
+// find returns the file with the given name, or nil if there is none.
 func (u *unsynced) find(name string) (*inode, error) {
 	name = path.Clean(name)
 	info, err := os.Stat(name)
@@ -85,8 +85,8 @@ func (u *unsynced) note(parts ...renaming) {
 	u.folders[dir] = append(u.folders[dir], parts)
 }
 
-// move calls the function do, which renames a file, and records the change of names. An empty new name means that the file is removed. If
-// keep is set, the file also keeps its old name.
+// move runs a callback that renames a file, and records the change of names. An empty new name means that the file is removed. If the
+// boolean argument is true, the file also keeps its old name, as with a hard link.
 func (u *unsynced) move(from, to string, keep bool, do func() error) error {
 	n, err := u.find(from)
 	var replaced *inode
@@ -124,7 +124,7 @@ func (u *unsynced) move(from, to string, keep bool, do func() error) error {
 	return nil
 }
 
-// changing saves the sectors of a range of bytes before they change.
+// changing must be called before the bytes in [from, to) are modified. It saves the old content of the affected sectors.
 func (n *inode) changing(from, to int64) error {
 	n.dirty = true
 	for i := from / sector; i*sector < to; i++ {
@@ -186,7 +186,8 @@ func (u *unsynced) cut(r *rand.Rand) (map[string]*Remains, error) {
 	return left, nil
 }
 
-// cut returns the file with its old size or its new one, and with none, some or all of its unsynced sectors.
+// cut returns what a power cut leaves of the file. The result has either the old size or the new size, and keeps none, some or all of the
+// unsynced sectors.
 func (n *inode) cut(r *rand.Rand) (*Remains, error) {
 	info, err := n.real.Stat()
 	if err != nil {
@@ -200,7 +201,7 @@ func (n *inode) cut(r *rand.Rand) (*Remains, error) {
 	if r.IntN(2) == 0 {
 		size = n.synced
 	}
-	// kept is the share of unsynced sectors that survive: 0 for none, 1 for about half, and 2 for all.
+	// kept chooses how many of the unsynced sectors survive: 0 for none, 1 for about half, and 2 for all.
 	kept := r.IntN(3)
 	for _, i := range slices.Sorted(maps.Keys(n.sectors)) {
 		if s, at := n.sectors[i], i*sector; at < size && (s.dropped || at+sector > info.Size() && size > info.Size() || r.IntN(2) >= kept) {

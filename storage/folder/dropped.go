@@ -18,7 +18,7 @@ import (
 // files by renaming them, which needs neither disk space nor an inode. Nothing reads or removes the files under their new names, not even
 // a new table with the same id.
 
-// KeepSSTables renames the files of some SSTables of a folder, so that they outlast the removal of their table.
+// KeepSSTables renames the files of the given SSTables, so that the files survive the removal of their table.
 func KeepSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -38,7 +38,8 @@ func KeepSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
 	return fsys.SyncDir(dir)
 }
 
-// Saver makes the automatic snapshot of the SSTables in the folder of a table whose definition is gone.
+// Saver takes the automatic snapshot of a dropped table. The table's definition is gone, so a Saver gets only the table's name, folder and
+// SSTables.
 type Saver func(table, dir string, sstables []sstable.Descriptor) error
 
 // saveDropped takes the automatic snapshot that was missed because a table was dropped while the node was down, or just before a crash. t

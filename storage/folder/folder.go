@@ -21,8 +21,8 @@ type Folder struct {
 	Dir string // "" in memory
 	// OfIndex marks the hidden table of an index.
 	OfIndex bool
-	// Touched and Tidy are set by Recover. Touched says that an operator has replaced live files before the start. Tidy
-	// says that the folder had only live SSTables, snapshots and backups.
+	// Recover sets both flags. The flag Touched is true if an operator replaced live files before the start. The flag Tidy is true if the
+	// folder held nothing but live SSTables, snapshots and backups.
 	Touched, Tidy bool
 
 	root *Root
@@ -108,8 +108,8 @@ func (f *Folder) Abandon(d sstable.Descriptor) {
 	}
 }
 
-// Link hard-links the files of an SSTable in the folder from into this folder, under a new name. It writes
-// TOC.txt and Checksums.db if they are missing or unusable.
+// Link hard-links the files of an SSTable from another folder into this one. Its arguments are the source folder, the SSTable's name
+// there, and its new name here. Link writes TOC.txt and Checksums.db if they are missing or unusable.
 func (f *Folder) Link(from string, old, d sstable.Descriptor) error {
 	fsys, dir := f.root.FS, f.Dir
 	components, err := sstable.Components(fsys, from, old)
@@ -144,7 +144,8 @@ func (f *Folder) RemoveUnused(list []manifest.Written) (err error) {
 	return err
 }
 
-// damagedDir, in the folder of a table, has the SSTables that were set aside. The engine never reads or removes them.
+// damagedDir is the subfolder of a table's folder that holds the SSTables which were set aside as damaged. The engine never reads or
+// removes these SSTables.
 const damagedDir = "damaged"
 
 // SetAside keeps a damaged SSTable for the operator, by hard-linking its files into the subfolder "damaged". The links take no space until
@@ -175,7 +176,7 @@ func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 	return errors.Join(fsys.SyncDir(to), fsys.SyncDir(f.Dir))
 }
 
-// GiveUp takes an SSTable that cannot be opened out of the manifest, and deletes its files.
+// GiveUp removes an unopenable SSTable from the manifest, and deletes its files.
 func (f *Folder) GiveUp(d sstable.Descriptor) error {
 	ed := manifest.Edit(nil).Remove(f.ID, d)
 	if f.OfIndex {

@@ -26,11 +26,11 @@ const (
 // backup tools save them. No other SSTable reaches this number.
 const FirstParcel = 1 << 30
 
-// lostDir is the file system's own folder if the volume is mounted at the engine's folder. The first release also moved
-// unrecognised SSTables there.
+// lostDir is a folder that belongs to the file system. It appears in the engine's folder if a volume is mounted there. The first release
+// also moved unrecognised SSTables into it.
 const lostDir = "lost+found"
 
-// Dir returns the folder of a table's files within root. Source: org.apache.cassandra.db.Directories.
+// Dir returns the folder of a table's files within the given data directory. Source: org.apache.cassandra.db.Directories.
 func Dir(root string, t *schema.Table) string {
 	return path.Join(root, t.Keyspace, fmt.Sprintf("%s-%x", t.Name, t.ID[:]))
 }
@@ -51,7 +51,7 @@ func parseTableDir(name string) (table string, id schema.UUID, ok bool) {
 	return name[:at], id, true
 }
 
-// CheckName returns an error if the tag cannot be the name of a folder.
+// CheckName returns an error if the given snapshot tag is not a valid folder name.
 func CheckName(tag string) error {
 	if tag == "" || tag == "." || tag == ".." || len(tag) > 255 || strings.ContainsAny(tag, "/\\\x00") {
 		return fmt.Errorf("snapshot name %q cannot be used as a folder name", tag)
@@ -84,7 +84,8 @@ func List(fsys vfs.FS, root string) ([]Listed, error) {
 	return out, err
 }
 
-// EachTableDir calls f with each table folder below root, <keyspace>/<table>-<id>, in the order of their names.
+// EachTableDir calls f with each table folder in the given data directory, in the order of their names. A table folder is named
+// <keyspace>/<table>-<id>.
 func EachTableDir(fsys vfs.FS, root string, f func(ks, table string, id schema.UUID, dir string) error) error {
 	return eachKeyspaceEntry(fsys, root, func(ks, name, dir string) error {
 		if table, id, ok := parseTableDir(name); ok {
@@ -137,8 +138,7 @@ func FindSSTables(fsys vfs.FS, dir string) ([]sstable.Descriptor, error) {
 	return slices.DeleteFunc(found, func(d sstable.Descriptor) bool { return void[d] }), err
 }
 
-// Fingerprint identifies the content of an SSTable by its data checksum and statistics. It returns "" for a table
-// without a checksum.
+// Fingerprint identifies the content of an SSTable by its data checksum and statistics. It returns "" for an SSTable without a checksum.
 func Fingerprint(fsys vfs.FS, dir string, d sstable.Descriptor) (string, error) {
 	var both []byte
 	for _, c := range []string{sstable.CompDigest, sstable.CompStatistics} {
@@ -154,7 +154,8 @@ func Fingerprint(fsys vfs.FS, dir string, d sstable.Descriptor) (string, error) 
 	return string(both), nil
 }
 
-// Identify returns a hash of a table's id and of the SSTables in a folder. It is zero if there are none, or if one has no checksum.
+// Identify returns a hash of a table's id and of the SSTables in a folder. The result is zero if the folder has no SSTables, or if an
+// SSTable has no checksum.
 func Identify(fsys vfs.FS, dir string, table schema.UUID) (id schema.UUID, err error) {
 	found, err := FindSSTables(fsys, dir)
 	if err != nil || len(found) == 0 {

@@ -23,13 +23,13 @@ import (
 // the folder comes from the operator. Such an SSTable is imported under a new generation number, because its own number may already have
 // been used for another SSTable.
 
-// RestoredMark is an empty file that an operator creates in a table's folder to confirm that missing SSTables were
+// RestoredMark is the name of an empty file. An operator creates this file in a table's folder to confirm that missing SSTables were
 // removed on purpose.
 const RestoredMark = "restored"
 
 // UnknownSSTables returns the SSTables in the folder that do not belong to the engine.
 func (f *Folder) UnknownSSTables() ([]sstable.Descriptor, error) {
-	// List the files before reading the manifest, so that the manifest names every listed SSTable that the engine is writing.
+	// List the files before reading the manifest. Then any listed SSTable that the engine is writing is already in the manifest.
 	found, err := FindSSTables(f.root.FS, f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -67,7 +67,7 @@ func (f *Folder) isTouched(live map[sstable.Descriptor]manifest.Written) bool {
 }
 
 // overwritten returns the live SSTables whose digest differs from the one in the manifest, each with its new digest. File times alone
-// would miss a replacement that was copied with its old times.
+// would not reveal a replacement that was copied with its old times.
 func (f *Folder) overwritten(live map[sstable.Descriptor]manifest.Written) []manifest.Written {
 	all := slices.Collect(maps.Values(live))
 	vfs.Each(f.root.FS, len(all), func(i int) {
@@ -78,7 +78,7 @@ func (f *Folder) overwritten(live map[sstable.Descriptor]manifest.Written) []man
 	return slices.DeleteFunc(all, func(w manifest.Written) bool { return w.Digest == 0 || w.Digest == live[w.Descriptor].Digest })
 }
 
-// digestOf returns a number for the content of an SSTable, or 0 if the disk fails.
+// digestOf returns a number that identifies the content of an SSTable, or 0 if the disk fails.
 func (f *Folder) digestOf(d sstable.Descriptor) int64 {
 	digest, err := sstable.ReadDigest(f.root.FS, f.Dir, d)
 	if err != nil {
@@ -87,7 +87,7 @@ func (f *Folder) digestOf(d sstable.Descriptor) int64 {
 	return 1<<32 | int64(crc32.ChecksumIEEE(digest))
 }
 
-// Enlist appends an operation to the manifest edit ed that makes an SSTable live. The operation includes the SSTable's digest.
+// Enlist extends the manifest edit ed, so that the edit makes an SSTable live. It also records the SSTable's digest in the edit.
 func (f *Folder) Enlist(ed manifest.Edit, w manifest.Written) manifest.Edit {
 	w.Digest = f.digestOf(w.Descriptor)
 	return ed.Add(f.ID, w)
@@ -107,7 +107,7 @@ func (f *Folder) hasNewer(live map[sstable.Descriptor]manifest.Written) bool {
 	return newer.Load()
 }
 
-// Retire appends an operation to the manifest edit ed that takes an SSTable out of the live set. The SSTable's files are deleted later.
+// Retire extends the manifest edit ed, so that the edit removes an SSTable from the live set. The SSTable's files are deleted later.
 func (f *Folder) Retire(ed manifest.Edit, d sstable.Descriptor) manifest.Edit {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	if err != nil {
@@ -116,7 +116,7 @@ func (f *Folder) Retire(ed manifest.Edit, d sstable.Descriptor) manifest.Edit {
 	return ed.Retire(f.ID, d, info.ModTime.UnixNano())
 }
 
-// RetireAll appends operations to the manifest edit ed that take all SSTables out of the live set. Their files are deleted later.
+// RetireAll extends the manifest edit ed, so that the edit removes all SSTables from the live set. Their files are deleted later.
 func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 	for d := range f.root.Manifest.Entry(f.ID).Live {
 		ed = f.Retire(ed, d)
@@ -125,9 +125,9 @@ func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 }
 
 // isBroughtBack is called for an SSTable that the manifest lists as removed. It reports whether an operator has since put another SSTable
-// into the folder under the same name. It recognises the operator's file by a modification time after the last write of the manifest. If
-// the clock has jumped, the removed file can have such a time too. So the file's time must also differ from the parameter retired, which
-// is the removed file's modification time.
+// into the folder under the same name. The operator's file must have been modified after the last write of the manifest. If the clock has
+// jumped, the removed file can pass that test too. So the file's modification time must also differ from the removed file's, which is the
+// second argument.
 func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
@@ -148,11 +148,12 @@ func (f *Folder) isForeign(d sstable.Descriptor) bool {
 	return host == nil || *host != *f.root.HostID
 }
 
-// dropReplaced handles live SSTables whose files are missing because the operator put others in their place. It removes them from the
-// manifest and from the map live. If nothing shows that the operator intended this, it returns an error, because rows would be lost.
+// dropReplaced handles live SSTables whose files are missing because the operator put other SSTables in their place. It removes the
+// missing SSTables from the manifest and from the given map of live SSTables. If nothing shows that the operator intended this, it returns
+// an error, because rows would be lost.
 //
-// The parameter here lists the SSTables in the folder. The parameter spared lists the removed SSTables whose files the method sweep has
-// kept. Those files do not show intent, since a crash leaves them too. If dropReplaced succeeds, they count as the operator's files.
+// The second map lists the SSTables that are in the folder. The slice lists the removed SSTables whose files Folder.sweep has kept. Those
+// files do not show intent, since a crash leaves them too. If dropReplaced succeeds, they count as the operator's files.
 func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, spared []sstable.Descriptor,
 	meant bool, stats *Findings) error {
 	var gone []sstable.Descriptor

@@ -15,21 +15,22 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Findings says what a start has changed in the folders of tables.
+// Findings reports what the node changed in the tables' folders at startup.
 type Findings struct {
-	// Removed counts the SSTables that were deleted because they were no longer live, or not yet when the node crashed.
+	// Removed counts the SSTables that were deleted because they were not live. Each had either been retired, or was still unfinished when
+	// the node crashed.
 	Removed int
 	// Replaced names the live SSTables that were dropped because others had been put in their place.
 	Replaced []string
-	// Overwritten names the live SSTables whose files have another content now.
+	// Overwritten lists the live SSTables whose files now have a different content.
 	Overwritten []string
 	// Doubtful names the deleted SSTables that were complete. Each was either left over by a crash or copied there by an operator with its
 	// old file times, and a start cannot distinguish the two.
 	Doubtful []string
 }
 
-// Recover cleans the folder of t at startup, and returns its live SSTables. If the flag meant is set, the operator has removed SSTables on
-// purpose, so missing SSTables are dropped from the manifest instead of causing an error.
+// Recover cleans the folder of the table t at startup, and returns the table's live SSTables. The boolean argument is true if the operator
+// has removed SSTables on purpose. Missing SSTables are then dropped from the manifest instead of causing an error.
 func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[sstable.Descriptor]manifest.Written, error) {
 	live := f.root.Manifest.Entry(f.ID).Live
 	here, spared, err := f.sweep(!meant, stats)
@@ -51,8 +52,9 @@ func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[ssta
 	return live, err
 }
 
-// CheckEdits returns an error if the manifest seems to have lost the edit that completed a compaction. The sign of that loss is that a
-// live SSTable is missing from the folder, while an SSTable listed as unfinished is complete. The text advice is included in the error.
+// CheckEdits returns an error if the manifest seems to have lost the edit that completed a compaction. Two signs together point to that
+// loss: a live SSTable is missing from the folder, and an SSTable listed as unfinished is complete. The string argument is advice for the
+// operator, and is included in the error.
 func (f *Folder) CheckEdits(advice string) error {
 	t := f.root.Manifest.Entry(f.ID)
 	live, begun := slices.Collect(maps.Keys(t.Live)), slices.Collect(maps.Keys(t.Begun))
@@ -71,8 +73,8 @@ func (f *Folder) CheckEdits(advice string) error {
 // sweep deletes the files of removed and half-written SSTables in the folder. Its first result holds the remaining SSTables, which are
 // live or belong to the operator.
 //
-// If spare is set and live SSTables are missing, sweep keeps the removed SSTables that are complete, and returns them as its second
-// result. An operator may have restored them from a snapshot with their old file times.
+// If the boolean argument is true and live SSTables are missing, sweep keeps the removed SSTables that are complete, and returns them as
+// its second result. An operator may have restored these SSTables from a snapshot with their old file times.
 func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor]bool, spared []sstable.Descriptor, err error) {
 	names, err := f.root.FS.List(f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -82,7 +84,8 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		return nil, nil, err
 	}
 	here, tidy := map[sstable.Descriptor]bool{}, true
-	// prefix is the common start of the file names of the last SSTable seen. The files of an SSTable are adjacent in names.
+	// prefix is the part that all file names of the most recent SSTable share. The files of one SSTable are adjacent in the folder's
+	// listing.
 	prefix := ""
 	for _, n := range names {
 		if prefix != "" && len(n) > len(prefix) && strings.HasPrefix(n, prefix) {
@@ -99,7 +102,8 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 	}
 	f.Tidy = tidy
 	void := map[sstable.Descriptor]bool{} // value: true if the SSTable was only begun
-	// If the folder has no live SSTable, or lacks one, a restore may have replaced its content. Restored files may have their old times.
+	// If the folder has no live SSTable, or a live SSTable is missing, a restore may have replaced the folder's content. Restored files
+	// may have their old times.
 	t := f.root.Manifest.Entry(f.ID)
 	replaced := len(t.Live) == 0
 	for d := range t.Live {

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// RemoveSSTables deletes all components of some SSTables of a folder, which it lists once. TOC.txt goes first, so that a crash
-// in between leaves a table that is visibly incomplete.
+// RemoveSSTables deletes all files of the given SSTables, and lists their folder only once to find the files. It deletes TOC.txt first, so
+// that a crash in between leaves each SSTable visibly incomplete.
 func RemoveSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -68,8 +68,8 @@ func removeAllSSTables(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// RemoveIndexes deletes the SSTables of classic indexes below a table's folder. It spares the index folders in keep, whose names are
-// compared without regard to case.
+// RemoveIndexes deletes the SSTables of classic (not storage-attached) indexes below a table's folder. The last argument lists the index
+// folders to keep. Their names are compared without regard to case.
 func RemoveIndexes(fsys vfs.FS, dir string, keep []string) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -1,5 +1,5 @@
-// Package folder keeps the files in the folders of tables in step with the manifest. It names new SSTables, and tells
-// which files are live, left over, or an operator's. Start with Root and Folder.
+// Package folder keeps the files in the tables' folders consistent with the manifest. It names new SSTables, and determines which files
+// are live, which are left over, and which an operator has put there. Start with Root and Folder.
 package folder
 
 import (
@@ -60,10 +60,11 @@ func (r *Root) Open(version *format.Folder) (err error) {
 // had been deleted, or if the whole node was restored from a backup.
 func (r *Root) KnowsOwnSSTables() bool { return !r.Restored && !r.ended.IsZero() }
 
-// KeepsLateExpiry reports whether new SSTables keep expiry times after 2038. Once true, it stays so in every mode.
+// KeepsLateExpiry reports whether new SSTables can store expiry times after 2038. Once the result is true, it stays true in every
+// compatibility mode.
 func (r *Root) KeepsLateExpiry() bool { return r.version.Version() >= format.V7 }
 
-// VersionFor returns the version of a new SSTable for data with these needs.
+// VersionFor returns the format version for a new SSTable. The argument says which format features the SSTable's data requires.
 func (r *Root) VersionFor(needs sstable.Needs) sstable.Version {
 	if r.Mode != format.Cassandra4 {
 		return needs.Version(sstable.OA)
@@ -82,7 +83,7 @@ func (r *Root) Commit(ed manifest.Edit) {
 }
 
 // Conclusions returns the manifest edit that the next startup would make for the files that an operator has replaced. A startup recognises
-// such files by their being newer than the manifest. An offline tool must include this edit in its own first edit. That edit makes the
+// such files because they are newer than the manifest. An offline tool must include the result in its own first edit. Any edit makes the
 // manifest newer than the files, so the next startup would no longer notice them.
 func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	touched := false
@@ -104,9 +105,9 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	return ed, err
 }
 
-// SortOutUnknown handles the tables that the manifest lists but that are not in known. It deletes the files of their indexes. If such a
-// table was dropped, its SSTables are passed to save, unless save is nil, and are then deleted. Any other such table that has SSTables
-// keeps them until its schema arrives, and is reported to the function waits.
+// SortOutUnknown handles the tables that the manifest lists but that are missing from the given set. It deletes the files of their
+// indexes. If such a table was dropped, its SSTables are passed to the Saver, unless that is nil, and are then deleted. Any other such
+// table keeps its SSTables until its schema arrives. If it has any SSTables, it is reported to the last callback.
 func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, save Saver, waits func(id schema.UUID, dir string), stats *Findings) error {
 	// The value in this map is true if the table has files.
 	unknown := map[schema.UUID]bool{}

@@ -32,7 +32,8 @@ func (u *uses) add(dir string, n int) {
 	}
 }
 
-// Use keeps a folder, and those above it, from being removed while they are empty. release may be called more than once.
+// Use registers a user of a folder, so that neither the folder nor its parents are removed for being empty. The returned function ends the
+// registration, and may be called more than once.
 func (r *Root) Use(dir string) (release func()) {
 	r.uses.add(dir, 1)
 	return sync.OnceFunc(func() { r.uses.add(dir, -1) })

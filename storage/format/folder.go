@@ -19,7 +19,7 @@ import (
 //	node 5b6962dd-3f90-4c93-8f61-eabfa4a803e2
 const Name = "helenus.format"
 
-// maxMark is the maximum size of the file in bytes.
+// maxMark is the maximum size of a helenus.format file in bytes.
 const maxMark = 4 << 10
 
 // Mark is the content of a folder's helenus.format file.
@@ -89,7 +89,8 @@ type Folder struct {
 	carriers []Carrier
 }
 
-// Open returns the version of an existing data folder. Without a version file it is V1.
+// Open opens an existing data folder and reads its format version. If the folder has no version file, the version is V1, and Open writes
+// such a file.
 func Open(fsys vfs.FS, dir string) (*Folder, error) {
 	m, err := ReadMark(fsys, dir)
 	if err != nil {
@@ -114,9 +115,9 @@ func (f *Folder) Version() Version {
 	return f.version
 }
 
-// StepUp raises the folder's version. Call it before writing anything that needs version v, and write only if it
-// returns nil. It first marks the folder and then every open file that stores its version, so that older programs
-// refuse them. It costs almost nothing if the folder already has the version.
+// StepUp raises the folder's version. Call it before writing anything that needs version v, and write only if it returns nil. It records
+// the version first in the folder, and then in every open file that stores a version, so that older programs refuse both. It costs almost
+// nothing if the folder already has the version.
 func (f *Folder) StepUp(v Version) error {
 	if f == nil {
 		return nil

@@ -3,13 +3,15 @@ package format
 // Mode is the setting storage_compatibility_mode. Source: org.apache.cassandra.utils.StorageCompatibilityMode.
 type Mode uint8
 
-// The modes. All but Cassandra4 write SSTables of version oa, and raise the folder's format version to V7.
+// These are the compatibility modes. Every mode except Cassandra4 writes SSTables in Cassandra's format "oa", and raises the folder's
+// format version to V7.
 const (
 	// With Cassandra4, clients cannot ask for an expiry after 2038.
 	Cassandra4 Mode = iota
 	// With Upgrading, clients can ask for an expiry after 2038 while no node is in the mode Cassandra4.
 	Upgrading
-	// With NoCompatibility, clients can ask for an expiry after 2038 once all nodes have left Cassandra4, even if one returns to it.
+	// With NoCompatibility, clients can ask for an expiry after 2038 once all nodes have left the mode Cassandra4. That stays so even if a
+	// node returns to Cassandra4.
 	NoCompatibility
 )
 

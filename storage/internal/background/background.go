@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/commitlog"
 )
 
-// A failed task is tried again after a pause that doubles from firstPause up to LongestPause. A task that keeps failing is logged at most
-// once per TellAgain.
+// A failed task is retried after a pause. The pause starts at firstPause, and doubles up to LongestPause. If a task keeps failing, its log
+// messages are at least the duration TellAgain apart.
 const (
 	firstPause   = 20 * time.Millisecond
 	LongestPause = 5 * time.Second

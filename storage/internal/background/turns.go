@@ -11,7 +11,8 @@ type Turns[K comparable] struct {
 	taken map[K]chan struct{}
 }
 
-// Take waits until it gets the lock for a key, or until ctx ends. After a success, the caller must call end once to release the lock.
+// Take waits until it gets the lock for a key, or until ctx ends. After a success, the caller must call the returned function once to
+// release the lock.
 func (t *Turns[K]) Take(ctx context.Context, key K) (end func(), err error) {
 	t.mu.Lock()
 	for ended := t.taken[key]; ended != nil; ended = t.taken[key] {

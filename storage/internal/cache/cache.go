@@ -1,10 +1,9 @@
-// Package cache keeps data from SSTables in memory: decompressed and verified pages of files, and the positions of
-// partition keys. All tables of a process share one Cache. Main types: Cache and Entry.
+// Package cache keeps data from SSTables in memory: decompressed and verified pages of files, and the positions of partition keys. All
+// tables of a process share one Cache. Main types: Cache and Entry.
 //
-// Pages are immutable byte slices on the Go heap. A reader can keep a page as long as it likes, even after its
-// eviction. Keys are in memory without pointers, so that the garbage collector does not scan it. Source for pages: Yang
-// and others, "FIFO queues are all you need for cache eviction", SOSP 2023 (S3-FIFO); for keys:
-// org.apache.cassandra.cache.KeyCacheKey.
+// Pages are immutable byte slices on the Go heap. A reader can keep a page as long as it likes, even after the page is evicted. Keys are
+// stored in memory that contains no pointers, so that the garbage collector does not scan it. Source for pages: Yang and others, "FIFO
+// queues are all you need for cache eviction", SOSP 2023 (S3-FIFO); for keys: org.apache.cassandra.cache.KeyCacheKey.
 package cache
 
 import (
@@ -20,7 +19,7 @@ type Cache struct {
 	files  atomic.Uint64
 	shards []shard
 	keys   *keyTable
-	// holding guards held, which is the number of bytes that callers of Hold have reserved.
+	// This mutex guards Cache.held, the number of bytes that callers of Cache.Hold have reserved.
 	holding sync.Mutex
 	held    int64
 	bound   int64 // the size limit that Hold has last given to the shards; 0 before that
@@ -33,19 +32,19 @@ const (
 	minShard = 1 << 20
 	// Keys get 1/keyShare of the budget.
 	keyShare = 8
-	// However much memory Hold has reserved, cached pages may still use 1/leastPages of their budget.
+	// Cached pages may always use at least 1/leastPages of their budget, no matter how much memory Cache.Hold has reserved.
 	leastPages = 4
-	// When Hold changes the room for pages, it does so in steps of 1/holdSteps of their budget.
+	// Cache.Hold changes the space for pages only in steps. One step is 1/holdSteps of the budget for pages.
 	holdSteps = 256
 )
 
-// New returns a cache that uses at most budget bytes, including nearly all of its own overhead. With a budget of zero
-// or less it returns nil.
+// New returns a cache that uses at most the given number of bytes, including nearly all of its own overhead. If that number is zero or
+// less, it returns nil.
 func New(budget int64) *Cache {
 	return newCache(budget, budget/keyShare)
 }
 
-// NewPages returns a cache of at most budget bytes that holds only pages and no keys.
+// NewPages returns a cache that holds only pages and no keys. It uses at most the given number of bytes.
 func NewPages(budget int64) *Cache { return newCache(budget, 0) }
 
 func newCache(budget, keys int64) *Cache {
@@ -167,7 +166,7 @@ func (c *Cache) Clear() {
 	}
 }
 
-// EachPage calls f with the pages until it returns false.
+// EachPage calls f with each cached page, until f returns false.
 func (c *Cache) EachPage(f func(file uint64, b []byte) bool) {
 	if c == nil {
 		return
@@ -197,7 +196,8 @@ func (c *Cache) EachPage(f func(file uint64, b []byte) bool) {
 
 // Stats describes the content of a cache and its hits and misses since it was created.
 type Stats struct {
-	// All are in bytes: PageBytes and KeyBytes are in use, HeldBytes is reserved by Hold.
+	// These four fields are in bytes. PageBytes and KeyBytes are the memory in use, and HeldBytes is the memory that Cache.Hold has
+	// reserved.
 	Budget, PageBytes, KeyBytes, HeldBytes int64
 	Pages, Keys                            int64
 	PageHits, PageMisses                   int64

@@ -1,20 +1,21 @@
 package cache
 
 // index is a hash table with linear probing that maps the hash of a page to the page's slot. A lookup reads one cache line. A Go map would
-// read three cache lines in turn, which costs about a twentieth of a read from a large table.
+// read three cache lines in turn, which would cost about 5% of the time of a read from a large table.
 type index struct {
-	// The length of buckets is a power of two. At most half of the buckets are in use.
+	// The length of this slice is a power of two. At most half of the buckets are in use.
 	buckets []bucket
 	count   int
 }
 
-// bucket is free if slot is 0. Otherwise slot is one more than the number of the page's slot.
+// bucket is one entry of the hash table. It stores a page's hash, and the page's slot number plus one. A stored slot of 0 means that the
+// bucket is free.
 type bucket struct {
 	hash uint32
 	slot int32
 }
 
-// find returns the slot of a page, or none.
+// find returns the slot number of a page, or -1 if the page is not in the index.
 func (x *index) find(slots []slot, k pageKey, hash uint32) int32 {
 	if x.count == 0 {
 		return none
@@ -27,7 +28,7 @@ func (x *index) find(slots []slot, k pageKey, hash uint32) int32 {
 	}
 }
 
-// add adds a page that is not there.
+// add adds a page to the index. The page must not be in the index yet.
 func (x *index) add(hash uint32, slot int32) {
 	if x.count++; 2*x.count > len(x.buckets) {
 		old := x.buckets

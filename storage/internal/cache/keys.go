@@ -18,14 +18,14 @@ const ways = 8
 type keySet struct {
 	tags [ways]uint64
 	keys [ways]keyEntry
-	// used and hand implement CLOCK eviction. hand is the next slot to consider for eviction. used has a bit for each slot that was read
-	// since the hand last passed it.
+	// These fields implement CLOCK eviction. The clock hand points to the next slot to consider for eviction. The bit set "used" marks
+	// each slot that was read since the hand last passed that slot.
 	used uint8
 	hand uint8
 }
 
-// keyEntry is one slot of the key cache. It holds the half of the key's hash that is not in the tag, the key's Entry, and the low half of
-// the file's number, which EachKey needs.
+// keyEntry is one slot of the key cache. It holds the key's Entry, and the half of the key's hash that the slot's tag does not cover. It
+// also holds the low half of the file's number, which EachKey needs.
 type keyEntry struct {
 	check           uint64
 	position, index int64
@@ -47,7 +47,7 @@ type keyTable struct{ shards [keyShards]keyShard }
 type keyShard struct {
 	mu   sync.Mutex // guards the rest
 	sets []keySet
-	// limit is the maximum length of sets.
+	// limit is the maximum number of key sets in the shard.
 	limit        int
 	count        int // number of keys
 	hits, misses int64
@@ -182,8 +182,8 @@ func (c *Cache) PutKey(file uint64, h1, h2 int64, e Entry) {
 }
 
 // EachKey calls f with the cached keys of the given files, until f returns false. The cache stores only the low 32 bits of a file's
-// number, so the map files must map those bits to the full number. The lowest bit of h1 is not preserved, which is harmless because Key
-// and PutKey ignore that bit.
+// number, so the given map must lead from those bits to the full number. The lowest bit of h1 is not preserved, which is harmless because
+// Key and PutKey ignore that bit.
 func (c *Cache) EachKey(files map[uint32]uint64, f func(file uint64, h1, h2 int64, e Entry) bool) {
 	if c == nil {
 		return

@@ -17,7 +17,7 @@ type shard struct {
 	small queue
 	main  queue
 	limit int64
-	// ghosts remembers the pages that were recently evicted from the small queue. It is indexed by a page's hash. turn is a counter that
+	// ghosts remembers the pages that were recently evicted from the small queue. It is indexed by a page's hash. The counter shard.turn
 	// gives each eviction a number.
 	ghosts []ghost
 	turn   uint32
@@ -44,7 +44,7 @@ type queue struct {
 	pages      int64
 }
 
-// ghost is an evicted page: its hash and the number of the eviction, 0 for none.
+// ghost remembers an evicted page by its hash and the number of its eviction. The number 0 marks an unused entry.
 type ghost struct{ hash, turn uint32 }
 
 const (
@@ -111,7 +111,7 @@ func (s *shard) wants(hash uint32, size int64) bool {
 	return s.small.bytes+s.main.bytes+size+overhead <= s.limit || s.ghosts != nil && s.ghostOf(hash) != nil
 }
 
-// ghostOf returns the ghost of a page that was evicted lately, or nil.
+// ghostOf returns the record of a page's recent eviction, or nil if there is none.
 func (s *shard) ghostOf(hash uint32) *ghost {
 	if g := &s.ghosts[hash&uint32(len(s.ghosts)-1)]; g.turn != 0 && g.hash == hash && s.turn-g.turn < uint32(len(s.ghosts)) {
 		return g
@@ -119,14 +119,14 @@ func (s *shard) ghostOf(hash uint32) *ghost {
 	return nil
 }
 
-// put adds a page. If it exists already, it is kept, or dropped and added again if replace is set.
+// put adds a page. If the page is already cached, the last argument decides: true replaces the cached page, and false keeps it.
 func (s *shard) put(k pageKey, hash uint32, b []byte, replace bool) {
 	size := int64(cap(b)) + overhead
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := s.index.find(s.slots, k, hash); i != none {
 		if !replace {
-			// Two readers missed it at the same time.
+			// Two readers missed the page at the same time, and the other reader has already added it.
 			return
 		}
 		s.unlink(i)

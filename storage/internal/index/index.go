@@ -23,7 +23,7 @@ import (
 // Values are spread over 2^shardBits shards.
 const shardBits = 4
 
-// hashBits is the number of bits in an entry's prefix that come from the hash of the value; the others come from the
+// hashBits is the number of bits in an entry's sort prefix that come from the hash of the indexed value. The remaining bits come from the
 // token.
 const hashBits = 24
 
@@ -40,8 +40,8 @@ type Entries interface {
 	// Add adds an entry unless it exists. Remove removes one.
 	Add(value []byte, e Entry)
 	Remove(value []byte, e Entry)
-	// Page appends up to limit of a value's entries to dst, in order. It starts after the given entry, or at that entry if inclusive is
-	// set. If it appends fewer than limit entries, there are no more.
+	// Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the given entry, or at that
+	// entry if the boolean argument is true. If it appends fewer entries than the limit, there are no more.
 	Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error)
 	// Bytes returns the memory used by the entries.
 	Bytes() int64
@@ -60,8 +60,8 @@ type shard struct {
 	memory
 }
 
-// memory holds the entries of a shard. A removed entry is only marked, and counted in the field dead, until shard.collect replaces the
-// whole memory with a compacted copy.
+// memory holds the entries of a shard. Removing an entry does not free its bytes, and only increments a count of dead entries. The method
+// shard.collect later replaces the whole memory with a compacted copy.
 type memory struct {
 	arena slab.Arena
 	pool  slab.Pool
@@ -97,12 +97,12 @@ func (x *Index) Bytes() int64 { return x.entries.Bytes() }
 // Add adds an entry unless it exists. It copies its arguments.
 func (x *Index) Add(value []byte, e Entry) { x.entries.Add(value, e) }
 
-// Remove removes an entry. The caller must ensure that the row no longer has the value, and that no write gives it the value before Remove
-// returns.
+// Remove removes an entry. The caller must ensure that the row no longer has the value, and that no write sets that value again before
+// Remove returns.
 func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(value, e) }
 
-// Page appends up to limit of a value's entries to dst, in order. It starts after the given entry, or at that entry if inclusive is set.
-// If it appends fewer than limit entries, there are no more.
+// Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the given entry, or at that entry
+// if the boolean argument is true. If it appends fewer entries than the limit, there are no more.
 func (x *Index) Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error) {
 	return x.entries.Page(dst, value, from, inclusive, limit)
 }
@@ -155,7 +155,7 @@ func readEntry(b []byte) (value []byte, e Entry) {
 	return value, e
 }
 
-// place returns the shard of a value, and the prefix of its entry for a token.
+// place returns the shard for an indexed value, and the sort prefix of the entry for that value and the given token.
 func (x *tree) place(value []byte, tok token.Token) (*shard, uint64) {
 	h := maphash.Bytes(x.seed, value)
 	return &x.shards[h>>(64-shardBits)], h<<shardBits&^(1<<(64-hashBits)-1) | tok.Prefix>>hashBits
@@ -222,7 +222,7 @@ func (s *shard) collect() {
 	}
 }
 
-// compare orders a stored entry and another one with the same prefix.
+// compare orders the stored entry at the address ref against the given value and entry. Both must have the same sort prefix.
 func (x *tree) compare(s *shard, ref uint32, value []byte, e Entry) int {
 	v, f := readEntry(s.arena.At(slab.Ref(ref)))
 	if c := bytes.Compare(v, value); c != 0 {

@@ -24,7 +24,7 @@ func (x *Index) AddPartition(tok token.Token, key []byte) {
 	}
 }
 
-// AddRow adds the indexed values of a written row, or of a static row if static is set. clustering is encoded.
+// AddRow adds the indexed values of a written row. The boolean argument is true for a static row. The clustering must be in encoded form.
 func (x *Index) AddRow(tok token.Token, key []byte, static bool, clustering []byte, r *row.Row) {
 	c := x.Definition.Column
 	if c.Kind == schema.PartitionKey || static != (c.Kind == schema.Static) {
@@ -64,8 +64,8 @@ func (x *Index) term(c *row.Cell) []byte {
 	return c.Value
 }
 
-// Holds reports whether a row has the indexed value term, expired or not. For a static column, r is the static row. r
-// may be nil.
+// Holds reports whether a row has the given value in the indexed column, even if the value has expired. For a static column, r is the
+// static row. r may be nil.
 func (x *Index) Holds(r *row.Row, term []byte) bool {
 	c := x.Definition.Column
 	switch {
@@ -86,7 +86,8 @@ func (x *Index) Holds(r *row.Row, term []byte) bool {
 	return false
 }
 
-// Filter returns the condition that a row must meet to match term. ok is false if the index cannot contain term.
+// Filter returns the condition that a row must meet to match the given indexed value. It returns false if the index cannot contain that
+// value.
 func (x *Index) Filter(term []byte) (f request.Filter, ok bool) {
 	return request.IndexFilter(x.Definition, term)
 }

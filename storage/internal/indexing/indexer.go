@@ -46,14 +46,15 @@ func New(tables *table.Set, bg *background.Group, o Options) *Indexer {
 	return &Indexer{opts: o, tables: tables, bg: bg, graphing: make(chan struct{}, 1)}
 }
 
-// Prepare builds the index file of an SSTable before it becomes live. Unless graphs is set, it leaves the vector graphs for later.
+// Prepare builds the index file of an SSTable before the SSTable becomes live. If the boolean argument is false, the search graphs of
+// vector indexes are left for later.
 func (ix *Indexer) Prepare(f *table.File, graphs bool) {
 	if err := ix.update(f, updating{graphs: graphs}); !errors.Is(err, errObsolete) {
 		ix.bg.Report(err, "build of an index")
 	}
 }
 
-// Check makes the background goroutine build the indexes that a table lacks, and remove those that it has dropped.
+// Check makes the background goroutine build a table's missing indexes, and remove the table's dropped indexes.
 func (ix *Indexer) Check(st *table.Store) {
 	v := st.Current()
 	if !ix.opts.Ready() || len(v.Attached) == 0 && !slices.ContainsFunc(v.SSTables, func(t table.SSTable) bool { return t.HasIndexes() }) {
@@ -131,7 +132,7 @@ func (ix *Indexer) catchUp(st *table.Store, how updating) (err error) {
 	}))
 }
 
-// Rebuild writes all index files of a table anew. Searches use the former ones meanwhile.
+// Rebuild rewrites all index files of a table. Searches use the old files meanwhile.
 func (ix *Indexer) Rebuild(ctx context.Context, st *table.Store) error {
 	return ix.catchUp(st, updating{graphs: true, anew: true, stop: ctx.Err})
 }

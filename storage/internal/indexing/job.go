@@ -17,7 +17,7 @@ type indexJob struct {
 	how       updating
 	info      compaction.Info
 	completed atomic.Int64
-	// truncations is how often the table had been truncated when the job began. indexes is the number of indexes that it had then.
+	// These fields record the table's state when the job began: how often it had been truncated, and how many indexes it had.
 	truncations int64
 	indexes     int
 }

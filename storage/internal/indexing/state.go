@@ -8,8 +8,8 @@ import (
 
 // IndexState describes a storage-attached or SASI index.
 type IndexState struct {
-	// Building says that the index is incomplete: a memtable or an SSTable has not been indexed yet, or an SSTable's vectors still lack
-	// their graph for nearest-neighbor search.
+	// Building is true while the index is incomplete. Either a memtable or an SSTable has not been indexed yet, or an SSTable's vectors
+	// still lack their graph for nearest-neighbor search.
 	Building bool
 	SSTables []SSTableIndex
 }
@@ -46,8 +46,8 @@ func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
 	return s
 }
 
-// Sources returns the indexes of the memtables in the table state v, and the index files of the SSTables for which the function wanted
-// returns true. The caller must release the result.
+// Sources returns the indexes that a search needs from the table state v. These are the indexes of all memtables, and the index files of
+// the SSTables that the predicate selects. The caller must release the result.
 func (ix *Indexer) Sources(v *table.State, wanted func(*table.SSTable) bool) attached.Sources {
 	s := attached.Sources{Indexes: v.Attached, Partitioner: ix.opts.Partitioner}
 	for i := range 1 + len(v.Frozen) {

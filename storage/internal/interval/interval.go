@@ -15,8 +15,8 @@ import (
 // that an Index finds.
 type Span struct{ First, Last uint64 }
 
-// Index is an immutable interval tree over a list of spans, which it names by their positions in that list. It is
-// safe for concurrent use. The zero value is empty.
+// Index is an immutable interval tree over a list of spans. It identifies each span by its position in that list. An Index is safe for
+// concurrent use, and its zero value is empty.
 type Index struct {
 	// nodes is sorted by First. It is also a balanced tree: the root of nodes[i:j] is the node in its middle.
 	nodes []node
@@ -28,7 +28,7 @@ type node struct {
 	position int32
 }
 
-// New returns the index of n spans. span returns the one at a position.
+// New returns an index over n spans. The callback returns the span at a given position.
 func New(n int, span func(position int) Span) Index {
 	nodes := make([]node, n)
 	for i := range nodes {
@@ -44,8 +44,8 @@ func New(n int, span func(position int) Span) Index {
 	return Index{nodes}
 }
 
-// setReach sets the field reach in every node of a subtree, to the greatest Last of that node and its descendants. It returns the value
-// for the root.
+// setReach computes node.reach for every node of a subtree. A node's reach is the highest end (Span.Last) among the node and its
+// descendants. setReach returns the value for the root.
 func setReach(tree []node) uint64 {
 	if len(tree) == 0 {
 		return 0
@@ -55,8 +55,8 @@ func setReach(tree []node) uint64 {
 	return tree[m].reach
 }
 
-// Append appends the positions of the spans that overlap s to dst, in the order of their First. It allocates only if
-// dst is too small.
+// Append finds the spans that overlap s, and appends their positions to dst, ordered by where the spans begin. It allocates only if dst is
+// too small.
 func (x *Index) Append(dst []int32, s Span) []int32 { return appendOverlapping(dst, x.nodes, s) }
 
 func appendOverlapping(dst []int32, tree []node, s Span) []int32 {
@@ -78,8 +78,8 @@ func appendOverlapping(dst []int32, tree []node, s Span) []int32 {
 	return dst
 }
 
-// Cursor returns the spans that overlap a span one by one, in the order of their First. So a scan that ends early pays
-// nothing for the spans that it has not reached. For one goroutine.
+// Cursor returns the spans that overlap a given span one by one, ordered by where they begin. So a scan that ends early pays nothing for
+// the spans that it has not reached. A Cursor is for one goroutine.
 type Cursor struct {
 	begun []int32 // positions of the spans that contain the start
 	later []node  // the spans that begin after the start, and not after the end
@@ -97,7 +97,8 @@ func (x *Index) From(s Span) Cursor {
 // Done reports whether all spans have been returned.
 func (c *Cursor) Done() bool { return len(c.begun) == 0 && len(c.later) == 0 }
 
-// Next returns the position of the next span if that span begins at upTo or before, or contains the cursor's start.
+// Next returns the position of the next span, provided that the span begins at or before upTo, or contains the cursor's start. Otherwise
+// it returns false.
 func (c *Cursor) Next(upTo uint64) (position int, ok bool) {
 	switch {
 	case len(c.begun) > 0:

@@ -26,7 +26,7 @@ type View struct {
 	token func(key []byte) token.Token
 }
 
-// New returns the View for a view table and its base table. token returns the token of a partition key.
+// New returns the View for a view table and its base table. The callback computes the token of a partition key.
 func New(base, table *schema.Table, token func(key []byte) token.Token) *View {
 	v := &View{base: base, table: table, cells: make([]bool, base.NextColumn), token: token}
 	for _, c := range table.Regular {
@@ -47,15 +47,15 @@ func New(base, table *schema.Table, token func(key []byte) token.Token) *View {
 	return v
 }
 
-// Change is a base row before and after a write. Both are merged, without deleted data, and nil if the row does not
-// exist.
+// Change holds a base row as it is before and after a write. Each version is merged from all sources, and has no deleted data. A version
+// is nil if the row does not exist at that point.
 type Change struct {
 	Key           []byte
 	Before, After *row.Row
-	// Deleted is the newest deletion that covers the row after the write: of the row, its partition or a range.
+	// Deleted is the newest deletion that covers the row after the write. It may be a row, partition or range deletion.
 	Deleted row.Deletion
-	// Now decides which data has expired, in Unix seconds. Local is the local deletion time for the expired row markers by which rows are
-	// removed from the view.
+	// Now is the current time in Unix seconds, and decides which data has expired. A row is removed from the view by writing an expired
+	// row marker, and Local is the local deletion time for such markers.
 	Now, Local int64
 }
 
@@ -63,7 +63,7 @@ type Change struct {
 // org.apache.cassandra.utils.FBUtilities.MAX_UNSIGNED_SHORT.
 const MaxKey = 1<<16 - 1
 
-// CheckKey returns an error if a base row belongs into the view, but would have too long a key there. Append leaves such a row out.
+// CheckKey returns an error if a base row belongs in the view, but its key in the view would be too long. Append leaves such a row out.
 func (v *View) CheckKey(key []byte, r *row.Row, now int64) error {
 	if e := v.entry(r, now); e.there && v.matches(key, r) {
 		if n := v.keyLength(key, r, e); n > MaxKey {
@@ -87,8 +87,8 @@ func (v *View) keyLength(key []byte, r *row.Row, e entry) (n int) {
 	return n
 }
 
-// keyValue returns the value of one column of the view's primary key. It takes the value from the base row r, whose partition key is the
-// parameter key.
+// keyValue returns the value of one column of the view's primary key. It takes the value from the base row r, or from the given partition
+// key of that row.
 func (v *View) keyValue(column *schema.Column, key []byte, r *row.Row, e entry) []byte {
 	switch of := v.base.ByID[column.ID]; of.Kind {
 	case schema.PartitionKey:
@@ -177,8 +177,8 @@ func (v *View) begin(b *request.Builder, c *Change, r *row.Row, e entry) {
 	}
 }
 
-// put writes the view row for the new base row. It leaves out the cells that are the same in the previous base row, which is the parameter
-// older.
+// put writes the view row for the new base row. The last argument is the previous version of the base row, and cells that are unchanged
+// since that version are left out.
 func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) request.Mutation {
 	v.begin(b, c, c.After, e)
 	b.Liveness(v.marker(c.After, e, c.Now))
@@ -186,9 +186,9 @@ func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) reque
 	return b.Mutation()
 }
 
-// remove removes the view row of the old base row. If a deletion in the base table is new enough it covers the view row
-// too. Otherwise remove writes an expired row marker instead of a deletion. A deletion would also hide the row's older
-// cells if the row returned later.
+// remove removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the view row
+// too. Otherwise remove writes an expired row marker instead of a deletion. A deletion would also hide the row's older cells if the row
+// returned later.
 func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	v.begin(b, c, c.Before, e)
 	if at := v.removedAt(c, e); at > c.Deleted.Timestamp {
@@ -200,8 +200,8 @@ func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	return b.Mutation()
 }
 
-// differences writes the cells of the row r that the view stores, except those that the previous row has with the same value. The previous
-// row is the parameter older, and may be nil.
+// differences writes those cells of the row r that the view stores. It skips a cell that is identical in the older version of the row. The
+// older version may be nil.
 func (v *View) differences(b *request.Builder, older, r *row.Row) {
 	for _, d := range r.Complex {
 		if v.has(d.Column) {
@@ -218,7 +218,7 @@ func (v *View) differences(b *request.Builder, older, r *row.Row) {
 // has reports whether the view stores the cells of a column.
 func (v *View) has(id schema.ColumnID) bool { return int(id) < len(v.cells) && v.cells[id] }
 
-// holds reports whether a row has an identical cell.
+// holds reports whether the row r has a cell that is identical to c.
 func holds(r *row.Row, c *row.Cell) bool {
 	for i := range r.Cells {
 		x := &r.Cells[i]
