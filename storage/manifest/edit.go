@@ -36,18 +36,20 @@ const (
 // Edit is an atomic change of the manifest. Each method appends one operation.
 type Edit []byte
 
-// Truncated records that a table's commit log records up to the sequence number seq are truncated, so that a replay skips them.
+// Truncated records that a table was truncated at the commit log sequence number seq. A replay skips the table's log records up to that
+// number.
 func (e Edit) Truncated(table schema.UUID, seq uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opTruncated), table[:]...), seq)
 }
 
-// Flushed says that the log records of a table up to seq are in SSTables.
+// Flushed records that a table's writes up to the commit log sequence number seq are in SSTables.
 func (e Edit) Flushed(table schema.UUID, seq uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opFlushed), table[:]...), seq)
 }
 
-// These special levels mark an opAdd that adds no SSTable. It only carries a number for the next operation, in its field for the repair
-// time. A new kind of operation would be cleaner, but older versions could not read it.
+// These special values of the level mark an opAdd operation that adds no SSTable. Such an operation only carries a number for the
+// operation that follows it. The number is stored in the field for the repair time. A new kind of operation would be cleaner, but older
+// versions could not read it.
 const (
 	retiring  = -1 // the time of the data file, for an opRemove
 	digesting = -2 // the digest, for an opAdd

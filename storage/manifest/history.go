@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Completed compactions are kept for historyAge, and at most historySize of them. Source:
+// The history keeps a completed compaction for the duration historyAge, and holds at most historySize compactions. Source:
 // org.apache.cassandra.db.SystemKeyspace, the time to live of compaction_history.
 const (
 	historyAge  = 7 * 24 * time.Hour
@@ -35,7 +35,8 @@ type History struct {
 	records int                // number of records in the journal
 }
 
-// NewHistory returns the history in an engine's folder. It passes errors in reading or writing its file to report.
+// NewHistory returns the compaction history that is kept in an engine's folder. If the file cannot be read or written, the History passes
+// the error to the callback in the last argument.
 func NewHistory(fsys vfs.FS, dir string, now func() time.Time, report func(err error, doing string)) *History {
 	return &History{fs: fsys, name: path.Join(dir, "compactions.journal"), now: now, report: report}
 }
@@ -85,8 +86,8 @@ func (h *History) forget() {
 	h.entries = slices.Delete(h.entries, 0, old)
 }
 
-// append writes one entry. It rewrites the whole file if that was lost, or has more than twice as many records as
-// needed.
+// append adds one entry to the history's file. It rewrites the whole file instead if the file was lost, or if the file has more than twice
+// as many records as it needs.
 func (h *History) append(e compaction.Entry) error {
 	if h.journal != nil && h.records <= 2*len(h.entries) {
 		b, err := json.Marshal(e)

@@ -89,7 +89,7 @@ func (m *Manifest) Commit(e Edit) error {
 	return m.replace()
 }
 
-// bloated reports whether the file is due to be rewritten. The caller holds writing.
+// bloated reports whether the manifest's file has grown enough to be rewritten. The caller must hold the lock m.writing.
 func (m *Manifest) bloated() bool {
 	over := func() bool { return m.journal.Size() > max(rewriteSize, rewriteFactor*m.content) }
 	if m.content == 0 && over() {
@@ -98,7 +98,7 @@ func (m *Manifest) bloated() bool {
 	return over()
 }
 
-// encode returns the whole state. The caller holds writing.
+// encode returns the manifest's whole state as one edit. The caller must hold the lock m.writing.
 func (m *Manifest) encode() Edit {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -107,7 +107,7 @@ func (m *Manifest) encode() Edit {
 	return full
 }
 
-// Sync makes durable the edits whose commit failed.
+// Sync makes sure that all edits are durable, including those whose Commit has failed.
 func (m *Manifest) Sync() error {
 	m.writing.Lock()
 	defer m.writing.Unlock()
@@ -180,7 +180,7 @@ func (m *Manifest) IsLive(table schema.UUID, d sstable.Descriptor) (live bool) {
 	return live
 }
 
-// lastTruncation returns the last truncation. durable is false while the manifest has edits that are not in its file yet.
+// lastTruncation returns the last truncation. The second result is false while the manifest has edits that are not in its file yet.
 func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	m.writing.Lock()
 	defer m.writing.Unlock()
@@ -189,9 +189,9 @@ func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	return m.state.truncation, m.journal != nil
 }
 
-// Lacks reports whether the manifest has lost the record of the truncation t. It returns false if the commit log has been released up to
-// the truncation. From then on the record may be missing for a good reason, because the manifest removes the entry of a dropped table at
-// that point.
+// Lacks reports whether the manifest has lost the record of the truncation t. It always returns false once the commit log has been
+// released up to the truncation. At that point the manifest removes the entry of a dropped table, so a missing record no longer proves a
+// loss.
 func (m *Manifest) Lacks(t Truncation) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -215,8 +215,8 @@ func (m *Manifest) Tables() []schema.UUID {
 	return slices.Collect(maps.Keys(m.state.tables))
 }
 
-// Log returns two sequence numbers of the commit log. The log is known to be durable up to reached, and its records up to released may
-// have been deleted.
+// Log returns two sequence numbers of the commit log. The log is known to be durable up to the first number. The records up to the second
+// number may have been deleted.
 func (m *Manifest) Log() (reached, released uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -40,12 +40,12 @@ const (
 // shortRun is the largest number of tables for which every record lists all tables. That many ids fit into one disk page.
 const shortRun = 250
 
-// Run is what a starting node has to know about its previous run, from the previous start to the stop or crash.
+// Run holds what a starting node has to know about its previous run. A run lasts from a start of the node until it stops or crashes.
 type Run struct {
 	// Generation and Epoch name the schema that the data were written with. Epochs of different generations cannot be
 	// compared.
 	Generation, Epoch uint64
-	// Tables has the tables of that schema, and the tables that the schema has just dropped.
+	// Tables holds the ids of the tables in the run's schema, and also the ids of the tables that this schema has just dropped.
 	Tables idSet
 	// Flushed says that the run ended with all its writes in SSTables.
 	Flushed bool
@@ -53,13 +53,13 @@ type Run struct {
 	Truncation Truncation
 }
 
-// idSet maps the ids that it holds to themselves.
+// idSet is a set of table ids. It is stored as a map in which each id is its own value.
 type idSet = persistent.Map[schema.UUID, schema.UUID]
 
-// LastRun returns the previous run in an engine's folder, or nil if none is recorded. It changes nothing.
+// LastRun reads the record of the previous run from an engine's folder. It returns nil if no run is recorded. It changes no file.
 func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	records, err := commitlog.ReadJournal(fsys, path.Join(dir, RunName))
-	// A start can do without the journal. It then only knows less about the previous run.
+	// A node can start without the journal. The node then just knows less about its previous run.
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, commitlog.ErrCorrupt) {
 		return nil, nil
 	}
@@ -74,7 +74,7 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	return run, err
 }
 
-// encode returns the journal record for r. The parameter before is the Run in the previous record, or nil.
+// encode returns the journal record for r. The argument is the Run that the previous record holds, or nil if there is no previous record.
 func (r *Run) encode(before *Run) []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, r.Generation), r.Epoch)
 	var since idSet
@@ -96,8 +96,8 @@ func (r *Run) encode(before *Run) []byte {
 	return b
 }
 
-// decodeRun decodes a journal record. The parameter before is the Run in the previous record, or nil. The result is nil if b is not a
-// valid record at this position.
+// decodeRun decodes the journal record b. The second argument is the Run that the previous record holds, or nil if there is no previous
+// record. The result is nil if b is not a valid record at this position.
 func decodeRun(b []byte, before *Run) *Run {
 	in := row.Reader{B: b}
 	r := &Run{Generation: in.Uvarint(), Epoch: in.Uvarint()}
@@ -159,8 +159,9 @@ func (r *Run) Dropped(generation uint64, s *schema.Snapshot) (ids []schema.UUID)
 	return ids
 }
 
-// IsDropped reports whether a table that is missing from the schema with the given generation and epoch is known to be dropped. That is so
-// if the run r had the table, and the given schema has the same generation as the run's schema and at least its epoch. r may be nil.
+// IsDropped reports whether a table is known to have been dropped. The caller has found the table missing from a schema, and passes that
+// schema's generation and epoch. The table counts as dropped if the run r had it, the generation equals r.Generation, and the epoch is at
+// least r.Epoch. r may be nil.
 func (r *Run) IsDropped(table schema.UUID, generation, epoch uint64) bool {
 	return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch
 }
@@ -177,7 +178,7 @@ type RunJournal struct {
 	truncation Truncation
 }
 
-// Begin records the schema that writes are about to use.
+// Begin records a schema in the journal, before any write uses that schema.
 func (j *RunJournal) Begin(r Run) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -187,7 +188,7 @@ func (j *RunJournal) Begin(r Run) error {
 	return j.write(before)
 }
 
-// NoteFlushed records that all writes are in SSTables, and that none follows.
+// NoteFlushed records that all writes are in SSTables, and that no more writes will follow.
 func (j *RunJournal) NoteFlushed() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -216,8 +217,8 @@ func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	return j.rewrite()
 }
 
-// write appends a record for the current run, or rewrites the journal if it cannot append. The parameter before is the Run in the previous
-// record, or nil.
+// write appends a record for the current run, or rewrites the journal if it cannot append. The argument is the Run that the previous
+// record holds, or nil if there is no previous record.
 func (j *RunJournal) write(before *Run) error {
 	if j.append(j.run.encode(before)) {
 		return nil
@@ -231,7 +232,7 @@ func (j *RunJournal) append(record []byte) bool {
 	return j.journal != nil && j.journal.Size() <= max(rewriteSize, 4*whole) && j.journal.Append(record) == nil
 }
 
-// rewrite begins the journal anew.
+// rewrite replaces the journal with a new one that holds only the last truncation and the current run.
 func (j *RunJournal) rewrite() (err error) {
 	j.Close()
 	var records [][]byte

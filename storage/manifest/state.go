@@ -16,8 +16,8 @@ import (
 // state is the content of a manifest.
 type state struct {
 	tables map[schema.UUID]*Entry
-	// reached is a sequence number that the log is known to have reached. Records up to released may already be
-	// deleted.
+	// These fields are sequence numbers of the commit log. The log is known to be durable up to the first one. The records up to the
+	// second one may already have been deleted.
 	reached, released uint64
 	// truncation is the truncation with the highest sequence number, among all tables.
 	truncation Truncation
@@ -41,7 +41,7 @@ type Entry struct {
 	Flushed, Truncated uint64
 	// generation is the highest generation number given to an SSTable.
 	generation uint64
-	// Built, for the hidden table of an index, says that it has all entries.
+	// Built is used only for the hidden table that stores an index. It is true if the index has all its entries.
 	Built bool
 }
 

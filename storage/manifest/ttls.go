@@ -46,15 +46,16 @@ func (f *TTLs) Open(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// Lost reports whether a table's longest TTL has been lost. The parameters say whether the table has SSTables, and whether they have
-// expiring values. A damaged file is a loss for every table with SSTables. A missing file is a loss only if there are expiring values,
-// because the file is written just before the first SSTable that has one.
+// Lost reports whether the record of a table's longest TTL has been lost. The parameters say whether the table has SSTables, and whether
+// those SSTables have expiring values. If the file is damaged, the record is lost for every table with SSTables. If the file is missing,
+// the record is lost only for a table with expiring values, because the file is written just before the first SSTable that has such a
+// value.
 func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
 	return f.damaged && hasSSTables || f.missing && expiring
 }
 
-// Recover handles the tables in the list lost, whose longest TTL is no longer known. To be safe, it records an unlimited TTL for them. The
-// list names is for the warning in the log, and names the lost tables that have expiring values.
+// Recover records an unlimited TTL, which is the safe assumption, for each of the given tables whose longest TTL is no longer known. The
+// second argument holds the names of those tables that have expiring values. The names are used only for the warning in the log.
 func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -81,7 +82,8 @@ func (f *TTLs) Of(table schema.UUID) int32 {
 // Forget removes the record of a table that was emptied.
 func (f *TTLs) Forget(table schema.UUID) error { return f.Set(table, func() int32 { return 0 }) }
 
-// Set durably records the longest TTL of a table. It calls longest under its lock, so an older value never replaces a newer one.
+// Set durably records the longest TTL of a table. It gets that TTL by calling the given function while it holds the lock, so an older
+// value never replaces a newer one.
 func (f *TTLs) Set(table schema.UUID, longest func() int32) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

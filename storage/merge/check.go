@@ -12,9 +12,11 @@ import (
 // ErrOrder is wrapped by errors about a source that violates the order required by row.Source.
 var ErrOrder = errors.New("partitions, rows or markers are out of order")
 
-// Check wraps a source and verifies that it obeys the rules of row.Source: partitions strictly ascend, rows and markers
-// in them too, and each marker closes what the previous one opened. Otherwise it fails with ErrOrder or ErrOpen. It
-// copies every clustering, so it is only used in tests and for files that may be damaged. Close closes the source.
+// Check wraps a source and verifies that the source obeys the rules of row.Source. Partitions must be in strictly ascending order, and so
+// must the rows and markers within a partition. Each marker must close the range deletion that the previous marker opened. If a rule is
+// broken, the result fails with ErrOrder or ErrOpen. Closing the result closes src.
+//
+// The check copies every clustering, so it is used only in tests and for files that may be damaged.
 func Check(l *row.Layout, src row.Source) row.Source { return &check{l: l, src: src} }
 
 // check implements Check.
@@ -74,7 +76,7 @@ type CheckedRows struct {
 	err   error
 }
 
-// Reset starts to check the rows of a partition; reversed says that they come in reverse order.
+// Reset starts to check the rows of a partition. The parameter reversed is true if the rows come in reverse order.
 func (c *CheckedRows) Reset(l *row.Layout, of row.Unfiltereds, reversed bool) {
 	c.order, c.of, c.begun, c.open, c.err = unfilteredOrder{l, reversed}, of, false, row.Live, nil
 }

@@ -9,16 +9,16 @@ import (
 
 // Waiting holds sources that are not open yet, ordered by their first token.
 type Waiting interface {
-	// Open opens the next source that may have a partition whose token prefix is upTo or lower. It returns nil if there
-	// is none.
+	// Open opens the next source that may have a partition whose token prefix is at most the given value. It returns nil if there is no
+	// such source.
 	Open(upTo uint64) row.Source
 	// Done reports whether no source is left.
 	Done() bool
 }
 
-// Joining merges the open sources in list with the sources in waiting, which are not open yet. It opens each waiting source when the merge
-// reaches that source's first token, and closes a source that has ended to make room for the new one. So a scan of thousands of SSTables
-// reads only a few at a time.
+// Joining merges a list of open sources with further sources that are not open yet. It opens each of those further sources only when the
+// merge reaches that source's first token. To make room for the new source, it closes one that has ended. So a scan of thousands of
+// SSTables reads only a few at a time.
 func Joining(l *row.Layout, list []row.Source, waiting Waiting) row.Source {
 	if waiting.Done() {
 		return Sources(l, list)

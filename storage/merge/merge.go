@@ -1,9 +1,9 @@
-// Package merge combines several sources of partitions, such as memtables and SSTables: it merges their data, purges
-// tombstones, and returns rows to readers.
+// Package merge combines several sources of partitions, such as memtables and SSTables: it merges their data, purges tombstones, and
+// returns rows to readers.
 //
-// Sources and Partitions merge data; Purge drops tombstones that are old enough; Names reads single rows from as few
-// sources as possible; Rows returns what a reader sees. All of them are lazy and hold one item of each source. Source:
-// org.apache.cassandra.db.rows.UnfilteredRowIterators and Row.Merger, db.partitions.PurgeFunction,
+// The functions Sources and Partitions merge data. The function Purge drops tombstones that are old enough. The type Names reads single
+// rows from as few sources as possible. The function Rows returns what a reader sees. All four work lazily, and hold only one item of each
+// source at a time. Source: org.apache.cassandra.db.rows.UnfilteredRowIterators and Row.Merger, db.partitions.PurgeFunction,
 // db.SinglePartitionReadCommand.
 package merge
 
@@ -14,8 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Sources merges several sources of one table into one, which also closes them. Partitions that are in several sources
-// are merged as by Partitions; others are returned unchanged, as is a single source.
+// Sources merges several sources of one table into a single source. Closing the result closes them all. A partition that occurs in several
+// sources is merged as the function Partitions does it. Any other partition is returned unchanged. If the list has only one source, that
+// source itself is the result.
 func Sources(l *row.Layout, list []row.Source) row.Source {
 	if len(list) == 1 {
 		return list[0]

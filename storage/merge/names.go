@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Names reads single rows of one partition, given by their complete clustering, and skips older sources once the rows
-// are complete. Add the sources from newest to oldest, memtables first:
+// Names reads single rows of one partition, each identified by its complete clustering. Once the rows are complete, older sources can be
+// skipped. The caller adds the sources from newest to oldest, memtables first:
 //
 //	for each memtable:
 //		n.Add(lookup(n.Slices()))
@@ -18,12 +18,13 @@ import (
 //		n.Add(lookup(n.Slices()))
 //	n.Partition(reversed)
 //
-// Lookups must be in forward order, and their results must stay valid until Partition has been read. For one goroutine.
-// Source: org.apache.cassandra.db.SinglePartitionReadCommand.queryMemtableAndSSTablesInTimestampOrder.
+// Lookups must be in forward order, and their results must stay valid until the result of the method Partition has been read. A Names is
+// not safe for concurrent use. Source: org.apache.cassandra.db.SinglePartitionReadCommand.queryMemtableAndSSTablesInTimestampOrder.
 type Names struct {
 	l   *row.Layout
 	now int64
-	// regular and static are the requested columns. The flag all says that every regular column of the table is requested.
+	// The fields regular and static list the requested regular and static columns. The flag named all is true if every regular column of
+	// the table is requested.
 	regular, static []*schema.Column
 	all             bool
 	names           []name
@@ -57,10 +58,11 @@ type name struct {
 // maxKeptNames is the number of rows for which Reset keeps memory.
 const maxKeptNames = 64
 
-// Reset makes n a reader of the selected rows. It returns false if Names cannot be used: a slice is not a single row, the
-// table has counters, or a requested column is multi-cell. columns are the requested regular and static columns, nil for
-// all; if none is static, the static row may be missing. now, in seconds, decides which rows have expired. Earlier results
-// of n become invalid.
+// Reset prepares n to read the given rows, and invalidates its earlier results. It returns false if Names cannot be used for this read.
+// That is the case if a slice is not a single row, if the table has counters, or if a requested column is multi-cell.
+//
+// The parameter columns lists the requested regular and static columns, and nil means all of them. If no static column is requested, the
+// result may lack the static row. The parameter now is the time, in seconds, that decides which rows have expired.
 func (n *Names) Reset(l *row.Layout, rows []row.Slice, columns []schema.ColumnID, now int64) bool {
 	t := l.Table
 	if l.Counter || len(t.Clustering) > 0 && len(rows) == 0 {
@@ -131,8 +133,8 @@ func wanted(list []*schema.Column, ids []schema.ColumnID) []*schema.Column {
 // Slices returns the slices to look up in the next source, at least one. They are valid until the next Reduce.
 func (n *Names) Slices() []row.Slice { return n.slices }
 
-// Reduce reports whether a source whose timestamps are at most newest can still change the result. Rows that such a source cannot change
-// are no longer returned by Slices.
+// Reduce reports whether a source can still change the result, given that the source has no timestamp above the argument. From then on,
+// Slices leaves out the rows that such a source cannot change.
 func (n *Names) Reduce(newest int64) bool {
 	if n.found && !n.deletion.IsLive() && n.deletion.Deletes(newest) {
 		return false
@@ -155,8 +157,9 @@ func (n *Names) Reduce(newest int64) bool {
 	return len(n.slices) > 0
 }
 
-// complete reports whether a requested row is final, so that no source whose timestamps are at most newest can change it. That is so if a
-// deletion covers such a source, or if the row's marker and requested cells are all newer.
+// complete reports whether a requested row is final, so that an older source cannot change it. The parameter newest is the highest
+// timestamp in that source. The row is final if a deletion covers this timestamp, or if the row's marker and all its requested cells are
+// newer.
 func (n *Names) complete(x *name, newest int64) bool {
 	if d := x.covered; !d.IsLive() && d.Deletes(newest) {
 		return true
@@ -175,7 +178,7 @@ func (n *Names) complete(x *name, newest int64) bool {
 	return newer(r, n.regular, newest)
 }
 
-// newer reports whether a row has cells in all columns, all newer than a timestamp.
+// newer reports whether a row has a cell in each of the given columns, and all these cells are newer than the given timestamp.
 func newer(r *row.Row, columns []*schema.Column, newest int64) bool {
 	for _, c := range columns {
 		if cell := r.Cell(c.ID); cell == nil || cell.Timestamp <= newest {
@@ -185,7 +188,8 @@ func newer(r *row.Row, columns []*schema.Column, newest int64) bool {
 	return true
 }
 
-// Add adds the result of looking up Slices in a source, which may be nil. It returns the error of its rows.
+// Add merges in the partition that one source has returned for n.Slices(). The partition may be nil. Add returns any error from reading
+// the partition's rows.
 func (n *Names) Add(p *row.Partition) error {
 	if p == nil {
 		return nil
@@ -248,8 +252,8 @@ func (n *Names) cover(i int, open row.Deletion) {
 	}
 }
 
-// join merges the row other into the row r, and returns the result. r may be nil, a row that belongs to a source, or one of the two
-// buffers.
+// join merges two versions of a row and returns the result. The first version, r, may be nil, a row that belongs to a source, or one of
+// the two buffers.
 func (n *Names) join(bufs *[2]row.Row, r, other *row.Row) *row.Row {
 	if r == nil {
 		return other
@@ -262,8 +266,9 @@ func (n *Names) join(bufs *[2]row.Row, r, other *row.Row) *row.Row {
 	return dst
 }
 
-// Partition returns the merged partition, or nil if no source has it. The result equals what the function Partitions would return for all
-// lookups, except that data older than a complete row may be missing. If reversed is set, rows and markers come in reverse order.
+// Partition returns the merged partition, or nil if no source has it. The result is the same as if the package-level function Partitions
+// had merged all lookups, except that it may lack data that are older than a complete row. If the parameter reversed is true, rows and
+// markers come in reverse order.
 func (n *Names) Partition(reversed bool) *row.Partition {
 	if !n.found {
 		return nil

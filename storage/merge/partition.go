@@ -9,14 +9,14 @@ import (
 // ErrOpen is returned if a partition ends inside a range deletion.
 var ErrOpen = errors.New("a range deletion is open at the end of its partition")
 
-// Partitions merges the data that several sources have of one partition. All must be in the same direction. The result
-// has the newest partition deletion. Its rows and markers strictly ascend, and a marker appears only where the newest
-// range deletion changes; range deletions older than the partition deletion are left out. Rows are merged by row.Merge.
-// Deleted data and empty rows are dropped, but deleted counter cells are kept, because a later increment continues from
-// them.
+// Partitions merges the data that several sources have of one partition. All inputs must be read in the same direction.
 //
-// A single partition is returned unchanged. Nil ones are skipped; if all are nil the result is nil. Key and token come
-// from the first. The result shares memory with parts.
+// The result has the newest partition deletion. Its rows and markers strictly ascend, and a marker appears only where the newest range
+// deletion changes. Range deletions that are older than the partition deletion are left out. Rows are merged by row.Merge. Deleted data
+// and empty rows are dropped, but deleted counter cells are kept, because a later increment continues from them.
+//
+// Nil inputs are skipped. If all inputs are nil, the result is nil. If only one is not nil, it is returned unchanged. The result takes its
+// key and token from the first input that is not nil, and shares memory with the inputs.
 func Partitions(l *row.Layout, parts []*row.Partition, reversed bool) *row.Partition {
 	return PartitionsIn(nil, l, parts, reversed)
 }
@@ -50,8 +50,8 @@ type merger struct {
 	spent []int // sources whose item was returned: the next call advances them
 	// open holds the open range deletion of each source.
 	open []row.Deletion
-	// deletion is the partition deletion. active is the newest open range deletion if that is newer than the partition deletion, and
-	// otherwise row.Live.
+	// The field deletion is the partition deletion. The field active is the newest open range deletion, or row.Live if no open range
+	// deletion is newer than the partition deletion.
 	active, deletion row.Deletion
 	buf, statics     [2]row.Row
 	out              row.Unfiltered
@@ -63,7 +63,7 @@ type merger struct {
 	smallSpent [smallMerge]int
 }
 
-// merge starts to merge parts into dst and skips nil ones.
+// merge starts to merge the given partitions into dst. It skips nil partitions.
 func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition, reversed bool) {
 	if m.open == nil {
 		m.queue.list, m.from, m.open, m.spent = m.smallHeads[:0], m.smallFrom[:0], m.smallOpen[:0], m.smallSpent[:0]
@@ -96,8 +96,8 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 	dst.Deletion, dst.Static, dst.Rows = m.deletion, static, m
 }
 
-// join merges the row other into the row r, and returns the result. r may be nil, a row that belongs to a source, or one of the two
-// buffers.
+// join merges two versions of a row and returns the result. The first version, r, may be nil, a row that belongs to a source, or one of
+// the two buffers.
 func (m *merger) join(buf *[2]row.Row, r, other *row.Row, cover row.Deletion) *row.Row {
 	if r == nil {
 		return other

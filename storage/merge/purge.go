@@ -11,13 +11,13 @@ import (
 // Purger decides which tombstones, expired cells and expired row markers are no longer needed. The zero value purges
 // nothing and only turns expired cells into tombstones. Source: org.apache.cassandra.db.partitions.PurgeFunction.
 type Purger struct {
-	// Now decides what has expired, in Unix seconds.
+	// Now is the time, in Unix seconds, that decides which data have expired.
 	Now int64
-	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Only what was deleted or has expired before
-	// it can be purged.
+	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Data can be purged only if they were deleted or expired before
+	// that time.
 	GCBefore int64
-	// HoldBelow delays the purge of tombstones whose write timestamp is below it. Such a tombstone is purged only when its write
-	// timestamp, and not just its deletion time, is before GCBefore. This guarantees that the deleted data have old timestamps, even if a
+	// HoldBelow is a write timestamp. A tombstone with a lower timestamp must meet a second condition to be purged: not only its deletion
+	// time, but also its write timestamp must be before GCBefore. This guarantees that the deleted data have old timestamps, even if a
 	// fast clock wrote them. A replica that has missed the tombstone can then recognise these data as old.
 	//
 	// For a table that is replicated to other nodes, HoldBelow is the result of the function Timeless. If HoldBelow is 0, no purge is
@@ -25,7 +25,8 @@ type Purger struct {
 	HoldBelow int64
 	// Lapse lets expired data be purged even if it expired after GCBefore.
 	Lapse Lapse
-	// IgnoreGrace reports for which partitions gc_grace_seconds is ignored; nil means none.
+	// IgnoreGrace reports whether gc_grace_seconds is ignored for the partition with the given key. If IgnoreGrace is nil, no partition is
+	// exempt.
 	IgnoreGrace func(key []byte) bool
 	// OnlyRepaired is the option only_purge_repaired_tombstones: data deleted at OldestUnrepaired or later is kept. A
 	// compaction sets OldestUnrepaired to MaxInt64 if all inputs are repaired, else to MinInt64.
@@ -34,16 +35,16 @@ type Purger struct {
 	// Strict says that rows of the table exist only while their markers are live (schema.Table.IsStrict). Purging a
 	// marker then removes the row's cells too.
 	Strict bool
-	// Overlap returns the lowest timestamp that data outside of the source may have in a partition, and whether there
-	// may be any. A tombstone that may still hide such data is kept. Overlap is called at most once per partition, and
-	// only if something in it is old enough. Nil means that there is no other data, as in a read that has merged all
-	// sources.
+	// Overlap reports whether a partition may have data outside the source that is being purged. If so, it also returns the lowest
+	// timestamp that such data may have. A tombstone that may still hide such data is kept. Overlap is called at most once per partition,
+	// and only if the partition has something that is old enough to be purged. If Overlap is nil, there are no other data, as in a read
+	// that has merged all sources.
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
 }
 
-// Timeless returns the bound from which a table's write timestamps are not interpreted as points in time. The bound lies in the year 2255,
-// because a later timestamp cannot come from a clock and must have been chosen by a client. If gc_grace_seconds is 0, Timeless returns 0,
-// so that no timestamp delays the purge of a tombstone.
+// Timeless returns the lowest write timestamp that is not interpreted as a point in time in the given table. That bound lies in the year
+// 2255, because a later timestamp cannot come from a clock and must have been chosen by a client. If gc_grace_seconds is 0, Timeless
+// returns 0, so that no timestamp delays the purge of a tombstone.
 func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
@@ -56,9 +57,9 @@ func (p *Purger) Holds(least, most int64) bool {
 	return p.HoldBelow > 0 && least < p.HoldBelow && most/1e6 >= p.GCBefore
 }
 
-// Lapse says which expired data may be purged by age alone, while tombstones must wait for a repair. That is safe because data expires on
-// every replica by itself. An expired value hides only the values that it has overwritten, and in a table whose data is meant to expire,
-// these have expired too. The zero value allows no such purge.
+// Lapse says which expired data may be purged as soon as they are old enough, although tombstones must wait for a repair. That is safe
+// because data expire on every replica by themselves. An expired value hides only the values that it has overwritten. In a table whose
+// data are meant to expire, those older values have expired too. The zero Lapse allows no such purge.
 type Lapse struct {
 	// Before is the current time minus gc_grace_seconds, in Unix seconds.
 	Before int64
@@ -140,12 +141,13 @@ func (s *purge) Close() { s.src.Close() }
 type purgedRows struct {
 	p    Purger
 	part *row.Partition
-	// If bounded is set, only data whose timestamp is less than purgedRows.below may be purged. asked says that Purger.Overlap was called
-	// for this partition.
+	// If the flag bounded is set, the field named below is an exclusive upper bound for the timestamps of the data that may be purged. The
+	// flag asked is true once Purger.Overlap has been called for this partition.
 	below          int64
 	bounded, asked bool
 	ignoreGrace    bool
-	// open is the source's open range deletion. kept is the range deletion that is open in the output.
+	// The field open is the range deletion that is currently open in the source. The field kept is the one that is currently open in the
+	// output.
 	open, kept  row.Deletion
 	ahead       *row.Unfiltered
 	buf, static row.Row
@@ -219,7 +221,8 @@ func (r *purgedRows) next() *row.Unfiltered {
 // Err implements row.Unfiltereds.
 func (r *purgedRows) Err() error { return r.part.Rows.Err() }
 
-// row returns what remains of a row under an enclosing deletion: x itself, a copy in buf, or nil.
+// row returns what remains of the row x after the purge, and after an enclosing deletion has been applied. The result is x itself, a copy
+// in buf, or nil.
 func (r *purgedRows) row(buf, x *row.Row, active row.Deletion) *row.Row {
 	x = r.purged(buf, x, active)
 	if r.p.Strict && x != nil && x.Liveness.Timestamp == row.NoTimestamp && x.Deletion.IsLive() {

@@ -10,7 +10,7 @@ type queue struct {
 	list  []queued
 }
 
-// queued is the next row or marker of one source. The field from is the index of that source.
+// queued is the next row or marker of one source, together with the index of that source.
 type queued struct {
 	item *row.Unfiltered
 	from int

@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The context is checked after every askContext rows of a partition.
+// askContext is the number of rows that an iterator reads in a partition between two checks of its context.
 const askContext = 512
 
 // Rows converts a source into the iterator that a reader uses. The result includes tombstones and expired data. It leaves out deleted data
@@ -101,12 +101,14 @@ func (it *rows) NextRow() *row.Row {
 	return nil
 }
 
-// whole reports whether a row is visible unchanged, if no range deletion is open. Most rows are.
+// whole reports whether a row can be returned to the reader unchanged, provided that no range deletion is open. That is true for most
+// rows.
 func (it *rows) whole(r *row.Row) bool {
 	return it.p.Deletion.IsLive() && r.Deletion.IsLive() && len(r.Complex) == 0 && !it.l.Drops && r.Liveness.Timestamp != row.NoTimestamp
 }
 
-// visible returns what a deletion and dropped columns leave of a row: r itself, a copy in buf, or nil.
+// visible applies a deletion to the row r, and removes the data of dropped columns. The result is r itself, a copy in buf, or nil if
+// nothing is left.
 func (it *rows) visible(buf, r *row.Row, d row.Deletion) *row.Row {
 	if !d.IsLive() || !r.Deletion.IsLive() || len(r.Complex) > 0 {
 		copyRow(buf, r)

@@ -28,8 +28,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Folder gives tools the SSTables of one table of a stopped node. It does not touch the commit log, and works even if
-// a damaged SSTable keeps the node from starting. Every change is one edit of the manifest. For one goroutine.
+// Folder gives offline tools access to the SSTables of one table on a stopped node. It does not touch the commit log, and works even if a
+// damaged SSTable keeps the node from starting. Every change is one edit of the manifest. A Folder is not safe for concurrent use.
 type Folder struct {
 	Table *schema.Table
 	Dir   string // the table's folder
@@ -149,8 +149,8 @@ func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 	return errors.Join(m.Write(o.fs, dir), o.fs.SyncDir(path.Dir(dir)), o.fs.SyncDir(o.Dir))
 }
 
-// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. If the flag intact is set, Scrub
-// fails instead of dropping any partition.
+// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. If the last argument is true,
+// Scrub fails instead of dropping any partition.
 func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lost int, err error) {
 	_, err = o.rewrite(ctx, w, math.MaxInt64, func(p *sstable.Projection) (row.Source, error) {
 		damaged, err := compaction.FindDamage(row.NewLayout(o.Table), p, func(int64) error { return ctx.Err() })
@@ -165,7 +165,8 @@ func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lo
 	return lost, err
 }
 
-// Split replaces an SSTable by ones of about the given bytes, and returns their number. It does not split partitions.
+// Split replaces an SSTable with several SSTables of about the given size in bytes, and returns how many it has written. It does not split
+// partitions.
 func (o *Folder) Split(ctx context.Context, w manifest.Written, size int64) (int, error) {
 	return o.rewrite(ctx, w, size, func(p *sstable.Projection) (row.Source, error) { return p.Stream(sstable.All()), nil })
 }

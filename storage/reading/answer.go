@@ -14,8 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Answer appends the stored data that r asks for to dst, encoded as package answer does. The coordinator merges it with the answers of
-// other replicas. r has one key or a range, and neither a filter nor an index: whether a row matches is known only after merging.
+// Answer serves a replica's read for a coordinator. It appends the requested stored data to dst, in the encoding of the package named
+// answer. The coordinator merges these data with the answers of other replicas. The request r must have one key or a range. It must have
+// neither a filter nor an index, because only the merged row shows whether a row matches.
 //
 // If r has no memory account, Answer opens one and waits until memory is free. Such a read is never refused for its size, because repairs
 // and range movements need every row. A read that is too large runs alone instead.
@@ -47,7 +48,7 @@ func (rd *Reader) Answer(ctx context.Context, dst []byte, r *request.Read, st *t
 // memoryPatience is how long a read for another node waits for memory.
 const memoryPatience = 2 * time.Second
 
-// errNoMemory makes a coordinator ask another replica.
+// errNoMemory is the error of a read that has waited in vain for memory. It makes the coordinator ask another replica.
 type errNoMemory struct{}
 
 func (errNoMemory) Error() string { return "the replica has no memory free for the read" }
@@ -81,8 +82,8 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 		m.Source, src = src, m
 	}
 	now := r.Now
-	// Limit the read's time to the time that this node trusts. If the coordinator's clock is fast, values would otherwise count as expired
-	// too early, and read repair would store them as tombstones.
+	// Do not use a read time that is later than the latest time which this node trusts. If the coordinator's clock is fast, values would
+	// otherwise count as expired too early, and read repair would store them as tombstones.
 	if horizon := rd.opts.Horizon; horizon != nil {
 		now = min(now, horizon().Unix())
 	}

@@ -23,11 +23,12 @@ type attachedRead struct {
 	read   *request.Read
 	store  *table.Store
 	search *attached.Search
-	// near is the row that was last read for its vector.
+	// near is the iterator over the row that a vector search has read most recently.
 	near row.Iterator
 }
 
-// readAttached returns the live rows that match. It tests all rows where no index is ready or worth its cost.
+// readAttached returns the live rows that match a read's filter, using a storage-attached or SASI index if it can. If no index is ready or
+// worth its cost, it tests all rows instead.
 func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
 	// A coordinator that runs an older version names the index instead of sending a filter.
 	if r.Index != nil {
@@ -133,7 +134,8 @@ func (a *attachedRead) guard(sstables int) error {
 	return nil
 }
 
-// matching returns the live data of a row if it matches the read, else nil. It is valid until the next call.
+// matching reads the row to which an index entry points. It returns the row's live data if the row matches the read, and otherwise nil.
+// The result is valid until the next call.
 func (a *attachedRead) matching(e index.Entry) (*row.Row, error) {
 	r := a.read
 	a.closeNear()
@@ -166,19 +168,20 @@ func (a *attachedRead) end() {
 	a.search.Close()
 }
 
-// searched implements the interface candidates with a search in storage-attached indexes.
+// searched supplies candidate rows from a search in storage-attached indexes. It implements the interface named candidates.
 type searched struct {
 	*attachedRead
 	sources attached.Sources
-	// first holds the first page of candidates until that page is handed out. err is the error from reading that page.
+	// The field first holds the first page of candidates until that page is handed out. The field err is the error from reading that page.
 	first []index.Entry
 	err   error
 	// last is the last candidate that was handed out.
 	last index.Entry
-	// rest is nil until the search meets a damaged index file. From then on, this iterator finds the remaining candidates by testing all
-	// rows.
+	// rest is the fallback scan, which finds the remaining candidates by testing all rows. It is nil until the search meets a damaged
+	// index file.
 	rest row.Iterator
-	// inPartition says that the iterator rest may have more rows in its current partition. ended says that rest has no more partitions.
+	// The flag inPartition is true if the fallback scan may have more rows in its current partition. The flag ended is true if that scan
+	// has no more partitions.
 	inPartition, ended bool
 }
 
@@ -233,7 +236,8 @@ func (s *searched) close() {
 	s.end()
 }
 
-// nearest implements candidates for a vector search. It holds the rows with the most similar vectors.
+// nearest supplies the candidate rows of a vector search, which are the rows with the most similar vectors. It implements the interface
+// named candidates.
 type nearest struct {
 	*attachedRead
 	left []index.Entry

@@ -16,8 +16,9 @@ import (
 // partition.
 const maxCachedPartition = 128 << 10
 
-// cached returns, from the row cache, the data that the SSTables hold of a partition. It returns nil if no SSTable has the partition. If
-// the partition is not in the cache and the read begins at its first row, it is added. ok is false if the cache cannot serve the read.
+// cached uses the row cache to return the data that the SSTables hold of a partition. It returns nil if no SSTable has the partition. If
+// the partition is not in the cache and the read begins at its first row, the partition is added to the cache. The second result is false
+// if the cache cannot serve the read.
 func (s *lookups) cached(tok token.Token, key []byte, slices []row.Slice) (p *row.Partition, ok bool) {
 	v, c := s.state, s.store.RowCache()
 	if c == nil || v.CachedRows == 0 || s.read.Keys == nil || s.read.BypassCache || s.read.Picker != nil || len(v.SSTables) == 0 {
@@ -66,7 +67,7 @@ func (s *lookups) cached(tok token.Token, key []byte, slices []row.Slice) (p *ro
 	return p, true
 }
 
-// pageOf returns the key of a partition in the row cache, a hash.
+// pageOf hashes a partition key. The row cache uses the hash as its key for that partition.
 func pageOf(key []byte) int64 {
 	h, _ := token.Hash128(key, 0)
 	return h
@@ -122,8 +123,8 @@ func (s *lookups) current(e rowcache.Entry, page int64, key []byte) rowcache.Ent
 	return e
 }
 
-// fill reads the first rows of a partition from the SSTables and caches them. found is false if no SSTable has the
-// partition. The entry is nil if it cannot be cached, or if s.err is set.
+// fill reads the first rows of a partition from the SSTables and caches them. The second result is false if no SSTable has the partition.
+// The returned entry is nil if the partition cannot be cached, or if s.err is set.
 func (s *lookups) fill(page int64, key []byte) (e rowcache.Entry, found bool) {
 	v := s.state
 	var asked []uint64

@@ -13,7 +13,8 @@ import (
 // entryPage is the number of index entries read at once.
 const entryPage = 128
 
-// readIndex reads by a classic index and checks each entry against its row.
+// readIndex serves a read with a classic (not storage-attached) secondary index. It checks each index entry against the row to which the
+// entry points.
 func (rd *Reader) readIndex(ctx context.Context, r *request.Read, st *table.Store) (row.Iterator, error) {
 	v := st.Current()
 	x := v.Index(r.Index.Name)
@@ -24,9 +25,9 @@ func (rd *Reader) readIndex(ctx context.Context, r *request.Read, st *table.Stor
 	terms := append([]request.Filter{term}, r.Filter...)
 	var it row.Iterator
 	if !ok || len(r.Keys) > 1 || !x.Built() {
-		// Read without the index in three cases. The read names several partition keys. Or the searched value cannot be in the index, and
-		// so matches nothing. Or the index is being rebuilt after a start: it was usable before, so queries must keep working until it is
-		// ready.
+		// Read without the index in three cases. First, if the read names several partition keys. Second, if the searched value cannot be
+		// in the index, and so matches nothing. Third, if the index is being rebuilt after a start, because queries that worked before the
+		// start must keep working meanwhile.
 		it = rd.ReadStore(ctx, r, st)
 	} else {
 		r.Notes.Used(r.Index.Name)
@@ -35,7 +36,8 @@ func (rd *Reader) readIndex(ctx context.Context, r *request.Read, st *table.Stor
 	return request.Matching(row.LiveFilter(it, r.Table, r.Now), r, terms), nil
 }
 
-// classicRead pages through the entries of one value, and removes those whose rows no longer have it.
+// classicRead pages through the entries that a classic secondary index has for one value. It removes the entries whose rows no longer have
+// that value.
 type classicRead struct {
 	ctx    context.Context
 	reader *Reader

@@ -21,15 +21,15 @@ type candidates interface {
 	close()
 }
 
-// indexScan reads the partitions and rows that candidates point to.
+// indexScan is an iterator over the partitions and rows that an index has found as candidates.
 type indexScan struct {
 	ctx    context.Context
 	reader *Reader
 	read   *request.Read
 	store  *table.Store
 	from   candidates
-	// classic is set if the candidates come from a classic (not storage-attached) index and the read is not reversed. The scan reports to
-	// this classicRead which row each index entry led to, so that stale entries can be removed.
+	// classic is set if the candidates come from a classic (not storage-attached) index and the read is not reversed. The scan then
+	// reports the row that it has found for each index entry, so that the classicRead can remove stale entries.
 	classic *classicRead
 	span    request.KeyRange
 
@@ -53,7 +53,7 @@ type indexScan struct {
 	group []index.Entry
 }
 
-// spanOf returns the range of a read that has at most one key.
+// spanOf returns the range of partitions that a read covers. The read must have at most one key.
 func spanOf(r *request.Read, p token.Partitioner) request.KeyRange {
 	if len(r.Keys) == 0 {
 		return r.Range
@@ -159,7 +159,8 @@ func (s *indexScan) open() bool {
 	return true
 }
 
-// sliceOf returns the slice for an entry's row; ok is false if the read's slices leave it out.
+// sliceOf returns a slice that selects only the row to which an index entry points. The second result is false if that row lies outside
+// the read's slices.
 func sliceOf(r *request.Read, e index.Entry) (one row.Slice, ok bool) {
 	in := row.Reader{B: e.Clustering}
 	b := row.Bound{Values: in.Values(nil, len(r.Table.Clustering)), Inclusive: true}
@@ -181,9 +182,9 @@ func (s *indexScan) NextRow() *row.Row {
 	return nil
 }
 
-// check matches the pending entries of a classic index with the row r that was just read, so that stale entries can be removed. The entry
-// for r is reported together with r. The entries before it are reported as having no row. If r is nil, all pending entries are reported as
-// having no row.
+// check compares the pending entries of a classic index with the row r that was just read, so that stale entries can be removed. It
+// reports the entry for r together with that row. It reports all earlier entries as having no row. If r is nil, it reports all pending
+// entries as having no row.
 func (s *indexScan) check(r *row.Row) {
 	for s.classic != nil && len(s.group) > 0 {
 		e := s.group[0]

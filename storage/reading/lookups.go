@@ -14,12 +14,13 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// lookups returns the partitions with a read's keys, in the order of the keys.
+// lookups is a source that looks up each partition key of a read. It returns the partitions in the order of the keys.
 type lookups struct {
 	reader *Reader
 	read   *request.Read
 	store  *table.Store
-	// all is the table state that the read uses. state is the same state reduced to the SSTables that may have the current key.
+	// The first field is the complete table state that the read uses. The second is an excerpt of that state, with only the SSTables that
+	// may have the current key.
 	all, state *table.State
 	next       int
 	passed     bool
@@ -33,7 +34,7 @@ type lookups struct {
 // maxPooledRows bounds the memory for rows that pooled finders keep.
 const maxPooledRows = 1 << 20
 
-// finders holds the reusable buffers of lookups. The engine pools them.
+// finders holds the buffers that partition lookups reuse. The engine keeps them in a pool.
 type finders struct {
 	parts  []*row.Partition
 	find   []*sstable.Finder // one for each SSTable of lookups.state
@@ -42,7 +43,7 @@ type finders struct {
 	around table.Excerpt
 }
 
-// lookups returns a source over the keys of r, starting after r.After.
+// lookups returns a source that looks up the partition keys of the read r, starting after the position r.After.
 func (rd *Reader) lookups(r *request.Read, st *table.Store, v *table.State) *lookups {
 	s := row.New[lookups](r.Scratch)
 	*s = lookups{reader: rd, read: r, store: st, all: v, state: v, passed: r.After == nil, finders: rd.finders.Get().(*finders)}
@@ -244,7 +245,8 @@ func (s *lookups) wrap(err error) error {
 	return fmt.Errorf("%s.%s: %w", s.state.Layout.Table.Keyspace, s.state.Layout.Table.Name, err)
 }
 
-// add adds a source's part of the partition and returns the newest partition deletion so far.
+// add collects the data that one source has of the current partition. It takes the timestamp of the newest partition deletion so far, and
+// returns that timestamp updated for this source.
 func (s *lookups) add(p *row.Partition, deleted int64) int64 {
 	if p == nil {
 		return deleted

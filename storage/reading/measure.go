@@ -21,7 +21,8 @@ type measurement struct {
 	begun  time.Time
 	// key is the key of the current partition, which is reported to the samplers.
 	key []byte
-	// live and tombstones are the counts for the current partition. allLive and allTombstones are the sums over the earlier partitions.
+	// These fields count live rows and tombstones. The first two hold the counts for the current partition. The other two hold the sums
+	// over all earlier partitions.
 	live, tombstones, allLive, allTombstones int64
 }
 
@@ -35,7 +36,7 @@ func (rd *Reader) measures(st *table.Store, r *request.Read) (*latency.Histogram
 	return times, times != nil || rd.samplers.Active()
 }
 
-// partition ends the current partition and begins the next.
+// partition finishes the counts for the current partition, and starts counting for the partition with the given key.
 func (m *measurement) partition(key []byte) {
 	if s := m.reader.samplers; s.Active() {
 		if len(m.key) > 0 {

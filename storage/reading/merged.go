@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// readMerged reads from several memtables or SSTables. The caller holds the read state.
+// readMerged reads from several memtables or SSTables. The caller must hold a reference to the table state v.
 func (rd *Reader) readMerged(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
 	switch {
 	case r.Keys != nil:
@@ -81,9 +81,10 @@ func (s *sliced) NextRow() *row.Row {
 	return nil
 }
 
-// ranges returns the partitions in a read's token range. If the read continues an earlier page, the result begins after the partition in
-// which that page ended, or with that partition if a reversed read ended inside it. The result may include rows outside of the read's
-// slices.
+// ranges returns the partitions in a read's token range. The result may include rows outside the read's slices.
+//
+// If the read continues an earlier page, the result normally begins after the partition in which that page ended. For a reversed read
+// whose page ended in the middle of a partition, the result begins with that partition.
 func (rd *Reader) ranges(r *request.Read, v *table.State) row.Source {
 	rg := r.Range
 	if a := r.After; a != nil {
@@ -179,7 +180,7 @@ func (f failed) Err() error { return f.err }
 // Close implements row.Source.
 func (failed) Close() {}
 
-// lookedUp is a source that takes only the keys from the scan in its field heads, and reads each partition by a lookup. Unlike a scan, a
+// lookedUp is a source that uses a scan only to find the partition keys, and then reads each partition by a lookup. Unlike a scan, a
 // lookup can read rows in reverse order.
 type lookedUp struct {
 	heads row.Source

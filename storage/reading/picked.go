@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// pickedRow is an iterator over one row, of which the sources may have left out cells.
+// pickedRow is an iterator over a single row. The row may lack the cells that the read has not asked for.
 type pickedRow struct {
 	row.Iterator
 	read   request.Read
@@ -19,8 +19,9 @@ type pickedRow struct {
 	row   *row.Row
 }
 
-// readPicked reads only the cells of one row that r.Spans selects. A client sees the row if any of its cells is live, even a cell outside
-// the spans. If the selected cells do not show whether the row exists, a second attempt adds a few cells, and a third reads the whole row.
+// readPicked reads one row, but only the cells that r.Spans selects. A client sees the row if any of its cells is live, even a cell
+// outside the spans. If the selected cells do not show whether the row exists, a second attempt adds a few cells, and a third attempt
+// reads the whole row.
 func readPicked(ctx context.Context, rd *Reader, r *request.Read, st *table.Store) row.Iterator {
 	p := row.New[pickedRow](r.Scratch)
 	p.read = *r

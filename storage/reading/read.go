@@ -26,8 +26,9 @@ type Options struct {
 	Tombstones  TombstoneLimits
 	Guardrails  *guardrail.Rails // nil checks nothing
 	Log         *slog.Logger
-	// Memory, PurgeLimit and Horizon are used only by Answer. Memory accounts for its reads; nil has no limit. PurgeLimit restricts which
-	// tombstones it purges. Horizon, unless nil, caps the time that decides what is purged.
+	// Memory, PurgeLimit and Horizon are used only by the method Reader.Answer. Memory is the pool to which its reads are charged, and nil
+	// means no limit. PurgeLimit restricts which tombstones are purged from an answer. Horizon, unless nil, returns the latest time that
+	// may be used to decide what is purged.
 	Memory     *ram.Pool
 	PurgeLimit compaction.PurgeLimit
 	Horizon    func() time.Time
@@ -42,7 +43,7 @@ type Reader struct {
 	finders  sync.Pool // *finders
 }
 
-// New returns a reader that reports its reads to samplers.
+// New returns a Reader for the given tables. The Reader reports its reads to the given samplers.
 func New(tables *table.Set, indexer *indexing.Indexer, samplers *sampler.Set, o Options) *Reader {
 	return &Reader{opts: o, tables: tables, indexer: indexer, samplers: samplers, finders: sync.Pool{New: func() any { return new(finders) }}}
 }
@@ -101,7 +102,7 @@ func (rd *Reader) ReadStore(ctx context.Context, r *request.Read, st *table.Stor
 	return h
 }
 
-// holding is an iterator that releases a read state when it is closed.
+// holding is an iterator that releases its reference to a table state when it is closed.
 type holding struct {
 	row.Iterator
 	v *table.State
@@ -116,8 +117,8 @@ func (h *holding) Close() {
 	}
 }
 
-// ReadState reads from a given read state, without filters and indexes. The caller holds the state until the iterator is
-// closed.
+// ReadState reads from the given table state, and ignores filters and indexes. The caller must hold a reference to that state until the
+// iterator is closed.
 func (rd *Reader) ReadState(ctx context.Context, r *request.Read, st *table.Store, v *table.State) row.Iterator {
 	var it row.Iterator
 	if v.OnlyMemory() {
@@ -131,7 +132,7 @@ func (rd *Reader) ReadState(ctx context.Context, r *request.Read, st *table.Stor
 	return request.Resuming(it, r)
 }
 
-// within reads the ranges of request.Read.Within, one after the other.
+// within is an iterator that reads the subranges listed in request.Read.Within, one after the other.
 type within struct {
 	row.Iterator
 	one  request.Read

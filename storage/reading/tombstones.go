@@ -43,7 +43,8 @@ func (rd *Reader) scans(r *request.Read) bool {
 	return rd.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()
 }
 
-// row counts x if it is live, and returns the number of its tombstones. The caller passes that number to scanned.dead.
+// row counts x as a live row if it is one, and returns the number of tombstones in x. The caller passes that number to the method
+// scanned.dead.
 func (s *scanned) row(x *row.Row) int64 {
 	live, dead := lifeOf(x, s.r.Now, s.r.Now-int64(s.r.Table.Options.GCGraceSeconds))
 	if live {
@@ -61,9 +62,9 @@ func (s *scanned) marker(m *row.Marker) int64 {
 	return 0
 }
 
-// lifeOf reports whether a row is live at the time now. The result dead is the number of the row's dead cells, or 1 if the row is deleted
-// and has no cells. Deletions from before the time grace are not counted: Cassandra would have purged them, while here they may still be
-// waiting for a repair. Both times are in seconds.
+// lifeOf reports whether a row is live at the given time, and counts the row's tombstones. The count is the number of dead cells, or 1 if
+// the row is deleted and has no cells. Deletions that happened before the time in the parameter grace are not counted. Cassandra would
+// have purged them, while here they may still be waiting for a repair. Both times are in Unix seconds.
 func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	live = x.IsLive(now)
 	any := false
@@ -82,7 +83,7 @@ func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	return live, dead
 }
 
-// dead counts tombstones and reports whether the read may continue.
+// dead adds n to the count of tombstones, and reports whether the read may continue.
 func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 	s.tombstones += n
 	if limit := s.reader.opts.Tombstones.Fail; limit == 0 || s.tombstones <= limit {
@@ -104,7 +105,8 @@ func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 	return false
 }
 
-// end finishes the count of one partition, or of a range that ends with this partition.
+// end finishes the count for the partition with the given key, or for a range scan that ends with that partition. It warns if the read has
+// scanned too many tombstones.
 func (s *scanned) end(key []byte) {
 	if t := s.r.Tally; t != nil {
 		if t.Live, t.Tombstones = s.live, s.tombstones; key != nil && s.tombstones > 0 {

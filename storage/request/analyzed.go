@@ -20,12 +20,14 @@ const (
 	AnyAfter
 )
 
-// Analyzed returns the filter for the rows that have all terms of a text in an index's column.
+// Analyzed returns a filter for a text search with the index x. The index's analyzer splits the text into terms, and a row matches if the
+// indexed column has all these terms.
 func Analyzed(x *schema.Index, how Matcher, text []byte) Filter {
 	return Filter{Column: x.Column, Op: OpAnalyzed, Key: append([]byte{byte(how)}, x.Name...), Values: x.Analysis.List(text)}
 }
 
-// Matcher returns the index and the Matcher of a filter from Analyzed. The index is nil if it has been dropped.
+// Matcher returns the index and the Matcher that were passed to the function Analyzed to create the filter. The index is nil if it has
+// been dropped.
 func (f *Filter) Matcher(t *schema.Table) (*schema.Index, Matcher) {
 	for _, x := range t.Indexes {
 		if len(f.Key) > 0 && x.Name == string(f.Key[1:]) && x.Column.ID == f.Column.ID {
@@ -35,7 +37,7 @@ func (f *Filter) Matcher(t *schema.Table) (*schema.Index, Matcher) {
 	return nil, 0
 }
 
-// matchAnalyzed compares the cells of a column.
+// matchAnalyzed reports whether the given cells of a column together contain all terms of the filter.
 func (f *Filter) matchAnalyzed(t *schema.Table, cells ...row.Cell) bool {
 	x, how := f.Matcher(t)
 	if x == nil || len(f.Values) == 0 {

@@ -13,7 +13,7 @@ import (
 // row, and calls such as Cell add to that row. The row stays open until the next call of Static, Row, DeletePartition or DeleteRange.
 //
 // Cells can be added in any order. Duplicates are reconciled, and increments of one counter are added up. Arguments are copied. A Builder
-// can be reused and pooled, and is for one goroutine.
+// can be reused and pooled, but is not safe for concurrent use.
 type Builder struct {
 	table   *schema.Table
 	key     []byte
@@ -28,7 +28,7 @@ type Builder struct {
 	stats   row.Stats // statistics of out
 }
 
-// Reset begins the change of a partition of t. tok is the token of key.
+// Reset begins a new mutation for the partition with the given key and token, in the table t.
 func (b *Builder) Reset(t *schema.Table, key []byte, tok token.Token) {
 	b.table, b.tok = t, tok
 	b.key = append(b.key[:0], key...)
@@ -65,7 +65,7 @@ func (b *Builder) DeleteRange(s row.Slice, d row.Deletion) {
 // Static opens the static row.
 func (b *Builder) Static() { b.begin(changeStatic) }
 
-// Row opens the row with a clustering, which is empty in a table without clustering columns.
+// Row opens the row that has the given clustering. In a table without clustering columns, the clustering is empty.
 func (b *Builder) Row(clustering [][]byte) {
 	b.begin(changeRow)
 	b.out = row.AppendValues(b.out, clustering)
@@ -193,14 +193,15 @@ func (b *Builder) sortComplex() {
 // Key returns the partition key passed to Reset. It is valid until the next Reset.
 func (b *Builder) Key() []byte { return b.key }
 
-// Borrow ends the change and returns it without copying: key and data are valid until the next call of the builder.
+// Borrow ends the mutation and returns it without copying. The mutation's key and data are valid only until the next call of a method of
+// the builder.
 func (b *Builder) Borrow() Mutation {
 	b.finish()
 	return Mutation{Table: b.table, Key: slices.Clip(b.key), Token: b.tok, Data: slices.Clip(b.out),
 		Counter: b.counter, Stats: b.stats}
 }
 
-// Mutation ends the change and returns a copy that is independent of the builder. Key and data are one allocation.
+// Mutation ends the mutation and returns a copy that is independent of the builder. The copy's key and data share one allocation.
 func (b *Builder) Mutation() Mutation {
 	b.finish()
 	n := len(b.key)

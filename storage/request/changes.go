@@ -26,8 +26,9 @@ const (
 	changeRow
 )
 
-// Change is one change of a mutation. If Row is set, Encoded is a clustering and a body; if Static is set, Encoded is a
-// body; if Range is set, Slice and Deletion describe it. Otherwise it deletes the partition.
+// Change is one change of a mutation. Its flags say which kind it is. If Row is set, the field Encoded holds the clustering and the body
+// of a row. If Static is set, Encoded holds the body of the static row. If Range is set, the fields Slice and Deletion describe a range
+// deletion. If no flag is set, the change deletes the partition.
 type Change struct {
 	Row, Static, Range bool
 	// Encoded shares the mutation's memory.
@@ -90,8 +91,8 @@ func (c *Changes) Err() error {
 	return nil
 }
 
-// check decodes all of m and sets its Stats. It returns an error unless a Builder could have written every byte. It
-// does not check the order of a column's elements, which depends on their type.
+// check decodes the whole mutation and sets its Stats. It returns an error if the data contain anything that a Builder could not have
+// written. It does not check the order of a column's elements, which depends on their type.
 func (m *Mutation) check(scratch *row.Row) error {
 	m.Stats = row.NoStats
 	c := m.Changes()
@@ -123,7 +124,8 @@ func (m *Mutation) check(scratch *row.Row) error {
 	return c.Err()
 }
 
-// EachRow decodes each row that m writes into r, and calls f with its encoded clustering; nil for the static row.
+// EachRow calls f for each row that the mutation writes. Before each call, it decodes the row into r. f gets the row's encoded clustering,
+// which is nil for the static row.
 func (m *Mutation) EachRow(r *row.Row, f func(clustering []byte)) error {
 	c := m.Changes()
 	for c.Next() {

@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Match reports whether a row matches the term. static and r must only have live cells, and may be nil for a partition
-// without such a row. A missing value never matches. Non-frozen collections only match with the operators
-// on elements.
+// Match reports whether the row r, or the partition's static row, matches the filter. Both rows must have only live cells, and either may
+// be nil if the partition has no such row. A missing value never matches. A non-frozen collection can match only with an operator that
+// tests its elements.
 func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 	var of *row.Row
 	switch f.Column.Kind {
@@ -88,7 +88,7 @@ func (f *Filter) matchValue(v []byte) bool {
 	return f.Value != nil && f.Op.holds(t.Compare(v, f.Value))
 }
 
-// fewValues is the length up to which a list is searched from its start.
+// fewValues is the greatest length at which a list of values is still searched linearly.
 const fewValues = 8
 
 // sort sorts a long list of IN or NOT IN values, so that many rows can be matched against it quickly.
@@ -232,7 +232,7 @@ func JoinKey(values [][]byte) []byte {
 	return key
 }
 
-// IndexTerm encodes a map's key and value as the term of an index on entries.
+// IndexTerm encodes the key and the value of a map entry as one term, for an index on a map's entries.
 func IndexTerm(key, value []byte) []byte {
 	out := make([]byte, 0, 4+len(key)+len(value))
 	out = binary.BigEndian.AppendUint32(out, uint32(len(key)))
@@ -240,7 +240,7 @@ func IndexTerm(key, value []byte) []byte {
 	return append(out, value...)
 }
 
-// SplitIndexTerm decodes a term of IndexTerm; ok is false for anything else.
+// SplitIndexTerm decodes a term that IndexTerm has encoded. The last result is false if the term is malformed.
 func SplitIndexTerm(term []byte) (key, value []byte, ok bool) {
 	if len(term) < 4 {
 		return nil, nil, false
@@ -252,8 +252,8 @@ func SplitIndexTerm(term []byte) (key, value []byte, ok bool) {
 	return term[:n:n], term[n:], true
 }
 
-// IndexFilter returns the condition that a row must meet for an index entry with value to be valid. ok is false if the
-// index cannot contain the value.
+// IndexFilter returns the filter that matches the rows which belong in the index x under the given value. An index entry whose row does
+// not match is stale. The second result is false if the index cannot contain that value.
 func IndexFilter(x *schema.Index, value []byte) (f Filter, ok bool) {
 	f = Filter{Column: x.Column, Op: OpEQ, Value: value}
 	switch x.Target {

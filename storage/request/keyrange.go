@@ -33,7 +33,7 @@ func (r *Read) Skips(tok token.Token, key []byte) bool {
 	return r.Within != nil && (i == len(r.Within) || r.Within[i].Before(tok, key))
 }
 
-// compare orders a partition and the bound. 0 means the partition that the bound names.
+// compare compares a partition with the bound. The result is 0 if the bound names this partition.
 func (b *KeyBound) compare(tok token.Token, key []byte) int {
 	if c := tok.Compare(b.Token); c != 0 || b.Key == nil {
 		return c

@@ -59,7 +59,7 @@ type filtered struct {
 	ahead              *row.Row
 }
 
-// Matching returns the partitions and rows of live data that match all terms.
+// Matching wraps an iterator over live data, and returns only the partitions and rows that match all the given filters.
 func Matching(it row.Iterator, r *Read, terms []Filter) row.Iterator {
 	f := &filtered{Iterator: it, read: r}
 	for _, t := range terms {

@@ -55,7 +55,7 @@ func (b Notebook) Used(name string) {
 	})
 }
 
-// Candidates counts rows or partitions that an index has found.
+// Candidates records that an index has found the given number of further rows or partitions.
 func (b Notebook) Candidates(count int) { b.write(func(n *Notes) { n.cost.Candidates += count }) }
 
 // Cost returns the index work that has been recorded for the read so far. Call it before Take.

@@ -153,9 +153,9 @@ func appendBound(dst []byte, b *KeyBound) []byte {
 	return dst
 }
 
-// DecodeRead decodes a read, whose encoding must take up all of b. The result shares b's memory. The function lookup finds tables by id.
-// If it does not know the read's table, the result is an empty read with a nil Table. The error is row.ErrEncoding, also if the table
-// lacks a column or index of the read.
+// DecodeRead decodes a read, whose encoding must take up all of b. The result shares b's memory. The given function finds a table by its
+// id. If that function does not know the read's table, the result is an empty read with a nil Table. DecodeRead returns row.ErrEncoding if
+// b is malformed, or if the read names a column or index that the table lacks.
 func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error) {
 	if len(b) < 16 {
 		return nil, row.ErrEncoding

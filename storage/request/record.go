@@ -26,8 +26,8 @@ func EncodeMutations(dst []byte, ms []Mutation) []byte {
 	return append(head, tail...)
 }
 
-// EncodeInTwo encodes mutations as EncodeMutations does, but returns the encoding in two pieces. tail is the last mutation's data, which
-// may be large and is not copied.
+// EncodeInTwo encodes mutations as EncodeMutations does, but returns the encoding in two pieces. The second piece is the data of the last
+// mutation, which may be large and is not copied.
 func EncodeInTwo(dst []byte, ms []Mutation) (head, tail []byte) {
 	dst = binary.AppendUvarint(dst, uint64(len(ms)))
 	for i := range ms {
@@ -68,9 +68,9 @@ func uvarintLen(v int) int { return (bits.Len64(uint64(v)|1) + 6) / 7 }
 // minMutation is the length of the shortest mutation in a record.
 const minMutation = 16 + 1 + 8 + 1 + 1 + 1
 
-// DecodeMutations decodes a record. lookup finds tables. A mutation of an unknown table gets a nil Table and is not
-// validated. All others are validated completely, so later code can rely on them. Keys and data share b's memory. The
-// error is row.ErrEncoding.
+// DecodeMutations decodes a record of mutations. The given function finds a table by its id. A mutation of an unknown table gets a nil
+// Table and is not validated. All other mutations are validated completely, so later code can rely on them. Their keys and data share b's
+// memory. The only possible error is row.ErrEncoding.
 func DecodeMutations(b []byte, lookup func(schema.UUID) *schema.Table) ([]Mutation, error) {
 	var ms []Mutation
 	scratch := checkedRows.Get().(*row.Row)
@@ -132,7 +132,8 @@ func SplitMutations(b []byte, f func(count, at int, prefix uint64, one []byte) e
 	return nil
 }
 
-// DecodeMutation decodes one mutation from SplitMutations, with the rules of DecodeMutations. scratch can be reused.
+// DecodeMutation decodes one of the mutations that SplitMutations has found, by the rules of DecodeMutations. The given row is only a
+// buffer for the validation, and the caller can reuse it.
 func DecodeMutation(one []byte, lookup func(schema.UUID) *schema.Table, scratch *row.Row) (Mutation, error) {
 	r := row.Reader{B: one[16:]}
 	flags := r.Byte()

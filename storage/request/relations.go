@@ -8,7 +8,7 @@ import (
 // String returns the operator as CQL spells it.
 func (o Op) String() string { return operators[o] }
 
-// Prefix returns the relations that select the rows which begin with some clustering values.
+// Prefix returns the relations that select all rows whose clustering begins with the given values.
 func Prefix(t *schema.Table, values [][]byte) (out []Filter) {
 	for i, v := range values {
 		if v != nil { // a row of a compact table may end with nulls

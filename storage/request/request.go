@@ -28,7 +28,7 @@ type Mutation struct {
 	Stats row.Stats
 }
 
-// Clone returns copies that share no memory with ms, for callers that keep them after the call.
+// Clone returns deep copies of the given mutations. A function that keeps mutations after it has returned must use such copies.
 func Clone(ms []Mutation) []Mutation {
 	out := slices.Clone(ms)
 	for i := range out {
@@ -37,9 +37,9 @@ func Clone(ms []Mutation) []Mutation {
 	return out
 }
 
-// KeyRange is a range of partitions on the ring. A bound without a key refers to all partitions with its token: if it
-// is inclusive they are in the range, else they are not. A bound with a key refers to that partition. If Open is set,
-// the range has no limit on that side.
+// KeyRange is a range of partitions on the ring. A bound with a key refers to the partition with that key. A bound without a key refers to
+// all partitions with the bound's token. In both cases, these partitions belong to the range only if the bound is inclusive. If a bound's
+// field Open is set, the range has no limit on that side.
 type KeyRange struct{ Start, End KeyBound }
 
 // KeyBound is one end of a KeyRange.
@@ -61,32 +61,33 @@ type Read struct {
 	Within []KeyRange
 	// MaxBytes is the size at which an answer may end; 0 means the usual size.
 	MaxBytes int
-	// Slices selects rows; they are disjoint and in stored order. Nil selects all rows, an empty list only the static
-	// row.
+	// Slices selects the rows to read. The slices must be disjoint and in stored order. Nil selects all rows. An empty list selects only
+	// the static row.
 	Slices   []row.Slice
 	Reversed bool
 	// Columns lists the requested regular and static columns in ascending order; nil means all.
 	Columns []schema.ColumnID
-	// Spans, if set, selects the only cells of regular columns that the reader looks at. AppendRead does not encode it.
+	// Spans, if set, says that the reader looks only at these cells of the regular columns. AppendRead does not encode this field.
 	Spans []row.Span
-	// Picker is set only by the storage engine, while it reads by Spans.
+	// Picker is set only by the storage engine, while it serves a read that has Spans.
 	Picker *row.Picker
 	// Filter drops the rows and partitions that do not match every term.
 	Filter []Filter
 	// Nearest, if set, lets a replica leave out all rows but those with the most similar vectors.
 	Nearest *Nearest
-	// Index, if set, is the classic secondary index that finds the rows. A replica chooses other kinds of index by itself, from Filter.
+	// Index, if set, is the classic secondary index that finds the rows. Other kinds of index are not named here, because a replica
+	// chooses them itself, based on the field Filter.
 	Index *schema.Index
-	// Term is the value to look up in Index. For an index on entries it is the map key and value, encoded by IndexTerm.
+	// Term is the value to look up in Index. For an index on a map's entries, it is the entry's key and value, encoded by IndexTerm.
 	Term []byte
 	// After, if set, is the position at which the previous page ended. The read continues after that position.
 	After *Position
-	// Now decides what has expired, in Unix seconds. A read that runs as a transaction uses the transaction's time instead, unless
-	// FixedNow says that the client has chosen the time. AppendRead does not encode FixedNow.
+	// Now is the time, in Unix seconds, that decides which data have expired. A read that runs as a transaction uses the transaction's
+	// time instead, unless FixedNow says that the client has chosen the time. AppendRead does not encode FixedNow.
 	Now      int64
 	FixedNow bool
-	// RowLimit and PartitionLimit are the numbers of live rows, in total and per partition, after which the reader will
-	// stop; 0 means no limit. They are only a hint for replicas, because the reader counts for itself.
+	// RowLimit is the total number of live rows after which the reader will stop. PartitionLimit is the corresponding number for each
+	// partition. 0 means no limit. Both are only hints for replicas, because the reader counts the rows itself.
 	RowLimit, PartitionLimit int
 	// Notes receives messages for the client from the replica on the coordinator's own node.
 	Notes Notebook
@@ -133,7 +134,8 @@ const (
 	Repaired
 )
 
-// Narrow reports whether a read selects only single rows of simple columns in a partition, so it scans little data.
+// Narrow reports whether a read is sure to scan little data. That is so if it selects one row in each of a list of partitions, and the
+// table has no multi-cell columns.
 func (r *Read) Narrow() bool {
 	return r.ByName() && !slices.ContainsFunc(r.Table.Regular, isMultiCell) && !slices.ContainsFunc(r.Table.Static, isMultiCell)
 }
@@ -204,7 +206,8 @@ func Between(r token.Range) KeyRange {
 	return KeyRange{Start: KeyBound{Token: r.Start, Open: r.Start == token.Token{}}, End: KeyBound{Token: r.End, Inclusive: true}}
 }
 
-// ColumnsWith returns the read's columns and those that some filters need. It returns nil if the read takes all columns.
+// ColumnsWith returns the read's columns together with the columns that the given filters test. It returns nil if the read asks for all
+// columns.
 func (r *Read) ColumnsWith(filters []Filter) []schema.ColumnID {
 	if r.Columns == nil {
 		return nil

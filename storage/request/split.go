@@ -2,7 +2,7 @@ package request
 
 // Split says how to cut a scan of the local replica into pieces for several cores.
 type Split struct {
-	// Least and Most bound the width of a piece, as a difference of token prefixes.
+	// Least and Most are the minimum and the maximum width of a piece. The width is measured as a difference of token prefixes.
 	Least, Most uint64
 	// MaxTombstones is the number of tombstones above which the scan fails, or 0.
 	MaxTombstones int64
@@ -35,5 +35,5 @@ func (t *Tally) Add(next *Tally) {
 	}
 }
 
-// Held is an estimate of how much data of a table a replica stores.
+// Held estimates how much data a replica stores for one table.
 type Held struct{ Partitions, Rows, Bytes int64 }

@@ -65,8 +65,8 @@ func New(fsys vfs.FS, dir string) *FS {
 	return &FS{FS: fsys, dir: path.Clean(dir), held: Size}
 }
 
-// Lend lets files use the reserved disk space until the returned function is called. The function share gets a file's name relative to the
-// folder, and returns how much of the reserve that file may use.
+// Lend lets files use the reserved disk space until the returned function is called. The argument is a callback. It gets a file's name
+// relative to the folder, and returns how much of the reserve that file may use.
 func (r *FS) Lend(share func(name string) Share) (end func()) {
 	l := &loan{share}
 	r.mu.Lock()
@@ -146,8 +146,8 @@ func (r *FS) shareLocked(name string) Share {
 	return share
 }
 
-// give releases enough of the reserve for a write of the given number of bytes to the named file. It returns false if it could not release
-// any space for that file.
+// give releases part of the reserve, so that the given number of bytes can be written to the named file. It returns false if it could not
+// release any space for that file.
 func (r *FS) give(name string, bytes int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -163,8 +163,8 @@ func (r *FS) give(name string, bytes int) bool {
 	if f.Truncate(0) != nil {
 		return false
 	}
-	// Allocate the part of the reserve that is to be kept again at once, before other writers use it up. That can fail if the reserve was
-	// smaller than assumed, or if another writer was faster. In that case, try again with less.
+	// The truncation has freed the whole reserve. Allocate the part that is to be kept right away, before other writers use that space up.
+	// This can fail if the reserve was smaller than assumed, or if another writer was faster. In that case, try again with less.
 	for keep > 0 && f.Reserve(keep) != nil {
 		_ = f.Truncate(0)               // at worst the write fails again
 		free, _, _ := r.FS.Space(r.dir) // 0 after an error

@@ -136,7 +136,8 @@ func (r *Reader) Body(dst *Row) {
 	r.cells(dst, base)
 }
 
-// Peek returns the number of cells in the body that comes next, and whether it has deletions.
+// Peek inspects the next encoded row body without advancing the reader. It returns the number of cells, and reports whether the body has a
+// row deletion or a column deletion.
 func (r *Reader) Peek() (cells int, deletes bool) {
 	var x Row
 	ahead := *r

@@ -7,7 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Requested reports whether a read asks for the column id. columns lists the read's columns in ascending order, and nil means all columns.
+// Requested reports whether a read asks for the column with the given id. The first argument lists the read's columns in ascending order,
+// and nil means all columns.
 func Requested(columns []schema.ColumnID, id schema.ColumnID) bool {
 	if invariant.Enabled {
 		invariant.Check(slices.IsSorted(columns), "the columns of a read do not ascend: %v", columns)

@@ -111,9 +111,9 @@ func AppendCounter(dst []byte, host schema.UUID, clock, count int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(count))
 }
 
-// ReconcileCounter merges two cells of one counter. A tombstone wins over a value, whatever the timestamps. Of two tombstones, the later
-// one wins. Two values have their shards merged, and keep the greater timestamp. If one value already has all shards, it is returned
-// without a copy. Source: org.apache.cassandra.db.rows.Cells.resolveCounter.
+// ReconcileCounter merges two cells of one counter. A tombstone wins over a value, whatever the timestamps. Between two tombstones, the
+// later one wins. If both cells are values, the result has their merged shards and the greater timestamp. If one value already has all
+// shards, it is returned without a copy. Source: org.apache.cassandra.db.rows.Cells.resolveCounter.
 func ReconcileCounter(a, b *Cell) Cell {
 	if at, bt := a.IsTombstone(), b.IsTombstone(); at && bt {
 		return *Reconcile(a, b)
@@ -128,8 +128,8 @@ func ReconcileCounter(a, b *Cell) Cell {
 	return out
 }
 
-// reconcileCovered merges two cells of a counter in a row that the deletion d covers. Unlike in ReconcileCounter, a cell tombstone that d
-// has superseded does not hide a later increment.
+// reconcileCovered merges two cells of a counter in a row that the deletion d covers. It differs from ReconcileCounter in one case: if d
+// supersedes a cell's tombstone, that tombstone does not hide an increment that is newer than d.
 func reconcileCovered(a, b *Cell, d Deletion) Cell {
 	switch {
 	case a.IsTombstone() && d.Deletes(a.Timestamp) && !d.Deletes(b.Timestamp):

@@ -24,7 +24,8 @@ type Layout struct {
 
 // layoutColumn holds the properties of one column.
 type layoutColumn struct {
-	// droppedAt hides cells with timestamps up to it. It is MaxInt64 for an unknown or dropped column.
+	// droppedAt is the timestamp up to which the column's cells are hidden because of a drop. It is MaxInt64 for a column that is unknown
+	// or currently dropped.
 	droppedAt int64
 	path      *types.Type // type that orders the paths; nil if they are ordered by bytes
 }
@@ -56,8 +57,8 @@ func (l *Layout) set(c *schema.Column) {
 	l.columns[c.ID] = layoutColumn{droppedAt: c.DroppedAt, path: PathType(c.Type)}
 }
 
-// Hides reports whether a cell, or the deletion of a multi-cell column, is hidden because the column was dropped later
-// or is unknown.
+// Hides reports whether data that were written to a column at the given timestamp must be hidden. That is so if the column is unknown, or
+// was dropped after the write. The rule applies to cells and to deletions of multi-cell columns.
 func (l *Layout) Hides(id schema.ColumnID, timestamp int64) bool {
 	return int(id) >= len(l.columns) || timestamp <= l.columns[id].droppedAt
 }
@@ -78,8 +79,8 @@ func (l *Layout) CompareCells(a, b *Cell) int {
 	return bytes.Compare(a.Path, b.Path)
 }
 
-// PathType returns the type that orders the cells of a multi-cell column: a list's timeuuid, a set's element type, a
-// map's key type. It is nil for user types and simple columns, whose paths are ordered by bytes.
+// PathType returns the type that orders the cells of a multi-cell column. That is timeuuid for a list, the element type for a set, and the
+// key type for a map. The result is nil for user types and simple columns, whose paths are ordered by bytes.
 func PathType(t *types.Type) *types.Type {
 	if !t.IsMultiCell() {
 		return nil

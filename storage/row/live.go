@@ -2,10 +2,10 @@ package row
 
 import "github.com/helenusdb/helenus/cql/schema"
 
-// LiveFilter returns an iterator over the data that a client can see at now, in seconds. It drops tombstones, deleted data and expired
-// data. A row is returned if its marker or any cell is live. In a view with IsStrict, the marker must be live. A partition is returned if
-// it has such a row, or a live cell in its static row. Rows with only live cells are not copied. Closing the result closes the underlying
-// iterator.
+// LiveFilter returns an iterator over the data that a client can see at the given time, in Unix seconds. It drops tombstones, deleted data
+// and expired data. A row is returned if its marker or any cell is live. In a materialized view for which IsStrict is true, the marker
+// must be live. A partition is returned if it has such a row, or a live cell in its static row. Rows with only live cells are not copied.
+// Closing the result closes the underlying iterator.
 //
 // If a partition has no live static cells, NextPartition already searches for the first live row, so that it never returns an empty
 // partition.
@@ -71,7 +71,8 @@ func (f *liveFilter) next() *Row {
 	return nil
 }
 
-// live returns the live part of a row, or nil if there is none. The result is r itself, or a copy in the buffer *in.
+// live returns the live part of the row r, or nil if there is none. The result is either r itself, or a copy in the buffer that the second
+// argument points to.
 func (f *liveFilter) live(r *Row, in **Row) *Row {
 	if f.deleted.IsLive() && r.isPlain() {
 		return r

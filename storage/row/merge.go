@@ -5,15 +5,17 @@ import (
 	"slices"
 )
 
-// Merge merges two versions of a row into dst: the winning marker, row deletion, column deletions and cells. Deleted
-// data is dropped, except deleted counter cells, whose shards a later increment needs (Shadow hides them from readers).
-// dst must be neither a nor b. Its slices are reused, and it shares their bytes. The clustering is a's.
+// Merge merges two versions of a row into dst. The result has the winning row marker, row deletion, column deletions and cells, and takes
+// its clustering from the first version. Deleted data are dropped, except deleted counter cells, because a later increment needs their
+// shards. Row.Shadow hides those cells from readers.
+//
+// dst must not be one of the two inputs. Merge reuses the slices of dst, and the result shares its bytes with the inputs.
 //
 // Source: org.apache.cassandra.db.rows.Row.Merger.
 func Merge(dst, a, b *Row, l *Layout) { MergeUnder(dst, a, b, l, Live) }
 
-// MergeUnder merges two versions of a row as Merge does. cover is a partition or range deletion over the row, and affects only how
-// counters are merged.
+// MergeUnder merges two versions of a row as Merge does. The last argument is the partition or range deletion that covers the row. That
+// deletion affects only how counters are merged.
 func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	dst.Clustering = a.Clustering
 	dst.Liveness = a.Liveness
@@ -64,8 +66,8 @@ func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	}
 }
 
-// mergeComplex merges two sorted lists of column deletions. It drops those that the enclosing deletion, the parameter active, makes
-// redundant.
+// mergeComplex merges two sorted lists of column deletions. The last argument is the enclosing deletion. Column deletions that do not
+// supersede it are redundant, and are dropped.
 func mergeComplex(dst, a, b []ComplexDeletion, active Deletion) []ComplexDeletion {
 	i, j := 0, 0
 	for i < len(a) || j < len(b) {
@@ -136,8 +138,8 @@ func (r *Row) IsEmpty() bool {
 	return r.Liveness.Timestamp == NoTimestamp && r.Deletion.IsLive() && len(r.Complex) == 0 && len(r.Cells) == 0
 }
 
-// IsLive reports whether a client sees the row at now, in seconds: its marker or any cell is live. It ignores
-// deletions, because deleted cells were already dropped (Shadow).
+// IsLive reports whether a client sees the row at the given time, in Unix seconds. That is so if the row's marker or any of its cells is
+// live. IsLive ignores deletions, because Row.Shadow has already dropped the deleted cells.
 func (r *Row) IsLive(now int64) bool {
 	if r.Liveness.IsLive(now) {
 		return true
@@ -180,7 +182,7 @@ func (r *Row) Clone() *Row {
 // CellBytes and rowBytes are the sizes of a Cell and of a Row.
 const CellBytes, rowBytes = 80, 128
 
-// Bytes returns the memory of a clone.
+// Bytes returns how many bytes of memory a clone of the row takes.
 func (r *Row) Bytes() int { return rowBytes + CellBytes*len(r.Cells) + r.valueBytes() }
 
 func (r *Row) valueBytes() (n int) {

@@ -3,11 +3,11 @@ package row
 import "github.com/helenusdb/helenus/cql/ram"
 
 // Meter charges a read's memory account for the rows that the read has decoded. Each source, such as an SSTable, holds one row at a time,
-// so it is charged only for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil Meter
-// charges nothing. A Meter is for one goroutine.
+// so the source is charged only for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil
+// Meter charges nothing. A Meter is not safe for concurrent use.
 type Meter struct {
 	Tab ram.Tab
-	// Copies is how often the cells of a row are copied after their source has decoded them.
+	// Copies is the number of times that the cells of a row are copied after their source has decoded them.
 	Copies int
 	// Memtables is the number of bytes charged for all memtables of the read together. The amount is kept here and not in their sources,
 	// because a lookup creates a new memtable source for each key.
@@ -20,7 +20,8 @@ const SmallRow = 4 << 10
 // MergeCopies is the number of additional copies of a row's cells that merging several versions needs. It is added to Meter.Copies.
 const MergeCopies = 2
 
-// Raise raises the charge of one source to n bytes, if it is lower. *paid is the amount that was charged for that source so far.
+// Raise makes sure that one source is charged at least n bytes. The first argument points to the amount that this source has been charged
+// so far, and Raise updates that amount.
 func (m *Meter) Raise(paid *int, n int) error {
 	if m == nil || n <= *paid {
 		return nil
@@ -32,8 +33,8 @@ func (m *Meter) Raise(paid *int, n int) error {
 	return err
 }
 
-// RaiseCells raises the charge of one source to the memory of a row with the given number of cells. more is the number of copies that this
-// row needs in addition to m.Copies.
+// RaiseCells makes sure that one source is charged at least for a row with the given number of cells. The last argument is the number of
+// copies that this row needs in addition to m.Copies.
 func (m *Meter) RaiseCells(paid *int, cells, more int) error {
 	if m == nil {
 		return nil

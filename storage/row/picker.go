@@ -11,15 +11,15 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Span is the cells of a column whose paths lie between From and To, both included. Nil leaves an end open.
+// Span selects the cells of one column whose paths lie between the fields From and To, inclusive. A nil bound leaves that end open.
 type Span struct {
 	Column   schema.ColumnID
 	From, To []byte
 }
 
-// Picker lets the sources of a read skip the cells of a large row that are in none of the read's spans. A source that skips cells calls
-// Omit. After that, only the cells inside the spans are reliable, because the tombstones of other cells may have been skipped. A Picker is
-// for one goroutine.
+// Picker lets a read skip the cells of a large row that lie outside the read's spans. A source that skips cells calls Omit. After that,
+// only the cells inside the spans are reliable, because the tombstones of other cells may have been skipped. A Picker is not safe for
+// concurrent use.
 type Picker struct {
 	layout *Layout
 	// spans is sorted by column, and then by Span.From.
@@ -43,7 +43,7 @@ func (p *Picker) Reset(l *Layout, spans []Span, statics bool, account ram.Accoun
 // SkipsStatic reports whether sources may leave the static row out. p may be nil.
 func (p *Picker) SkipsStatic() bool { return p != nil && !p.statics }
 
-// Close gives the memory back.
+// Close returns the charged memory to the read's account.
 func (p *Picker) Close() { p.tab.Close() }
 
 func (p *Picker) add(spans []Span) {
@@ -56,7 +56,7 @@ func (p *Picker) add(spans []Span) {
 	})
 }
 
-// Of returns the spans of a column, ordered by their starts. They may overlap.
+// Of returns the spans of the given column, ordered by their start. The spans may overlap.
 func (p *Picker) Of(id schema.ColumnID) []Span {
 	first := sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Column >= id })
 	end := sort.Search(len(p.spans), func(i int) bool { return p.spans[i].Column > id })
@@ -80,8 +80,8 @@ func (p *Picker) Place(s *Span, c *Cell) int {
 	return 0
 }
 
-// Stretches finds which of n consecutive stretches of cells may overlap the span s. It returns their indexes as the range [from, end).
-// first(i) returns the first cell of stretch i.
+// Stretches finds the stretches (runs of cells in a large row) that may overlap the span s. The row has n stretches, and the given
+// function returns the first cell of stretch i. The result is a half-open range of stretch indexes.
 func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end int) {
 	place := func(i int) int {
 		c := first(i)
@@ -93,8 +93,8 @@ func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end in
 	return max(from-1, 0), end
 }
 
-// Pay charges the memory for decoding the given number of stretches (runs of Stretch cells), plus the given bytes. It reports whether the
-// charge was accepted.
+// Pay charges the read's account for decoding the given number of stretches, plus the given number of bytes. A stretch is a run of cells
+// whose length is the constant Stretch. Pay reports whether the charge was accepted.
 func (p *Picker) Pay(stretches, bytes int) bool {
 	if p.err == nil {
 		p.err = p.tab.Take(bytes + ram.Times(stretches, Stretch*CellBytes*(1+MergeCopies)))
@@ -102,10 +102,11 @@ func (p *Picker) Pay(stretches, bytes int) bool {
 	return p.err == nil
 }
 
-// Err returns why Pay refused.
+// Err returns the error with which a charge of Pay was refused, or nil.
 func (p *Picker) Err() error { return p.err }
 
-// Omit notes that a source leaves cells out. witness is one of the source's cells; its path must stay valid.
+// Omit records that a source has skipped cells of the row. The argument is one of that source's cells, which a second read can fetch to
+// check that the row exists. The cell's path must stay valid.
 func (p *Picker) Omit(witness Cell) {
 	p.witnesses = append(p.witnesses, Span{witness.Column, witness.Path, witness.Path})
 }
@@ -114,15 +115,15 @@ func (p *Picker) wants(c *Cell) bool {
 	return slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, c) == 0 })
 }
 
-// Decides reports whether the cells that were read are enough to know if the row is live at the time now. That is so if no source has
-// skipped a cell, or if the merged row r has a live marker or a live cell inside the spans. r may be nil.
+// Decides reports whether the cells that were read show whether the row is live at the given time. They do if no source has skipped a
+// cell. They also do if the merged row r has a live marker, or a live cell inside the spans. r may be nil.
 func (p *Picker) Decides(r *Row, now int64) bool {
 	return len(p.witnesses) == 0 ||
 		r != nil && (r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.IsLive(now) && p.wants(&c) }))
 }
 
-// Widen adds to the spans the cells that the sources have passed to Omit, for another attempt at the read. One of these cells is likely to
-// be live, which proves that the row exists.
+// Widen prepares another attempt at the read. It extends the spans with the sample cells that the sources have passed to Omit. One of
+// these cells is likely to be live, which proves that the row exists.
 func (p *Picker) Widen() {
 	p.add(p.witnesses)
 	p.witnesses = p.witnesses[:0]
@@ -162,8 +163,8 @@ func (r *Reader) MiddleCell(landmarks []byte) (c Cell) {
 	return c
 }
 
-// PickedBody decodes the body of a row as Body does, but only the cells that p needs. r must hold exactly that body, and landmarks must
-// hold at least one cell offset from AppendLandmarks.
+// PickedBody decodes the body of a row as Body does, but only the cells that the picker needs. r must hold exactly that body. The
+// landmarks are the cell offsets that AppendLandmarks has computed for the body, and there must be at least one.
 func (r *Reader) PickedBody(dst *Row, landmarks []byte, p *Picker) {
 	base, n := r.head(dst), len(landmarks)/4
 	first := func(i int) (c Cell) {

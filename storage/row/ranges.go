@@ -33,7 +33,7 @@ func CompareCuts(t *schema.Table, a, b Cut) int {
 	return -side(b.After)
 }
 
-// CompareRow orders a row and the position, which are never equal. It is negative if the row comes first.
+// CompareRow compares a row with the position c. The result is negative if the row comes first, and is never 0.
 func (c Cut) CompareRow(t *schema.Table, clustering [][]byte) int {
 	if d := CompareClustering(t, clustering, c.Values); d != 0 {
 		return d
@@ -41,7 +41,7 @@ func (c Cut) CompareRow(t *schema.Table, clustering [][]byte) int {
 	return -side(c.After)
 }
 
-// CompareEncodedRow reads an encoded clustering from r, and orders that row and the position. The result is negative if the row comes
+// CompareEncodedRow reads an encoded clustering from r, and compares that row with the position c. The result is negative if the row comes
 // first.
 func (c Cut) CompareEncodedRow(t *schema.Table, r *Reader) int {
 	if d := r.CompareEncoded(t, c.Values); d != 0 {
@@ -138,8 +138,8 @@ func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	return out
 }
 
-// overlay lays a new range deletion, the parameter add, over the ranges in the tree touched, and appends the resulting ranges to list. The
-// new deletion overlaps or adjoins each range in that tree.
+// overlay merges a new range deletion with the existing range deletions in the given tree, and appends the resulting ranges to the given
+// list. The new deletion must overlap or adjoin each range in that tree.
 func overlay(list []rangeDeletion, t *schema.Table, touched *rangeNode, add rangeDeletion) []rangeDeletion {
 	less := func(a, b Cut) bool { return CompareCuts(t, a, b) < 0 }
 	push := func(start, end Cut, d Deletion) {
@@ -194,8 +194,8 @@ func (rs *Ranges) Covering(clustering [][]byte) Deletion {
 	return Live
 }
 
-// From returns the deletion that applies just after a position in reading order, or Live. until is the next position at which the deletion
-// may change.
+// From returns the range deletion that applies just after the position c in reading order, or Live if there is none. The second result is
+// the next position at which the deletion may change.
 func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
 	until = Cut{After: !reversed}
 	for n := rs.root; n != nil; {
@@ -215,9 +215,12 @@ func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
 	return Live, until
 }
 
-// Markers appends to dst the markers of the range tombstones between two positions, in order. A tombstone that extends beyond start or end
-// is opened or closed there. Tombstones that are superseded by the given deletion are left out. If dst is not empty, its last marker must
-// be at or before start. A marker at start is joined with the first new marker. The markers share the tombstones' values.
+// Markers appends to dst, in order, the markers of the range tombstones between two positions. A tombstone that extends beyond one of
+// these positions is opened or closed there. Tombstones that do not supersede the given deletion are left out. The markers share the
+// tombstones' values.
+//
+// If dst is not empty, its last marker must be at or before the start position. If that marker is at the same position as the first new
+// marker, the two are joined.
 func (rs *Ranges) Markers(dst []Marker, start, end Cut, under Deletion) []Marker {
 	if rs == nil {
 		return dst

@@ -63,8 +63,8 @@ func (n *rangeNode) join(later *rangeNode) *rangeNode {
 	return later.with(n.join(later.left), later.right)
 }
 
-// each calls visit for the ranges in order, until visit returns false. It leaves out the ranges for which skip is true, which must be the
-// first ones.
+// each calls the second callback for the ranges in order, until that callback returns false. It leaves out the ranges for which the first
+// callback returns true. Those ranges must come first in the tree.
 func (n *rangeNode) each(skip, visit func(*rangeDeletion) bool) bool {
 	for ; n != nil; n = n.right {
 		if !skip(n.rangeDeletion) && (!n.left.each(skip, visit) || !visit(n.rangeDeletion)) {

@@ -81,8 +81,8 @@ func (r *Reader) Bytes() []byte {
 	return v
 }
 
-// AppendValues appends the values of a clustering or bound: their count, then each with its length plus one, or 0 for
-// nil.
+// AppendValues appends the values of a clustering or bound. It first writes their count. Each value is then preceded by its length plus
+// one, and a nil value is written as a single 0.
 func AppendValues(dst []byte, values [][]byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(values)))
 	for _, v := range values {
@@ -96,7 +96,7 @@ func AppendValues(dst []byte, values [][]byte) []byte {
 	return dst
 }
 
-// Values reads at most limit values and appends them to dst.
+// Values reads a list of values and appends them to dst. The last argument is the maximum number of values that the list may have.
 func (r *Reader) Values(dst [][]byte, limit int) [][]byte {
 	n := r.count(1)
 	if n > limit {
@@ -124,8 +124,8 @@ func (r *Reader) value() []byte {
 	return v
 }
 
-// CompareEncoded reads an encoded clustering and compares it with values. These can be a prefix; then 0 means that the
-// clustering starts with them.
+// CompareEncoded reads an encoded clustering and compares it with the given values. The values may be just a prefix of a clustering. In
+// that case, 0 means that the encoded clustering starts with them.
 func (r *Reader) CompareEncoded(t *schema.Table, values [][]byte) int {
 	n, result := r.count(1), 0
 	for i := range n {
@@ -161,7 +161,7 @@ func AppendSlice(dst []byte, s Slice) []byte {
 	return AppendValues(dst, s.End.Values)
 }
 
-// Slice reads a slice whose bounds have at most limit values each.
+// Slice reads a slice. The argument is the maximum number of values that each bound may have.
 func (r *Reader) Slice(limit int) Slice {
 	flags := r.Byte()
 	return Slice{

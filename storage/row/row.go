@@ -21,7 +21,7 @@ const (
 	LongAgo int64 = 1
 )
 
-// Deletion is a deletion time. It deletes everything with a timestamp up to Timestamp. Source:
+// Deletion is a deletion time. It deletes all data whose write timestamp is at most its field Timestamp. Source:
 // org.apache.cassandra.db.DeletionTime.
 type Deletion struct {
 	Timestamp int64 // microseconds; NoTimestamp if nothing is deleted
@@ -37,7 +37,7 @@ func (d Deletion) IsLive() bool { return d.Timestamp == NoTimestamp }
 // Deletes reports whether d deletes a write with the given timestamp.
 func (d Deletion) Deletes(timestamp int64) bool { return timestamp <= d.Timestamp }
 
-// Supersedes reports whether d wins over e: by a greater timestamp, or the same and a greater local time.
+// Supersedes reports whether d wins over e. The greater timestamp wins. On a tie, the greater local deletion time wins.
 func (d Deletion) Supersedes(e Deletion) bool {
 	return d.Timestamp > e.Timestamp || d.Timestamp == e.Timestamp && d.Local > e.Local
 }
@@ -53,7 +53,8 @@ type Liveness struct {
 // NoLiveness is the Liveness of a row without a marker.
 var NoLiveness = Liveness{Timestamp: NoTimestamp, Expiry: NoLocal}
 
-// IsLive reports whether there is a marker that has not expired at now, in seconds. One with ExpiredTTL is never live.
+// IsLive reports whether the row marker exists and has not expired at the given time, in Unix seconds. A marker with ExpiredTTL is never
+// live.
 func (l Liveness) IsLive(now int64) bool {
 	return l.Timestamp != NoTimestamp && (l.TTL == 0 || now < l.Expiry && l.TTL != ExpiredTTL)
 }
@@ -74,7 +75,7 @@ type Cell struct {
 // IsTombstone reports whether c is a deletion.
 func (c *Cell) IsTombstone() bool { return c.Local != NoLocal && c.TTL == 0 }
 
-// IsLive reports whether c has a value at now, in seconds.
+// IsLive reports whether the cell has a value at the given time, in Unix seconds.
 func (c *Cell) IsLive(now int64) bool { return c.Local == NoLocal || c.TTL > 0 && now < c.Local }
 
 // ComplexDeletion deletes all elements of a multi-cell column.
@@ -141,7 +142,7 @@ type RangeTombstone struct {
 	Deletion
 }
 
-// Iterator iterates over partitions and the rows in each. For one goroutine. Usage:
+// Iterator iterates over partitions and over the rows of each partition. It is not safe for concurrent use. Usage:
 //
 //	for it.NextPartition() {
 //		static := it.Static()
@@ -150,9 +151,9 @@ type RangeTombstone struct {
 //	err := it.Err()
 //	it.Close()
 //
-// Partitions come in the order of the read, rows in clustering order, or reversed if the read is. NextPartition can be
-// called before all rows of the last partition were read. The results of Key, Static and NextRow are valid until the
-// next call of the same method; clone them to keep them. After an error NextPartition returns false and NextRow nil.
+// Partitions come in the order of the read. Rows come in clustering order, or in reverse order if the read is reversed. NextPartition can
+// be called before all rows of the current partition were read. The results of Key, Static and NextRow are valid until the next call of
+// the same method, so a caller that keeps them must clone them. After an error, NextPartition returns false and NextRow returns nil.
 type Iterator interface {
 	NextPartition() bool
 	// Key returns the partition key, Token its token.

@@ -3,10 +3,10 @@ package row
 import "slices"
 
 // Scratch is reusable memory for the iterators of a read, so that a small read allocates nothing. It serves one read at a time, and keeps
-// one value of each type. The zero value is ready for use, and a nil Scratch keeps nothing. It is for one goroutine.
+// one value of each type. The zero value is ready for use, and a nil Scratch keeps nothing. A Scratch is not safe for concurrent use.
 type Scratch struct {
 	slots []interface{ reset() }
-	// cells is the buffer that Widen lends to a row. It is in use unless it is empty.
+	// cells is the buffer that Widen lends to a row. The buffer is free while its length is 0.
 	cells []Cell
 }
 
@@ -40,7 +40,8 @@ func New[T any](s *Scratch) *T {
 	return &x.value
 }
 
-// Reset makes the values that s has handed out available again. It clears them, or they would keep flushed memtables alive.
+// Reset makes all memory of s available for the next read. It clears the values that were handed out, because they would otherwise keep
+// flushed memtables alive.
 func (s *Scratch) Reset() {
 	for _, x := range s.slots {
 		x.reset()
@@ -52,7 +53,8 @@ func (s *Scratch) Reset() {
 // mostCells is the largest number of cells for which Scratch.Widen keeps a buffer.
 const mostCells = 256
 
-// Widen lends an empty row a buffer for n cells, until s is reset. There is only one buffer, and the first row that needs it gets it.
+// Widen gives the empty row r a buffer for n cells, which is valid until s is reset. There is only one such buffer, and it goes to the
+// first row that needs it.
 func (s *Scratch) Widen(r *Row, n int) {
 	if s != nil && n > cap(r.Cells) && n <= mostCells && len(s.cells) == 0 {
 		s.cells = slices.Grow(s.cells, n)[:n]

@@ -88,7 +88,8 @@ func (s *Stats) AddRow(r *Row) {
 	}
 }
 
-// ColumnSet is a set of columns. All ids from 63 on share one bit, so if one of them is in the set, all are.
+// ColumnSet is a set of columns. All column ids of 63 and above share one bit, so if one of these columns is in the set, they all count as
+// members.
 type ColumnSet uint64
 
 // With returns the set with an additional column.

@@ -2,8 +2,8 @@ package row
 
 import "github.com/helenusdb/helenus/cql/token"
 
-// Marker is a position in a partition where the active range deletion changes, in reading order. Within a partition of
-// one source, markers strictly ascend. Each closes what the previous one opened, and the last one opens nothing.
+// Marker is a position in a partition at which the active range deletion changes, in reading order. The markers that one source returns
+// for a partition strictly ascend. Each marker closes the deletion that the previous one opened, and the last marker opens nothing.
 type Marker struct {
 	Cut
 	// Closed is the deletion that ends at the marker, and Opened is the deletion that begins there. Live means that there is none.
@@ -18,14 +18,14 @@ func (m Marker) Backwards() Marker {
 
 // Unfiltered is an item of a partition: a row or a marker. Source: org.apache.cassandra.db.rows.Unfiltered.
 type Unfiltered struct {
-	// Row is nil for a marker. Its deletion does not include partition and range deletions, and data that these delete
-	// may or may not be present.
+	// Row is nil if the item is a marker. A row's own deletion does not include partition and range deletions. The row may or may not
+	// still hold the data that such deletions cover.
 	Row    *Row
 	Marker Marker
 }
 
-// Unfiltereds iterates over the rows and markers of a partition in clustering order, or in reverse. In reverse, a
-// marker's Closed is still the deletion that ends there in reading order.
+// Unfiltereds iterates over the rows and markers of a partition in clustering order, or in reverse. In both directions, a marker's field
+// Closed is the deletion that ends at the marker in reading order.
 type Unfiltereds interface {
 	// Next returns the next row or marker, which is valid until the next call. It returns nil at the end and after an
 	// error.
@@ -34,19 +34,19 @@ type Unfiltereds interface {
 	Err() error
 }
 
-// Partition is a partition as stored in one source, or merged from several. For one goroutine. It is valid until its
-// Source returns the next one or is closed.
+// Partition is a partition as one source stores it, or as merged from several sources. It is valid until its Source returns the next
+// partition or is closed. It is not safe for concurrent use.
 type Partition struct {
 	Key      []byte
 	Token    token.Token
 	Deletion Deletion
-	// Static is nil if there is no static row, or an empty one.
+	// Static is the static row. It is nil if the static row is missing or empty.
 	Static *Row
 	Rows   Unfiltereds
 }
 
-// Source iterates over stored partitions, including all kinds of tombstones, ordered by token and key. Memtables,
-// SSTables and merges of them are sources. For one goroutine:
+// Source iterates over stored partitions in the order of token and key. The partitions include all kinds of tombstones. A source reads a
+// memtable or an SSTable, or merges other sources. It is not safe for concurrent use. Usage:
 //
 //	for p := s.Next(); p != nil; p = s.Next() {
 //		for u := p.Rows.Next(); u != nil; u = p.Rows.Next() { ... }

@@ -14,8 +14,8 @@ import (
 // Kind is a kind of event.
 type Kind uint8
 
-// These are the kinds of events, in Cassandra's order. Reads, Writes and Contentions are counted. For the other kinds, the largest value
-// is kept. For ReadTime, the key is the text of the query.
+// These are the kinds of events, in Cassandra's order. Events of the kinds Reads, Writes and Contentions are counted. For the other kinds,
+// the largest value is kept. For the kind ReadTime, a sample's key is the text of the query.
 const (
 	Reads Kind = iota
 	Writes
@@ -44,7 +44,7 @@ func (s *Set) running() []*Session {
 	return nil
 }
 
-// Add records an event. It does not keep key.
+// Add records an event. It keeps no reference to the given key.
 func (s *Set) Add(k Kind, t *schema.Table, key []byte, value int64) {
 	for _, x := range s.running() {
 		if value > 0 && x.wants(t) {
@@ -53,7 +53,8 @@ func (s *Set) Add(k Kind, t *schema.Table, key []byte, value int64) {
 	}
 }
 
-// Start starts a session for some tables. It keeps at most capacity partitions of each kind.
+// Start starts a sampling session for the tables that the given function accepts. For each kind of event, the session keeps at most the
+// given number of partitions.
 func (s *Set) Start(capacity int, wants func(*schema.Table) bool) *Session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,7 +81,8 @@ type Session struct {
 	tops     [kinds]top
 }
 
-// Sample is a partition with its count or its largest value. The count may be too high by at most the field Error.
+// Sample is a partition with its count or its largest value. A count may be too high, and the field Error is an upper bound for the
+// excess.
 type Sample struct {
 	Table        *schema.Table
 	Key          string
@@ -102,7 +104,8 @@ type partition struct {
 	key   string
 }
 
-// top counts with the Space-Saving algorithm: a new partition replaces the lowest one and inherits its count.
+// top keeps the highest samples of one kind of event. It counts with the Space-Saving algorithm, in which a new partition replaces the
+// partition with the lowest count, and inherits that count.
 type top struct {
 	mu      sync.Mutex // guards the rest
 	samples []Sample

@@ -1,4 +1,4 @@
-// Package savedcache saves the keys of the key cache and the row cache, so that a start can fill both again.
+// Package savedcache saves the keys of the key cache and the row cache, so that a restarted node can fill both caches again.
 package savedcache
 
 import (
@@ -27,8 +27,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Options configure how the caches' keys are saved for the next start. They are saved once per period and by Drain;
-// a period of 0 disables it.
+// Options configure how the caches' keys are saved for the next start. A cache's keys are saved periodically, and also when the engine is
+// drained. If the cache's period is 0, they are never saved.
 type Options struct {
 	Dir string // saved_caches_directory; "" means saved_caches within the engine's folder
 	// KeyPeriod and RowPeriod are key_cache_save_period and row_cache_save_period.
@@ -71,8 +71,8 @@ type savedWriter struct {
 	err    error
 }
 
-// add appends an item to the open block with the given number, by calling the function item. If that block is still empty, it first calls
-// the function head to write the block's beginning.
+// add appends one item to the open block with the given number. The second callback encodes the item. If the block is still empty, add
+// first calls the first callback, which encodes the beginning of the block.
 func (w *savedWriter) add(number uint64, head func(b []byte) []byte, item func(b []byte) []byte) {
 	b := w.blocks[number]
 	if len(b) == 0 {
@@ -225,8 +225,8 @@ func (c *Saver) Run() {
 	}
 }
 
-// loadSaved reads a saved cache block by block. For each block, it calls take with the table's id and a reader over the rest of the block.
-// It stops when take returns false.
+// loadSaved reads a saved cache block by block. For each block, it calls the given function with the table's id and a reader over the rest
+// of the block. It stops when that function returns false.
 func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool) error {
 	f, err := c.Root.FS.Open(path.Join(c.savedDir(), name))
 	if errors.Is(err, fs.ErrNotExist) {

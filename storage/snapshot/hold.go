@@ -13,8 +13,8 @@ type holds struct {
 	until map[string]time.Time
 }
 
-// Hold protects the snapshots with a tag from being cleared for the duration d, including snapshots that are taken later. The call
-// replaces any earlier protection of the tag, so a duration of 0 ends the protection. A restart ends it too.
+// Hold keeps Clear from removing the snapshots with the given tag for the duration d. The protection also covers snapshots that are taken
+// later. The call replaces any earlier protection of the tag, so a duration of 0 ends the protection. A restart ends it too.
 func (sn *Keeper) Hold(tag string, d time.Duration) {
 	h, now := &sn.holds, time.Now()
 	h.mu.Lock()

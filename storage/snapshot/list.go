@@ -49,9 +49,9 @@ func (sn *Keeper) Tagged(tag string) ([]Snapshot, error) {
 	return slices.DeleteFunc(all, func(s Snapshot) bool { return s.Created.IsZero() }), err
 }
 
-// Clear removes the snapshots for which the function pick returns true, including incomplete ones. It skips snapshots that Keeper.Hold
-// protects. It waits for a snapshot that is being taken, so that a snapshot is removed completely or not at all. pick may be called twice
-// for a snapshot.
+// Clear removes the snapshots that the given function selects, including incomplete ones. It skips snapshots that Keeper.Hold protects. It
+// waits for a snapshot that is being taken, so that a snapshot is removed completely or not at all. The function may be called twice for
+// the same snapshot.
 func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	taken := sn.taken.Load()
 	all, err := sn.findSnapshots("")
@@ -70,9 +70,8 @@ func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	return err
 }
 
-// clearTag removes the snapshots with one tag for which the function pick returns true. The parameter found lists the snapshots with that
-// tag that Clear has seen, and the parameter taken is the value that sn.taken had at that time. If sn.taken has changed since, clearTag
-// lists the snapshots again.
+// clearTag removes the snapshots of one tag that the given function selects. Clear passes the snapshots that it has seen with this tag,
+// and the value that the counter sn.taken had at that time. If the counter has changed since, clearTag lists the snapshots again.
 func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) bool) error {
 	tag := found[0].Tag
 	end, err := sn.tags.Take(sn.Root.Background.Context(), strings.ToLower(tag))
@@ -151,8 +150,9 @@ func (sn *Keeper) findSnapshots(only string) ([]Snapshot, error) {
 // createdIn finds the keyspace in a snapshot's schema file.
 var createdIn = regexp.MustCompile(`(?m)^CREATE (?:TABLE|MATERIALIZED VIEW) (?:IF NOT EXISTS )?"?(\w+)"?\.`)
 
-// respell corrects the case of a snapshot's keyspace name, from the schema or from the snapshot's schema file. On a file system that
-// ignores case, a keyspace's folder may keep the spelling of an earlier keyspace. The parameter live is the path of the table's folder.
+// respell corrects the upper and lower case in a snapshot's keyspace name. It takes the right spelling from the current schema, or else
+// from the snapshot's schema file. This is needed on a file system that ignores case, where a keyspace's folder may keep the spelling of
+// an earlier keyspace. The second argument is the path of the table's folder.
 func (sn *Keeper) respell(s *Snapshot, live string) {
 	if st := sn.Tables.Get(s.ID); st != nil && strings.EqualFold(st.Dir, live) {
 		s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name
@@ -165,7 +165,7 @@ func (sn *Keeper) respell(s *Snapshot, live string) {
 	}
 }
 
-// measure computes the sizes of a snapshot. The parameter live is the path of the table's folder.
+// measure computes the sizes of a snapshot. The second argument is the path of the table's folder.
 func (sn *Keeper) measure(s *Snapshot, live string) error {
 	fsys := sn.Root.FS
 	names, err := fsys.List(s.dir)
@@ -225,7 +225,7 @@ type SSTable struct {
 	Sizes map[string]int64
 }
 
-// SSTables returns the SSTables that a snapshot had when it was taken, and an error if a file of them is gone.
+// SSTables returns the SSTables that a snapshot had when it was taken. It returns an error if one of their files is gone.
 func (sn *Keeper) SSTables(s *Snapshot) ([]SSTable, error) {
 	manifest := path.Join(s.dir, snapshotManifest)
 	if s.files == nil {

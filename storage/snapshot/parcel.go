@@ -27,7 +27,8 @@ import (
 )
 
 // Backup tools save the SSTables of a snapshot and nothing else. A parcel is an SSTable that wraps other bytes, so that these tools save
-// them too. It has one partition, whose key is the SHA-256 of the bytes, with one row for each piece of them.
+// those bytes too. A parcel has one partition, whose key is the SHA-256 hash of the bytes. The bytes are cut into pieces, and each piece
+// is one row.
 
 const (
 	parcelColumn = "helenus_parcel"
@@ -49,8 +50,8 @@ func parcelTable(t *schema.Table) *schema.Table {
 	return out
 }
 
-// writeParcel writes content as a parcel into a folder of t. The file name is derived from the content, because differential backups treat
-// files of the same name and size as equal.
+// writeParcel wraps the given bytes in an SSTable (a parcel), and writes it into a folder of the table t. The file name is derived from
+// the bytes, because differential backups treat files of the same name and size as equal.
 func (sn *Keeper) writeParcel(dir string, t *schema.Table, content []byte) (sstable.Descriptor, error) {
 	t = parcelTable(t)
 	sum := sha256.Sum256(content)

@@ -52,7 +52,7 @@ const maxSnapshotManifest = 64 << 20
 type Options struct {
 	// SkipFlush leaves out data that is only in memtables.
 	SkipFlush bool
-	// Now is the creation time. Expires is when the snapshot may be removed; zero means never.
+	// Now is the snapshot's creation time. Expires is the time from which the snapshot may be removed, and the zero time means never.
 	Now, Expires time.Time
 	// CQL returns the statements that recreate a table; nil writes no schema file.
 	CQL func(*schema.Table) string
@@ -83,9 +83,9 @@ func (e *snapshotExists) Error() string { return "Snapshot " + e.tag + " already
 
 func (e *snapshotExists) Unwrap() error { return ErrExists }
 
-// Take hard-links the live SSTables of some tables into a folder named after the tag, with a manifest and the
-// schema. It fails if one of the tables already has a snapshot with this tag. When it returns nil the snapshot is
-// durable; an error leaves nothing of it. It passes over a table that is dropped meanwhile.
+// Take makes a snapshot of the given tables. For each table, it hard-links the live SSTables into a folder named after the tag, and adds a
+// manifest and the schema. It fails if one of the tables already has a snapshot with this tag. It skips a table that is dropped meanwhile.
+// If Take returns nil, the snapshot is durable. If it returns an error, no part of the new snapshot remains.
 func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...schema.UUID) error {
 	if sn.Root.Dir == "" {
 		return folder.ErrNoFiles
@@ -151,8 +151,8 @@ func (sn *Keeper) Stamp(now time.Time) int64 {
 	}
 }
 
-// TakeFiles makes a snapshot of the given SSTables, which the caller holds. Hooks use it for tables about to be
-// truncated or dropped.
+// TakeFiles makes a snapshot of the given SSTables, to which the caller must hold references. The engine's hooks use it for tables that
+// are about to be truncated or dropped.
 func (sn *Keeper) TakeFiles(ctx context.Context, tag string, o Options, t *schema.Table, files []*table.File) error {
 	if sn.Root.Dir == "" {
 		return folder.ErrNoFiles
@@ -240,7 +240,7 @@ func (m *Manifest) Write(fsys vfs.FS, dir string, others ...func() error) error 
 	if err := fsys.Together(append(others, func() error { return vfs.WriteFile(fsys, name+".tmp", vfs.Seal(append(b, '\n'))) })...); err != nil {
 		return err
 	}
-	// The manifest gets its name last, because a folder without one is not a snapshot.
+	// The manifest is renamed to its final name as the last step, because a folder counts as a snapshot only once it has a manifest.
 	if err := fsys.SyncDir(dir); err != nil {
 		return err
 	}

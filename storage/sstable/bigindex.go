@@ -22,7 +22,7 @@ type bigIndex struct {
 	summaryFile atomic.Pointer[paged]
 	// summarySums holds the checksums that reads of Summary.db are checked against, or nil.
 	summarySums *checksums
-	// count is the number of samples in Summary.db, and entriesEnd is the offset at which they end.
+	// count is the number of samples in Summary.db. entriesEnd is the offset at which the samples end.
 	count             int
 	entriesEnd        int64
 	firstKey, lastKey []byte
@@ -66,7 +66,7 @@ func (x *bigIndex) ends() (first, last []byte) { return x.firstKey, x.lastKey }
 type indexEntry struct {
 	key      []byte
 	position int64
-	// The fields at and size are the offset and length of a wide partition's block index in Index.db. size is 0 if the partition has no
+	// These fields are the offset and the length of a wide partition's block index in Index.db. The length is 0 if the partition has no
 	// block index.
 	at, size int64
 }
@@ -126,7 +126,8 @@ func (x *bigIndex) sample() (*summary, error) {
 	return s, nil
 }
 
-// find implements partitionIndex. Between two samples it only compares keys for equality. Verify checks their order.
+// find implements partitionIndex. While it searches the entries between two samples of the summary, it compares keys only for equality.
+// The order of the keys is checked by Reader.Verify.
 func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	s, err := x.stretchOf(k, &f.path, f.iw.sparing)
 	if err != nil || s.pos == s.end {
@@ -167,7 +168,7 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 }
 
 // passEntries skips Index.db entries without decoding them, and returns the position at which it stopped. An entry is skipped if it begins
-// before the offset end, belongs to another key, and lies completely in the window.
+// before the given end offset, has another key than the given one, and lies completely in the window.
 func passEntries(w *window, pos, end int64, key []byte) int64 {
 	i := pos - w.base
 	if i < 0 || i > int64(len(w.buf)) || len(key) == 0 {
@@ -214,8 +215,8 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
-	// found is the result of the last search, and the field sought is the position that was searched for. found.end is 0 before the first
-	// search.
+	// These fields hold the block that the last search has found, and the position for which it has searched. Before the first search,
+	// found.end is 0.
 	found  block
 	sought row.Cut
 }

@@ -4,9 +4,9 @@ import "github.com/helenusdb/helenus/storage/row"
 
 // blockIndex is the index of a wide partition, which divides it into blocks of consecutive rows and markers.
 type blockIndex interface {
-	// floor returns the last block that begins at or before a position, or else the first one.
+	// floor returns the last block that begins at or before the given position. If there is no such block, it returns the first block.
 	floor(cut row.Cut) (block, error)
-	// before returns the block before another one, which must not be the first.
+	// before returns the block that precedes b. b must not be the first block.
 	before(b *block) (block, error)
 }
 
@@ -18,8 +18,8 @@ type block struct {
 	// open is the range deletion that is open at the start of the block.
 	open        row.Deletion
 	first, last bool
-	// These fields identify the block in its index. In the big format, number is its position among the partition's blocks in Index.db. In
-	// the bti format, leaf is the path to its leaf in the trie of Rows.db.
+	// These fields identify the block in its index. The big format uses the field number, which is the block's position among the
+	// partition's blocks in Index.db. The bti format uses the field leaf, which is the path to the block's leaf in the trie of Rows.db.
 	number int
 	leaf   []byte
 }

@@ -35,9 +35,9 @@ func bestHashes(buckets int) int {
 	return best
 }
 
-// filterShape returns the bits per key and the number of hashes for a false positive rate of at most chance, with as
-// few bits as possible, then as few hashes as possible. If chance is lower than any filter allows, it returns the best
-// one.
+// filterShape returns the bits per key and the number of hashes that a Bloom filter needs to stay within the given false positive rate. It
+// uses as few bits as possible, and then as few hashes as possible. If no filter can reach that rate, it returns the shape of the best
+// filter.
 func filterShape(chance float64) (buckets, hashes int) {
 	if chance >= filterRate(2, 1) {
 		// This should be two bits and one hash, but Cassandra swaps the two numbers here. Do the same, so that the files are identical.
@@ -62,7 +62,7 @@ type filterBuilder struct {
 	hashes  [][2]int64
 }
 
-// newFilterBuilder returns a builder for a false positive rate; with 1 there is no filter.
+// newFilterBuilder returns a builder for a Bloom filter with the given false positive rate. A rate of 1 means that no filter is built.
 func newFilterBuilder(chance float64, expected int64) filterBuilder {
 	b := filterBuilder{off: chance >= 1}
 	if b.off {

@@ -29,7 +29,7 @@ type Budget struct {
 	loaded   int64      // bytes of the parts that are resident or being loaded
 	wanted   int64      // bytes of all parts
 	resident []evictable
-	// hand is the position in the list resident at which the next search for rarely used metadata to evict begins.
+	// hand is the eviction cursor, an index into b.resident. The next search for rarely used metadata to evict begins there.
 	hand     int
 	shortage shortageWatch
 }
@@ -38,10 +38,11 @@ type Budget struct {
 type BudgetOptions struct {
 	// Limit is the budget in bytes.
 	Limit int64
-	// Cache, unless nil, shrinks by the memory that the SSTables take, as far as Cache.Hold allows.
+	// Cache, unless nil, is the page cache. It is made smaller by the amount of memory that the SSTables take, as far as Cache.Hold
+	// allows.
 	Cache *cache.Cache
-	// Log receives a warning when reads lack memory for SSTable metadata, and when a filter, summary or other metadata that is loaded
-	// after Open is damaged.
+	// Log receives a warning when there is too little memory for the SSTable metadata that reads need. It also receives a warning when
+	// metadata that is loaded after Open, such as a filter or summary, turns out to be damaged.
 	Log *slog.Logger
 	// Restless is for tests. If it is set, evicted metadata is loaded again after only two misses, and a shortage of memory is not
 	// reported.
@@ -52,12 +53,12 @@ type BudgetOptions struct {
 func NewBudget(o BudgetOptions) *Budget { return &Budget{opts: o} }
 
 const (
-	// Evictable metadata, such as Bloom filters, may always use 1/leastRoom of the limit, even if the fixed memory of the SSTables takes
-	// more than the rest.
+	// Evictable metadata, such as Bloom filters, may always use the fraction 1/leastRoom of the limit. That holds even if the fixed memory
+	// of the SSTables takes more than the rest of the limit.
 	leastRoom = 8
 	// When the budget is full, a piece of metadata is loaded only after reads have missed it often enough. The threshold is leastMisses,
-	// plus one miss for each missBytes of its size. Loading it then costs less than the misses did, because a disk delivers several times
-	// missBytes in the time of one small read.
+	// plus the metadata's size divided by missBytes. At that point the load costs less than the misses did, because a disk delivers
+	// several times missBytes in the time of one small read.
 	leastMisses = 16
 	missBytes   = 16 << 10
 	// A search for metadata to evict examines leastSearch candidates, plus one for each searchBytes of memory that it must free.
@@ -74,8 +75,8 @@ func (b *Budget) freeLocked() int64 {
 	return max(b.opts.Limit-b.fixed, b.opts.Limit/leastRoom) - b.loaded
 }
 
-// charge counts memory that cannot be evicted, and evicts SSTable metadata to make room for it. A negative number of bytes releases such
-// memory.
+// charge adds the given number of bytes to the memory that cannot be evicted. It evicts SSTable metadata to make room for them. A negative
+// number releases such memory.
 func (b *Budget) charge(bytes int64) {
 	if b == nil {
 		return
@@ -184,9 +185,9 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	return b.reserveLocked(s)
 }
 
-// finish ends the load of a piece of metadata. After a successful load it calls the function set, which stores the value, and marks the
-// metadata as being in memory. If set is nil, the load has failed. Then finish releases the reserved memory, and changes the metadata's
-// phase to the given one.
+// finish ends the load of a piece of metadata. After a successful load, the caller passes a function that stores the value. finish calls
+// that function and marks the metadata as being in memory. After a failed load, the caller passes a nil function. finish then releases the
+// reserved memory, and puts the metadata into the given phase.
 func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	if b == nil {
 		if set != nil {

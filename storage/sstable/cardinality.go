@@ -21,8 +21,8 @@ func estimateKeys(b []byte) int64 {
 	return h.estimate()
 }
 
-// hllHead decodes the head of a HyperLogLog++, and returns what follows. n is the number of entries of the sparse form,
-// or the bytes of the dense form.
+// hllHead decodes the header of a HyperLogLog++, and also returns the bytes that follow the header. For the sparse form, n is the number
+// of entries. For the dense form, n is the size in bytes.
 func hllHead(b []byte) (n uint64, sparse bool, rest []byte, ok bool) {
 	if len(b) > 4 && int32(binary.BigEndian.Uint32(b)) < 0 { // negative version number
 		b = b[4:]
@@ -85,8 +85,8 @@ func (h *hyperLogLog) estimate() int64 {
 	return int64(math.Round(alpha * m * m / sum))
 }
 
-// DistinctKeys estimates the number of different partition keys in some SSTables, to about one percent, by uniting their
-// HyperLogLogs. All keys of an SSTable count as different if its HyperLogLog cannot be read. Source:
+// DistinctKeys estimates the number of different partition keys in the given SSTables, to about one percent, by uniting their
+// HyperLogLogs. If an SSTable's HyperLogLog cannot be read, all keys of that SSTable are counted as distinct. Source:
 // org.apache.cassandra.io.sstable.format.SSTableReader.getApproximateKeyCount.
 func DistinctKeys(readers []*Reader) int64 {
 	union := hyperLogLog{registers: make([]byte, hllRegisters)}
@@ -101,7 +101,7 @@ func DistinctKeys(readers []*Reader) int64 {
 	return min(max(union.estimate(), most), sum) + unknown
 }
 
-// cardinality returns the encoded HyperLogLog++ of the keys, or nil. A table with a Budget does not keep it in memory.
+// cardinality returns the encoded HyperLogLog++ of the keys, or nil. An SSTable with a Budget does not keep it in memory.
 func (r *Reader) cardinality() []byte {
 	if r.budget == nil {
 		return r.stats.Cardinality

@@ -6,7 +6,7 @@ import "github.com/helenusdb/helenus/storage/row"
 type Census struct {
 	Key  []byte
 	Live bool // the partition has no deletion
-	// Offset and Size are in the uncompressed data.
+	// Offset and Size are the partition's position and length in the uncompressed data.
 	Offset, Size int64
 	Rows, Cells  int64
 	// Tombstones holds six counts, in this order: deleted rows, range markers, deleted collections, deleted cells, expired rows and
@@ -46,7 +46,7 @@ func (c *Census) count(r *row.Row, now int64) {
 	}
 }
 
-// TakeCensus calls f with the counts of each partition. The time now, in Unix seconds, decides what has expired. As in Cassandra, the
+// TakeCensus calls f with the counts of each partition. The given time, in Unix seconds, decides what has expired. As in Cassandra, the
 // static row is included in the partition's size, but in none of the other counts.
 func (r *Reader) TakeCensus(now int64, f func(*Census)) error {
 	s := r.Self().scan(All())

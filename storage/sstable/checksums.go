@@ -25,12 +25,13 @@ var summedComponents = [...]string{CompIndex, CompPartitions, CompRows, CompSumm
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksums is the content of Checksums.db. A nil *checksums has checksums for no component.
+// checksums is the content of Checksums.db. A nil *checksums means that no component has checksums.
 type checksums struct {
 	dataLength int64
 	sizes      [len(summedComponents)]int64
 	own        uint32 // the last four bytes of the file
-	// all is the whole file, read as an array of four-byte numbers. Every field of the file is a multiple of that size.
+	// all gives access to the whole file as an array of four-byte numbers. That works because the size of every field in the file is a
+	// multiple of four bytes.
 	all numbers
 	// lost says that the file was damaged or removed after Open. The SSTable is then read without it.
 	lost atomic.Bool
@@ -43,7 +44,7 @@ type pageSums struct {
 	first int // the position of the first checksum in checksums.all
 }
 
-// of returns where the checksums of a component are.
+// of returns the position of a component's checksums within Checksums.db.
 func (s *checksums) of(component string) pageSums {
 	// These sizes are in units of four bytes.
 	const head, sizeField = 3, 2
@@ -79,8 +80,8 @@ func selfChecked(b []byte, name string) (uint32, error) {
 	return binary.BigEndian.Uint32(b[end:]), nil
 }
 
-// openChecksums sets r.sums, unless the SSTable has no Checksums.db. It also leaves r.sums nil if Checksums.db belongs to an earlier
-// SSTable of the same name. That happens after a restore by a program that does not know this component.
+// openChecksums opens Checksums.db and sets r.sums. It leaves r.sums nil if that file is missing, or belongs to an earlier SSTable of the
+// same name. Such a stale file remains after a restore by a program that does not know this component.
 func (r *Reader) openChecksums() error {
 	s := &checksums{}
 	s.all.r = r
@@ -155,7 +156,8 @@ func (s *checksums) matches(i int, sum uint32, held *numberBlock) (bool, error) 
 	if err == nil && binary.BigEndian.Uint32(b) == sum || err != nil && !isDamage(err) {
 		return err == nil, err
 	}
-	// A single block of Checksums.db cannot be verified, so the mismatch may be damage in that file. Check the whole file.
+	// The mismatch may be caused by damage in Checksums.db itself. A single block of that file cannot be verified, so check the whole
+	// file.
 	all := s.all.whole.value.Load()
 	if all == nil {
 		if all, err = s.reread(&s.all); isDamage(err) {

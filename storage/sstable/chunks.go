@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxChunk limits the chunk length of compressed tables. Cassandra has no limit; its default is 16 KiB.
+	// maxChunk limits the chunk length of compressed SSTables. Cassandra has no limit; its default is 16 KiB.
 	maxChunk = 64 << 20
 	// plainChunk is the unit for reading an uncompressed SSTable without CRC.db.
 	plainChunk = 64 << 10
@@ -41,8 +41,7 @@ type dataFile struct {
 	pages  *paged  // the uncompressed data
 }
 
-// openData opens Data.db with CompressionInfo.db or CRC.db, whichever exists. The caller closes r.data, also after an
-// error.
+// openData opens Data.db together with CompressionInfo.db or CRC.db, whichever exists. The caller must close r.data, even after an error.
 func (r *Reader) openData() error {
 	df, err := r.openDataAlone()
 	if err != nil {
@@ -219,8 +218,9 @@ func (df *dataFile) checksum(i int, held *numberBlock) (uint32, error) {
 	return binary.BigEndian.Uint32(b), nil
 }
 
-// appendChunk appends the i-th chunk to dst. It reads the data file with the reader raw. The parameter held is the caller's most recently
-// used block of chunk offsets or checksums. If check is set, the chunk's checksum is verified.
+// appendChunk reads the i-th chunk of the data file with the given rawReader, and appends the uncompressed bytes to dst. The given
+// numberBlock caches the chunk offsets or checksums that the caller has used most recently. If the last argument is true, the chunk's
+// checksum is verified.
 func (df *dataFile) appendChunk(dst []byte, i int, raw *rawReader, held *numberBlock, check bool) ([]byte, error) {
 	n, want := len(dst), int(df.chunkLength(i))
 	if df.info == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// BoundKind is the kind of a clustering prefix in a file. The numbers are those on disk. Source:
+// BoundKind is the kind of a clustering prefix in a file. Its numeric values are the ones that are stored on disk. Source:
 // org.apache.cassandra.db.ClusteringPrefix.Kind.
 type BoundKind uint8
 
@@ -26,15 +26,15 @@ const (
 	boundKinds
 )
 
-// IsBoundary reports whether one range ends and another one begins.
+// IsBoundary reports whether one range deletion ends at a bound of this kind, and another one begins there.
 func (k BoundKind) IsBoundary() bool { return k == KindExclEndInclStart || k == KindInclEndExclStart }
 
 // closes reports whether a range deletion ends at a bound of this kind. The method opens reports whether one begins there.
 func (k BoundKind) closes() bool { return k == KindExclEnd || k == KindInclEnd || k.IsBoundary() }
 func (k BoundKind) opens() bool  { return k == KindExclStart || k == KindInclStart || k.IsBoundary() }
 
-// side returns the position of the prefix relative to the rows that start with its values: before them (-1), a row
-// itself (0), or after them (1).
+// side returns where a prefix of this kind lies relative to the rows that start with its values. The result is -1 if it lies before those
+// rows, 1 if it lies after them, and 0 if the prefix is itself a row.
 func (k BoundKind) side() int {
 	switch {
 	case k < KindStatic:
@@ -51,7 +51,8 @@ type Bound struct {
 	Values [][]byte
 }
 
-// valueType describes how values of a type are encoded: fixed is their length, or -1 if each value has its own.
+// valueType describes how the values of a type are encoded. Its field is their fixed length in bytes, or -1 if each value is stored with
+// its own length.
 type valueType struct{ fixed int }
 
 func valueTypeOf(t *types.Type) valueType {
@@ -76,7 +77,8 @@ const groupSize = 32
 
 var emptyValue = []byte{}
 
-// readValues appends the first n values of a clustering to dst. A null value is nil, an empty one is not.
+// readValues appends the first n values of a clustering to dst. A null value is returned as nil, and an empty value as a non-nil empty
+// slice.
 func readValues(c *cursor, dst [][]byte, n int, vt []valueType) [][]byte {
 	for i := 0; i < n; {
 		header := c.uvint()
@@ -140,7 +142,8 @@ func readDeletion(c *cursor, v Version) row.Deletion {
 	return deletionOf(ts, localOf(local, v))
 }
 
-// deletionOf returns Live if there is no timestamp, whatever the local time is.
+// deletionOf returns the deletion with the given timestamp and local deletion time. If the timestamp is row.NoTimestamp, the result is
+// row.Live, whatever the local time is.
 func deletionOf(ts, local int64) row.Deletion {
 	if ts == row.NoTimestamp {
 		return row.Live
@@ -156,7 +159,7 @@ type clusteringOrder struct {
 	ring []token.Partitioner
 }
 
-// setRing makes value i be ordered by its token, unless p is nil.
+// setRing makes the i-th clustering column sort by its token under the partitioner p. It does nothing if p is nil.
 func (o *clusteringOrder) setRing(i int, p token.Partitioner) {
 	if p == nil {
 		return

@@ -61,8 +61,8 @@ func appendLocalKey(dst []byte, local []*types.Type, key []byte) []byte {
 	return append(dst, endOfSequence)
 }
 
-// appendPath appends the byte-comparable form of a clustering (side 0), or of a bound before (-1) or after (1) all rows
-// that start with the values.
+// appendPath appends the byte-comparable form of a clustering or of a bound. The last argument is 0 for a clustering. It is -1 for the
+// bound before all rows that start with the given values, and 1 for the bound after them.
 func (v *Projection) appendPath(dst []byte, values [][]byte, side int) []byte {
 	for i, value := range values {
 		col := v.table.Clustering[i]
@@ -81,7 +81,8 @@ func (v *Projection) appendPath(dst []byte, values [][]byte, side int) []byte {
 	return append(dst, [...]byte{endBefore, endOfSequence, endAfter}[side+1])
 }
 
-// appendComponent appends a value after its separator byte. The caller inverts the bytes of a reversed one.
+// appendComponent appends a separator byte, followed by the byte-comparable form of a value. For a column in descending order, the caller
+// inverts the value's bytes afterwards.
 func appendComponent(dst []byte, t *types.Type, v []byte, reversed bool) []byte {
 	switch {
 	case v == nil:
@@ -144,7 +145,8 @@ func appendFlipped(dst, v []byte) []byte {
 	return dst
 }
 
-// appendFloat appends a floating point number: a negative one is inverted, a positive one gets its sign bit set.
+// appendFloat appends the byte-comparable form of a floating point number. It inverts all bits of a negative number, and sets the sign bit
+// of a positive number.
 func appendFloat(dst, v []byte) []byte {
 	if len(v) > 0 && v[0] < 0x80 {
 		return appendFlipped(dst, v)
@@ -303,8 +305,8 @@ func complementDigits(digits []byte) {
 	digits[0] = 0x80 - (digits[0] - 0x80) - borrow
 }
 
-// appendElements appends the elements of a collection, vector, tuple or user type, each after its separator, and the
-// end. It leaves out nulls at the end of a tuple.
+// appendElements appends the byte-comparable form of a collection, vector, tuple or user type. It writes each element after a separator
+// byte, and then the byte that ends the sequence. It leaves out nulls at the end of a tuple.
 func appendElements(dst []byte, t *types.Type, v []byte) []byte {
 	switch t.Kind {
 	case types.Vector:

@@ -124,7 +124,7 @@ func (deflateChunks) decompress(dst, payload []byte) error {
 // zstdChunks implements ZstdCompressor: one Zstandard frame.
 type zstdChunks struct{}
 
-// maxRatio is reached by a run-length block: 128 KiB in 4 bytes.
+// maxRatio returns the best compression ratio of Zstandard. A run-length block reaches it by storing 128 KiB in 4 bytes.
 func (zstdChunks) maxRatio() int64 { return 32768 }
 
 // zstdDecoder decodes whole frames. It is safe for concurrent use, and refuses frames larger than requested.

@@ -11,8 +11,8 @@ import (
 
 func isEOF(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
 
-// cursor decodes bytes in memory. After the first error it stops, all methods return zero values, and err is set.
-// Returned slices share b's memory.
+// cursor decodes bytes in memory. The first error is stored in the field err. From then on, all methods return zero values. Returned
+// slices share the memory of the field b.
 type cursor struct {
 	b    []byte
 	i    int
@@ -20,14 +20,14 @@ type cursor struct {
 	base int64 // position of b[0] in the file
 	data bool  // base is a position in the uncompressed data
 	err  error
-	// need is set together with err if b is too short. It is the length that b would have to have, as far as that is known.
+	// need is set together with err if the buffer b is too short. It is the length that the buffer must have, as far as that is known.
 	need int
 	// quiet makes the cursor report missing bytes with the constant error errShort, which avoids an allocation. The caller must then
 	// either provide more bytes, or call tooShort for the detailed error.
 	quiet bool
 }
 
-// errShort is the error of a quiet cursor whose bytes are too few.
+// errShort is the error for too few bytes that a cursor reports if its field quiet is set.
 var errShort = errors.New("more bytes are needed")
 
 // at returns the position of the next byte in the file.
@@ -36,7 +36,7 @@ func (c *cursor) at() int64 { return c.base + int64(c.i) }
 // left returns the number of remaining bytes.
 func (c *cursor) left() int { return len(c.b) - c.i }
 
-// fail sets err to a *CorruptError with the current position, unless it is set already.
+// fail sets c.err to a *CorruptError with the current position, unless the cursor already has an error.
 func (c *cursor) fail(format string, args ...any) {
 	if c.err == nil {
 		c.err = &CorruptError{File: c.file, Offset: c.at(), Data: c.data, Reason: fmt.Sprintf(format, args...)}
@@ -146,8 +146,8 @@ func (c *cursor) svint() int64 {
 	return int64(u>>1) ^ -int64(u&1)
 }
 
-// count reads the number of elements that follow, each at least size bytes long. It fails if they do not fit into the
-// remaining bytes.
+// count reads the number of elements that follow. The argument is the minimum size of an element in bytes. count fails if that many
+// elements cannot fit into the remaining bytes.
 func (c *cursor) count(size int) int {
 	v := c.uvint()
 	if c.err == nil && v > uint64(c.left()/size) {
@@ -157,7 +157,7 @@ func (c *cursor) count(size int) int {
 	return int(v)
 }
 
-// short32 fails because n elements of size bytes do not fit into the remaining bytes.
+// short32 records the error that n elements of the given size do not fit into the remaining bytes.
 func (c *cursor) short32(n uint64, size int) {
 	if n > math.MaxInt32 {
 		c.fail("impossible count %d", n)
@@ -166,8 +166,8 @@ func (c *cursor) short32(n uint64, size int) {
 	c.short(int(n) * size)
 }
 
-// count32 reads the number of elements that follow as an int32. It fails if that many elements of at least size bytes do not fit into the
-// remaining bytes.
+// count32 reads the number of elements that follow, stored as an int32. The argument is the minimum size of an element in bytes. count32
+// fails if that many elements cannot fit into the remaining bytes.
 func (c *cursor) count32(size int) int {
 	v := c.i32()
 	if c.err != nil {

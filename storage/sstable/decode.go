@@ -51,30 +51,32 @@ type decoder struct {
 	v    *Projection
 	head *Header
 	ver  Version
-	// clustering, present, row and u are buffers that are reused for each row.
+	// The next four fields are buffers that are reused for each row.
 	clustering [][]byte
 	present    []bool
 	row        row.Row
 	u          unfiltered
 	sizes      rowSizes
-	// flags and ext are the flags and extended flags of the row that decoder.begin has started to decode. end is the position where that
-	// row ends.
+	// These fields describe the row that decoder.begin has started to decode. They hold the row's flags, its extended flags, and the
+	// position at which the row ends.
 	flags, ext byte
 	end        int64
-	// static is separate from row, because it must stay valid as long as the partition.
+	// static is the buffer for the static row. It is separate from the buffer for other rows, because the static row must stay valid as
+	// long as the partition does.
 	static row.Row
 	// meter accounts for the memory of large rows. paidBytes and paidCells are the amounts that were charged to it so far.
 	meter                *row.Meter
 	paidBytes, paidCells int
-	// picker, if set, selects the cells that the read needs. sketch, if set, records the positions of the cells in the row being decoded.
+	// The picker, if set, selects the cells that the read needs. The sketch, if set, records the positions of the cells in the row that is
+	// being decoded.
 	picker *row.Picker
 	sketch *sketch
-	// Initial memory for the reused slices.
+	// These arrays are the initial memory of the reused slices.
 	values [4][]byte
 	cells  [8]row.Cell
 }
 
-// open prepares d for a table.
+// open prepares d for an SSTable.
 func (d *decoder) open(v *Projection) {
 	d.v, d.head, d.ver = v, &v.r.stats.Header, v.r.desc.Version
 	if d.clustering == nil {
@@ -102,8 +104,8 @@ func (d *decoder) deletion(c *cursor) row.Deletion {
 	return deletionOf(ts, local)
 }
 
-// begin decodes a marker, or the clustering of a row, into d.u. done is true at the end of the partition. For a row, the caller then calls
-// decoder.rest, which decodes the remainder and needs the bytes up to d.end.
+// begin decodes a marker, or the clustering of a row, into d.u. It returns true at the end of the partition. For a row, the caller then
+// calls decoder.rest, which decodes the remainder and needs the bytes up to d.end.
 func (d *decoder) begin(c *cursor) (done bool) {
 	start := c.i
 	if d.u.Row == nil {
@@ -195,8 +197,8 @@ func (d *decoder) marker(c *cursor, start int) {
 	d.u.Row, d.u.Marker, d.u.kind = nil, m, kind
 }
 
-// staticRow decodes the static row after a partition's deletion. It returns nil for an empty one, and if it is not
-// needed. The row ends at d.end.
+// staticRow decodes the static row, which follows a partition's deletion. It returns nil if the static row is empty, or if the read does
+// not need it. Afterwards, d.end is the position at which the row ends.
 func (d *decoder) staticRow(c *cursor) *row.Row {
 	start := c.i
 	flags := c.u8()
@@ -299,7 +301,8 @@ const maxForeseen = 1 << 20
 // bitmap.
 const manyColumns = 64
 
-// subset reads which of n columns a row has; nil means all. Source: org.apache.cassandra.db.Columns.Serializer.
+// subset reads which of the SSTable's n columns are present in a row. It returns nil if all are present. Source:
+// org.apache.cassandra.db.Columns.Serializer.
 func (d *decoder) subset(c *cursor, all bool, n int) []bool {
 	if all {
 		return nil

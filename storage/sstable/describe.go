@@ -27,7 +27,7 @@ type DescribeOptions struct {
 	Location *time.Location
 }
 
-// Describe prints the table's metadata without reading its data, in the format of Cassandra's sstablemetadata. Source:
+// Describe prints the SSTable's metadata without reading its data, in the format of Cassandra's sstablemetadata. Source:
 // org.apache.cassandra.tools.SSTableMetadataViewer.
 //
 // Deviation: with more than about six thousand keys, their estimated number is not corrected with the table of measured
@@ -43,7 +43,7 @@ func (r *Reader) Describe(w io.Writer, o DescribeOptions) error {
 	return out.Flush()
 }
 
-// describer prints one table. It keeps the writer's first error.
+// describer prints one SSTable. It keeps the writer's first error.
 type describer struct {
 	r *Reader
 	s *Stats
@@ -245,7 +245,7 @@ func plainText(t *types.Type, v []byte) string {
 	return string(t.AppendText(nil, v))
 }
 
-// covered prints the range of clusterings that the table covers.
+// covered prints the range of clusterings that the SSTable covers.
 func (d *describer) covered() string {
 	c := d.s.Covered
 	if c == nil {
@@ -282,7 +282,7 @@ func (d *describer) droppable() float64 {
 	return d.s.Droppable(d.o.DropBefore) / (math.Ceil(cells.Mean()) * float64(cells.Count()))
 }
 
-// Droppable estimates the number of tombstones with a local deletion time up to now, in Unix seconds. Source:
+// Droppable estimates the number of tombstones whose local deletion time is not after the given time, in Unix seconds. Source:
 // org.apache.cassandra.utils.streamhist.TombstoneHistogram.sum.
 func (s *Stats) Droppable(now int64) float64 {
 	var sum float64

@@ -38,17 +38,18 @@ const (
 	OA Version = "oa"
 )
 
-// The supported versions. ma to nb and oa have the format "big", da has "bti".
+// These are the supported versions. The versions from "ma" to "nb", and "oa", have the format "big". The version "da" has the format
+// "bti".
 var (
 	bigVersions = []Version{"ma", "mb", "mc", "md", "me", "na", "nb", "oa"}
 	btiVersions = []Version{"da"}
 )
 
-// checksums reports whether the version is na or later. In these versions, Statistics.db has checksums and names the pending repair
+// checksums reports whether the version is "na" or later. In these versions, Statistics.db has checksums and names the pending repair
 // session, and CompressionInfo.db has a maximum compressed length.
 func (v Version) checksums() bool { return v[0] != 'm' }
 
-// hostID says that the statistics contain the id of the host that wrote the table.
+// hostID says that the statistics contain the id of the host that wrote the SSTable.
 func (v Version) hostID() bool { return v == "me" || v != "na" && v[0] != 'm' }
 
 // logLowerBound and logIntervals say which commit log positions the statistics contain.
@@ -61,8 +62,8 @@ func (v Version) AccurateBounds() bool { return v[0] != 'm' || v >= "md" }
 // oldFilter says that the words of the Bloom filter are big-endian.
 func (v Version) oldFilter() bool { return v[0] == 'm' }
 
-// modern says that the version is oa or da, with unsigned deletion times, and with the covered clusterings and the
-// first and last key in the statistics.
+// modern reports whether the version is "oa" or "da". These versions store deletion times as unsigned numbers. Their statistics include
+// the covered clusterings, and the first and last key.
 func (v Version) modern() bool { return v == "oa" || v == "da" }
 
 // Descriptor identifies an SSTable within its folder. Source: org.apache.cassandra.io.sstable.Descriptor.
@@ -72,10 +73,10 @@ type Descriptor struct {
 	Format  string // "big" or "bti"
 }
 
-// BTI reports whether the table has the trie-indexed format.
+// BTI reports whether the SSTable has the trie-indexed format.
 func (d Descriptor) BTI() bool { return d.Format == "bti" }
 
-// String returns the common part of the table's file names, such as "nb-1-big".
+// String returns the common part of the SSTable's file names, such as "nb-1-big".
 func (d Descriptor) String() string { return string(d.Version) + "-" + d.ID + "-" + d.Format }
 
 // File returns the file name of a component.
@@ -103,7 +104,7 @@ func isID(s string) bool {
 	return strings.Trim(s, "0123456789abcdefghijklmnopqrstuvwxyz_") == ""
 }
 
-// List returns the tables in a folder that have a Data.db, sorted by name. It skips other files. An unsupported version
+// List returns the SSTables in a folder that have a Data.db, sorted by name. It skips other files. An unsupported version
 // is an error.
 func List(fsys vfs.FS, dir string) ([]Descriptor, error) {
 	names, err := fsys.List(dir)
@@ -144,9 +145,9 @@ func readTOC(fsys vfs.FS, dir string, d Descriptor) ([]string, error) {
 	return components, nil
 }
 
-// Components returns the existing components of a table. Unknown ones are only included if TOC.txt lists them, and
-// TOC.txt itself only if it is usable. A missing component without which the table is unreadable is an error. Source:
-// org.apache.cassandra.io.sstable.format.TOCComponent.
+// Components returns the components of an SSTable that exist on disk. It includes an unknown component only if TOC.txt lists that
+// component, and includes TOC.txt only if that file is usable. It returns an error if a component is missing that is required to read the
+// SSTable. Source: org.apache.cassandra.io.sstable.format.TOCComponent.
 func Components(fsys vfs.FS, dir string, d Descriptor) ([]string, error) {
 	listed, err := readTOC(fsys, dir, d)
 	if err != nil {
@@ -177,7 +178,7 @@ func Components(fsys vfs.FS, dir string, d Descriptor) ([]string, error) {
 	return there, nil
 }
 
-// WriteTOC writes and syncs the TOC.txt of a table with the given components.
+// WriteTOC writes and syncs the TOC.txt of an SSTable with the given components.
 func WriteTOC(fsys vfs.FS, dir string, d Descriptor, components []string) error {
 	return vfs.WriteFile(fsys, path.Join(dir, d.File(CompTOC)), contents(components))
 }

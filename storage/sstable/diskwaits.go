@@ -14,7 +14,7 @@ const (
 	// rises only if more than one load in nine is slow, and a thread that is descheduled now and then has no effect.
 	slowWeight = 8
 	coldScore  = 8 * slowWeight
-	// coldTime is how long after the last slow page load reads are still expected to wait for the disk (see DiskWaits.Cold).
+	// After a slow page load, reads are expected to wait for the disk until the duration coldTime has passed (see DiskWaits.Cold).
 	coldTime = time.Second
 	// A page load that takes stallTime counts as stalled. While a load is stalled, DiskWaits.Cold reports true.
 	stallTime = time.Millisecond
@@ -30,9 +30,9 @@ type DiskWaits struct {
 	until atomic.Pointer[time.Time]
 	loads chan struct{} // an element for each in progress
 
-	// These fields detect stalled loads. While any load is in progress, a timer ticks once per stallTime. running counts the loads in
-	// progress in two groups: those begun after an even number of ticks, and those begun after an odd number. So each tick can see whether
-	// a load has lasted since before the previous tick.
+	// These fields detect stalled loads. While any load is in progress, a timer ticks once per stallTime. The array named running counts
+	// the loads in progress in two groups: those begun after an even number of ticks, and those begun after an odd number. So each tick
+	// can see whether a load has lasted since before the previous tick.
 	onStall atomic.Pointer[func()]
 	ticking atomic.Bool
 	ticks   atomic.Uint32
@@ -42,7 +42,8 @@ type DiskWaits struct {
 // NewDiskWaits returns a DiskWaits, which all SSTables of a node share.
 func NewDiskWaits() *DiskWaits { return &DiskWaits{loads: make(chan struct{}, mostLoads)} }
 
-// read calls readFull when fewer than mostLoads loads are in progress, and records how long it took. A nil DiskWaits only reads.
+// read waits until fewer than mostLoads loads are in progress. It then calls readFull, and records how long that took. If d is nil, it
+// just reads.
 func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
@@ -51,13 +52,13 @@ func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	return readFull(f, name, p, off)
 }
 
-// ReadAt fills p from a file that another package reads for a request, such as an index file. The read is limited and timed like the load
-// of an SSTable page. A nil DiskWaits only reads.
+// ReadAt fills p from a file on behalf of another package, for example from an index file that a request needs. The read is limited and
+// timed like the load of an SSTable page. If d is nil, ReadAt just reads.
 func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
-		// Do not count one nanosecond for each byte. A large read can take that long even if the operating system has all its pages
-		// cached.
+		// Subtract one nanosecond per byte from the measured time. A large read can take that long even if the operating system has all
+		// its pages cached.
 		defer d.note(time.Now().Add(time.Duration(len(p))))
 	}
 	return readFull(f, name, p, off)
@@ -71,7 +72,8 @@ func (d *DiskWaits) OnStall(f func()) {
 	}
 }
 
-// begin waits until another load may start. It counts the load as running, and returns the counter that end must decrement.
+// begin waits until another load may start, and counts the load as running. It returns the counter that it has incremented, which the
+// caller must later pass to DiskWaits.end.
 func (d *DiskWaits) begin() *atomic.Int32 {
 	d.loads <- struct{}{}
 	n := &d.running[d.ticks.Load()%2]

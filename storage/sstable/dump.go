@@ -29,7 +29,7 @@ type DumpOptions struct {
 	Now int64
 }
 
-// Dump writes the table as JSON, byte for byte like Cassandra's sstabledump. After an error the output is incomplete.
+// Dump writes the SSTable as JSON, byte for byte like Cassandra's sstabledump. After an error the output is incomplete.
 // Unlike sstabledump, it does not fail on empty booleans, short tuples and index tables. Source:
 // org.apache.cassandra.tools.JsonTransformer.
 func (r *Reader) Dump(w io.Writer, o DumpOptions) error {
@@ -297,7 +297,7 @@ func (d *dumper) path(t *types.Type, path []byte) *types.Type {
 	return t.Elems[len(t.Elems)-1]
 }
 
-// counterHead is the length of the header that sstabledump misreads as the counter's value.
+// counterHead is the number of bytes at the start of a counter's encoding that Cassandra's sstabledump misreads as the counter's value.
 const counterHead = 8
 
 func (d *dumper) value(t *types.Type, v []byte) {
@@ -307,7 +307,7 @@ func (d *dumper) value(t *types.Type, v []byte) {
 	d.b = t.AppendJSON(d.b, v)
 }
 
-// clustering prints values, with asterisks for those missing in a bound.
+// clustering prints the values of a clustering or bound. It prints an asterisk for each value that a bound lacks.
 func (d *dumper) clustering(values [][]byte, indent string) {
 	if len(values) == 0 {
 		return
@@ -327,8 +327,8 @@ func (d *dumper) clustering(values [][]byte, indent string) {
 	d.add(" ]")
 }
 
-// clusteringText returns the type for printing a clustering value. For the base table's key in an index, that is the
-// key's type.
+// clusteringText returns the type with which a clustering value is printed. In an index table, one clustering column holds the base
+// table's partition key. For that column, the result is the type of that key.
 func clusteringText(t *types.Type) *types.Type {
 	if args, ok := unwrap(t.Class, "PartitionerDefinedOrder"); t.Kind == types.Custom && ok {
 		if _, name, ok := strings.Cut(args, ":"); ok {

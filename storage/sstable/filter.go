@@ -20,7 +20,8 @@ const maxHashes = 64
 type filter struct {
 	hashes int
 	bits   []byte
-	// n is the number of bits. inverse is the greatest 64-bit number divided by n, which lets the method bit avoid a division.
+	// n is the number of bits. The field inverse is the greatest 64-bit number divided by n. It lets filter.bit multiply instead of
+	// dividing.
 	n, inverse uint64
 }
 
@@ -33,7 +34,7 @@ func (f *filter) setBits(b []byte) {
 // filterHead is the number of bytes in Filter.db before the bits.
 const filterHead = 8
 
-// openFilter finds out whether the table has a Bloom filter, and loads it if there is room.
+// openFilter finds out whether the SSTable has a Bloom filter, and loads it if there is room.
 func (r *Reader) openFilter() error {
 	size := r.sums.of(CompFilter).size
 	if size == 0 {
@@ -108,7 +109,7 @@ func parseFilter(b []byte, name string, v Version) (*filter, error) {
 	return f, nil
 }
 
-// mayContain reports whether the table may have the key with the given hash.
+// mayContain reports whether the SSTable may have the key with the given hash.
 func (f *filter) mayContain(h1, h2 int64) bool {
 	x := h2
 	for range f.hashes {

@@ -32,7 +32,8 @@ func newGuide(prefixes []uint64) guide {
 	return g
 }
 
-// around returns i and j such that the prefixes before i are lower than p, and those from j on are higher.
+// around narrows the search for the token prefix p to the indexes [i, j). All prefixes before index i are lower than p, and all prefixes
+// from index j on are higher.
 func (g *guide) around(p uint64) (i, j int) {
 	b := min((max(p, g.lowest)-g.lowest)>>g.shift, uint64(len(g.starts)-2))
 	return int(g.starts[b]), int(g.starts[b+1])

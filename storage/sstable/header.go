@@ -30,12 +30,12 @@ type Header struct {
 	// KeyType and ClusteringTypes are Java class names.
 	KeyType         string
 	ClusteringTypes []string
-	// Static and Regular are in the order in which rows store their columns, which can differ from the order in the
-	// header.
+	// Static and Regular list the static and the regular columns, in the order in which rows store them. That order can differ from the
+	// order in the stored header.
 	Static, Regular []HeaderColumn
 
-	// shared is the data that SSTables with the same columns share. It is nil unless the columns were read from a file and not changed
-	// since.
+	// shared points to derived data that are common to all SSTables with these columns. It is nil unless the columns were read from a file
+	// and have not been changed since.
 	shared *sharedColumns
 }
 
@@ -123,7 +123,8 @@ func (h *Header) parse(c *cursor) {
 	h.parseShared(c)
 }
 
-// parseColumns reads what follows the minimums.
+// parseColumns reads the key type, the clustering types and the columns. In the header, they follow the minimum timestamp, deletion time
+// and TTL.
 func (h *Header) parseColumns(c *cursor) {
 	h.KeyType = h.typeName(c)
 	for range c.count(1) {
@@ -179,7 +180,7 @@ func sortColumns(list []HeaderColumn) {
 // Cassandra 3.0 wrote frozen user types without FrozenType, so only the schema says whether they are frozen. Source:
 // CASSANDRA-15035.
 
-// freeze returns the header with FrozenType added to the user type columns for which frozen returns true.
+// freeze returns a copy of the header in which some user type columns are wrapped in FrozenType. The given function selects those columns.
 func (h Header) freeze(frozen func(c *HeaderColumn, kind schema.ColumnKind) bool) Header {
 	correct := func(list []HeaderColumn, kind schema.ColumnKind) []HeaderColumn {
 		mended := slices.Clone(list)
@@ -200,7 +201,8 @@ func (h Header) freeze(frozen func(c *HeaderColumn, kind schema.ColumnKind) bool
 	return h
 }
 
-// freezeAs adds FrozenType according to the current and dropped columns of t.
+// freezeAs returns a copy of the header in which user type columns are marked as frozen if they are frozen in the table t. It considers
+// both the current and the dropped columns of t.
 func (h Header) freezeAs(t *schema.Table) Header {
 	return h.freeze(func(c *HeaderColumn, kind schema.ColumnKind) bool {
 		for _, col := range []*schema.Column{t.ByName[c.Name], t.Dropped[c.Name].Column, t.Readded[c.Name].Column} {
@@ -212,8 +214,9 @@ func (h Header) freezeAs(t *schema.Table) Header {
 	})
 }
 
-// columnBefore orders columns as in rows: simple ones first, then by name, with first bytes from 0x80 up before all
-// others. Source: org.apache.cassandra.schema.ColumnMetadata.comparisonOrder.
+// columnBefore reports whether a row stores the first column before the second. Simple columns come before multi-cell columns. Within each
+// group, columns are sorted by name, but names whose first byte is 0x80 or higher come before all others. Source:
+// org.apache.cassandra.schema.ColumnMetadata.comparisonOrder.
 func columnBefore(a, b *HeaderColumn) bool {
 	if x, y := a.typ.IsMultiCell(), b.typ.IsMultiCell(); x != y {
 		return y

@@ -59,8 +59,8 @@ func bar(n, most int64) string {
 	return s
 }
 
-// Spread is a histogram whose buckets grow by a fifth. Source: org.apache.cassandra.utils.EstimatedHistogram with 165
-// buckets.
+// Spread is a histogram in which each bucket's bound is a fifth larger than the previous bound. Source:
+// org.apache.cassandra.utils.EstimatedHistogram with 165 buckets.
 type Spread struct {
 	offsets, counts []int64
 	total           int64
@@ -122,7 +122,8 @@ func (s *Spread) Mean() float64 {
 	return sum / float64(s.total)
 }
 
-// Percentile returns the upper bound of the bucket that contains the percentile p, between 0 and 1; 0 without values.
+// Percentile returns the upper bound of the bucket that contains the percentile p, which is given as a fraction between 0 and 1. It
+// returns 0 if the histogram is empty.
 func (s *Spread) Percentile(p float64) int64 {
 	want := int64(math.Ceil(float64(s.total) * p))
 	if want == 0 {

@@ -24,13 +24,14 @@ const (
 	hllWords   = (hllRegisters + hllPerWord - 1) / hllPerWord
 )
 
-// hyperLogLog estimates the number of distinct keys. It stores a list of hashes while there are few, then registers.
+// hyperLogLog estimates the number of distinct keys. While there are few keys, it stores a list of their hashes (the sparse form). Later
+// it switches to registers (the dense form).
 type hyperLogLog struct {
 	buffer, set []uint32
 	registers   []byte
 }
 
-// run returns one plus the number of leading zeros in a hash after its register number.
+// run counts the leading zeros in the bits of a hash that follow the register number, and returns that count plus one.
 func run(hash uint64) uint32 { return uint32(bits.LeadingZeros64(hash<<hllP|1<<(hllP-1))) + 1 }
 
 // addKey counts a key.
@@ -54,7 +55,7 @@ func (h *hyperLogLog) add(hash uint64) {
 	}
 }
 
-// raise sets a register to value if that is greater.
+// raise sets the i-th register to the given value, unless the register already holds a greater one.
 func (h *hyperLogLog) raise(i, value uint32) {
 	if v := byte(min(value, 1<<hllBits-1)); v > h.registers[i] {
 		h.registers[i] = v

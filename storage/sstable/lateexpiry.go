@@ -2,13 +2,13 @@ package sstable
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// LateExpiry is the text with which a warning about expiry times after 2038 ends. It is for a node that writes only SSTables of version
-// nb, which cannot hold such times.
+// LateExpiry is the final part of the warning about expiry times after 2038. It is used on a node that writes only SSTables of version nb,
+// which cannot hold such times.
 const LateExpiry = "expire after 2038-01-19. The format nb cannot hold that: they expire on that day once a compaction or a cleanup " +
 	"has written them again. To keep the dates, set storage_compatibility_mode: NONE on all nodes before the data move in"
 
-// ExpiresLate reports whether the statistics show data that expire after row.LastExpiry, which only oa and da can hold.
-// It may be true for data that expire shortly before.
+// ExpiresLate reports whether the SSTable's statistics show data that expire after row.LastExpiry. Only the versions oa and da can hold
+// such times. The result may also be true for data that expire shortly before that limit.
 func (r *Reader) ExpiresLate() bool {
 	s := &r.stats.Stats
 	if !r.desc.Version.modern() || s.MaxTTL == 0 {
@@ -40,22 +40,22 @@ type Needs struct {
 	Signed bool
 }
 
-// NeedsOf returns the format features that the data of a memtable need, judging by their statistics.
+// NeedsOf returns the format features that are needed to store a memtable's data. It derives them from the memtable's statistics.
 func NeedsOf(s row.Stats) Needs {
 	return Needs{Late: s.ExpiresLate, Signed: s.MinTimestamp < 0 && s.MinLocal != row.NoLocal}
 }
 
-// Needs returns the needs of the SSTable's data.
+// Needs returns the format features that are needed to store the SSTable's data.
 func (r *Reader) Needs() Needs {
 	return Needs{Late: r.ExpiresLate(), Signed: r.stats.Stats.MinTimestamp < 0 && r.HasTombstones()}
 }
 
-// With returns the needs of an SSTable that holds the data of both n and o.
+// With combines two sets of required format features. The result applies to an SSTable that holds the data of both.
 func (n Needs) With(o Needs) Needs {
 	return Needs{Late: n.Late || o.Late, Signed: n.Signed || o.Signed}
 }
 
-// Version returns the format version that stores the data unchanged. If both nb and oa do, it returns usual.
+// Version returns the format version that stores the data unchanged. If both nb and oa can do that, it returns the given default version.
 func (n Needs) Version(usual Version) Version {
 	switch {
 	case n.Late:

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Finder looks up keys in SSTables one after another, and reuses its memory for each lookup. The zero value is ready for use, and it is
-// for one goroutine. It keeps a pointer to the last SSTable that it has read, but does not keep that SSTable open.
+// Finder looks up keys in SSTables one after another, and reuses its memory for each lookup. The zero value is ready for use. A Finder is
+// not safe for concurrent use. It keeps a pointer to the last SSTable that it has read, but does not keep that SSTable open.
 type Finder struct {
 	p      partition
 	w      window
@@ -31,35 +31,35 @@ type Finder struct {
 	excluded bool
 }
 
-// Meter charges the memory of large rows in all further lookups to m.
+// Meter makes all further lookups charge the given meter for the memory of large rows.
 func (f *Finder) Meter(m *row.Meter) {
 	if f.d.meter != m {
 		f.d.meter, f.d.paidBytes, f.d.paidCells = m, 0, 0
 	}
 }
 
-// Pick lets further lookups leave out the cells of large rows that p does not need. With nil, they return all cells again.
+// Pick lets further lookups skip those cells of large rows that the given Picker does not need. After a call with nil, lookups return all
+// cells again.
 func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 
-// Spare sets whether later lookups leave the cache unchanged. If on is true, they add neither pages nor keys to it.
+// Spare controls whether later lookups leave the cache unchanged. If the argument is true, they add neither pages nor keys to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded is called after a lookup that found nothing. It returns false if the cause was a false positive of the Bloom filter. It returns
-// true if the key is outside of the SSTable's key range, if the filter excluded the key, or if the filter was not in memory.
+// Excluded explains why the last lookup found nothing. It returns false if the Bloom filter gave a false positive. It returns true if the
+// key is outside the SSTable's key range, if the filter excluded the key, or if the filter was not in memory.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
 var everyRow = []row.Slice{row.All}
 
-// Lookup returns the partition of a key, or nil if the table does not have it. It only returns rows and markers inside
-// slices, which are in ascending order and do not overlap. Nil means the whole partition, an empty list no rows. A
-// range deletion that reaches into a slice is opened by a marker at the start of the slice, and closed at its end. With
-// reversed set everything comes in reverse order, and a marker's Closed is still the deletion that ends there in
-// reading order.
+// Lookup returns the partition with the given key, or nil if the SSTable does not have it. The result has only the rows and markers within
+// the given slices, which must be in ascending order and must not overlap. A nil list selects the whole partition, and an empty list
+// selects no rows. If a range deletion reaches into a slice, one marker opens it at the start of the slice and another closes it at the
+// end. If the parameter reversed is true, everything comes in reverse order. Even then, a marker's field Closed is the deletion that ends
+// at the marker in reading order.
 //
-// The partition is for one goroutine and need not be closed, but the caller must hold a reference to the Reader while
-// reading. Each row is valid until the next one is read; the key, static row and deletion are valid as long as the
-// partition.
+// The partition is not safe for concurrent use. It need not be closed, but the caller must hold a reference to the Reader while reading.
+// Each row is valid until the next one is read. The key, the static row and the deletion are valid as long as the partition is.
 func (v *Projection) Lookup(key []byte, slices []row.Slice, reversed bool) (*row.Partition, error) {
 	if k := v.r.hashed(key); v.r.excludes(&k) {
 		return nil, nil
@@ -100,12 +100,12 @@ func (r *Reader) hashed(key []byte) sought {
 	return k
 }
 
-// isOutside reports whether a key is outside of the table's key range.
+// isOutside reports whether a key is outside of the SSTable's key range.
 func (r *Reader) isOutside(k *sought) bool {
 	return r.first == nil || r.order.compare(k.tok, k.key, r.firstToken, r.first) < 0 || r.order.compare(k.tok, k.key, r.lastToken, r.last) > 0
 }
 
-// excludes reports that the table cannot have a key, because of its key range or the Bloom filter.
+// excludes reports whether the SSTable's key range or its Bloom filter rules out the given key.
 func (r *Reader) excludes(k *sought) bool {
 	if r.isOutside(k) {
 		return true
@@ -118,12 +118,12 @@ func (r *Reader) excludes(k *sought) bool {
 	return true
 }
 
-// lacksFilter reports whether the table has a Bloom filter that is not in memory.
+// lacksFilter reports whether the SSTable has a Bloom filter that is not in memory.
 func (r *Reader) lacksFilter() bool { return r.filter.size > 0 && r.filter.value.Load() == nil }
 
-// searchedInVain is called after the index was searched for a key that the table does not have. If the Bloom filter is not in memory, it
-// counts a miss of the filter and returns true. A filter is never read in pages, because that would cost one read per hash, whereas the
-// index needs one read in all.
+// searchedInVain is called after a search of the index has not found a key. If the Bloom filter is not in memory, it records that a read
+// has needed the filter, and returns true. A filter is never read page by page from the disk, because that would cost one read per hash,
+// whereas the index needs only one read in total.
 func (r *Reader) searchedInVain() bool {
 	lacks := r.lacksFilter()
 	if lacks {
@@ -135,7 +135,7 @@ func (r *Reader) searchedInVain() bool {
 // probers holds the Finders of MayContain.
 var probers = sync.Pool{New: func() any { return new(Finder) }}
 
-// MayContain reports whether the table may have a key, by its key range and its Bloom filter. While the filter is not in
+// MayContain reports whether the SSTable may have a key, by its key range and its Bloom filter. While the filter is not in
 // memory it asks the index, so that tombstones can still be purged. The caller holds a reference to the Reader.
 func (r *Reader) MayContain(key []byte) bool {
 	k := r.hashed(key)
@@ -156,7 +156,8 @@ func (r *Reader) MayContain(key []byte) bool {
 // smallFilter is the size up to which a Bloom filter is likely to stay in the processor's cache.
 const smallFilter = 256 << 10
 
-// Expectation prefetches the Bloom filter bits of Key in several SSTables before the lookups, so that their cache misses overlap.
+// Expectation prefetches the Bloom filter bits for one key in several SSTables before the lookups begin, so that the processor's cache
+// misses overlap.
 type Expectation struct {
 	Key []byte
 	k   sought
@@ -179,7 +180,7 @@ func (e *Expectation) In(r *Reader) {
 	}
 }
 
-// lookup implements Lookup, without marking the table as suspect after an error.
+// lookup implements Lookup, without marking the SSTable as suspect after an error.
 func (f *Finder) lookup(v *Projection, key []byte, slices []row.Slice, reversed bool) (*partition, error) {
 	r := v.r
 	f.k = r.hashed(key)

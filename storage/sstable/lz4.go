@@ -8,10 +8,10 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// An LZ4 block is a list of sequences, each with literals and a match of at least lz4MinMatch bytes. The high half of a
-// token is the number of literals; the low half is the length of the match minus lz4MinMatch. The value lz4Full means
-// that more length bytes follow. The last sequence only has literals, and no match begins in the last lz4Tail bytes.
-// Source: lz4_Block_format.md.
+// An LZ4 block is a list of sequences. Each sequence has literals and a match of at least lz4MinMatch bytes, and begins with a token byte.
+// The high four bits of that byte are the number of literals. The low four bits are the length of the match minus lz4MinMatch. In either
+// half, the value lz4Full means that more length bytes follow. The last sequence has only literals, and no match begins in the last
+// lz4Tail bytes. Source: lz4_Block_format.md.
 const (
 	lz4MinMatch = 4
 	lz4Full     = 15
@@ -41,14 +41,14 @@ func (l *lz4Fast) compress(dst, chunk []byte) ([]byte, error) {
 	return appendSnappyAsLZ4(dst, chunk, s2.EncodeSnappy(l.snappy[:cap(l.snappy)], head))
 }
 
-// appendSnappyAsLZ4 appends the LZ4 block of a chunk. snappy is the Snappy block of the chunk's first bytes: its
-// length, then elements, each a literal or a copy with a tag. Copies are short, so a long match consists of several.
-// Source: format_description.txt of Snappy.
+// appendSnappyAsLZ4 converts a Snappy block to an LZ4 block for the given chunk, and appends the result. The Snappy block covers all but
+// the last lz4Tail bytes of the chunk. It consists of the uncompressed length, followed by tagged elements. Each element is either a
+// literal or a copy. Copies are short, so a long match consists of several. Source: format_description.txt of Snappy.
 func appendSnappyAsLZ4(dst, chunk, snappy []byte) ([]byte, error) {
 	_, n := binary.Uvarint(snappy)
 	b := snappy[max(n, 0):]
-	// These variables describe the current LZ4 sequence. Its literals begin at the offset start, and are followed by a match that ends at
-	// pos.
+	// These variables describe the current LZ4 sequence. The variable start is the offset at which its literals begin. The variable pos is
+	// the offset at which the following match ends.
 	start, pos, match, distance := 0, 0, 0, 0
 	short := false // some match is too short for LZ4
 	for len(b) >= 2 {

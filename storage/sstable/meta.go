@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// First returns the lowest key with its token. The key is nil for an empty table. The caller must not change it.
+// First returns the lowest key with its token. The key is nil for an empty SSTable. The caller must not change it.
 func (r *Reader) First() (token.Token, []byte) {
 	return r.firstToken, r.first
 }
@@ -29,7 +29,7 @@ func (r *Reader) EstimatedKeys() int64 {
 // DataSize returns the size of Data.db on disk.
 func (r *Reader) DataSize() int64 { return r.data.size }
 
-// components lists the files that a table can have.
+// components lists the files that an SSTable can have.
 var components = [...]string{
 	CompData, CompIndex, CompSummary, CompFilter, CompStatistics, CompCompression, CompCRC, CompDigest, CompTOC, CompPartitions, CompRows,
 	CompAttached, CompChecksums,
@@ -95,27 +95,27 @@ func (r *Reader) Identity() (string, error) {
 	return fmt.Sprintf("%q %d %d %d %d", digest, r.data.size, r.data.length, s.MinTimestamp, s.MaxTimestamp), nil
 }
 
-// HasTombstones reports whether the table may contain tombstones or expiring data. If not, it cannot delete anything in
-// other tables.
+// HasTombstones reports whether the SSTable may contain tombstones or expiring data. If not, it cannot delete anything in
+// other SSTables.
 func (r *Reader) HasTombstones() bool { return r.stats.Stats.MinLocal != row.NoLocal }
 
-// HasPartitionDeletions reports whether the table may contain partition deletions. Before version oa, these cannot be
+// HasPartitionDeletions reports whether the SSTable may contain partition deletions. Before version oa, these cannot be
 // distinguished from other deletions.
 func (r *Reader) HasPartitionDeletions() bool {
 	return r.HasTombstones() && r.stats.Stats.PartitionDeletions
 }
 
-// HasStatics reports whether the table may contain static rows.
+// HasStatics reports whether the SSTable may contain static rows.
 func (r *Reader) HasStatics() bool { return len(r.stats.Header.Static) > 0 }
 
-// InRange reports whether the table may contain partitions of the range.
+// InRange reports whether the SSTable may contain partitions of the range.
 func (r *Reader) InRange(rg Range) bool {
 	return r.first != nil && !r.before(r.lastToken, r.last, &rg) && !r.behind(r.firstToken, r.first, &rg)
 }
 
-// Covers reports whether the table may have rows or range deletions inside one of the slices; nil means all. The answer
-// does not cover static rows and partition deletions, see HasStatics and HasPartitionDeletions. Source: CASSANDRA-14861
-// lists the versions with reliable statistics.
+// Covers reports whether the SSTable may have rows or range deletions inside one of the given slices. A nil list selects all rows. Covers
+// does not consider static rows and partition deletions: see HasStatics and HasPartitionDeletions for those. Source: CASSANDRA-14861 lists
+// the versions with reliable statistics.
 func (v *Projection) Covers(slices []row.Slice) bool {
 	low, high, ok := v.covered()
 	if !ok || slices == nil {
@@ -131,7 +131,7 @@ func (v *Projection) Covers(slices []row.Slice) bool {
 	return false
 }
 
-// covered returns the positions between which all rows and markers are; ok is false if that is unknown.
+// covered returns two positions that enclose all rows and markers of the SSTable. The last result is false if these positions are unknown.
 func (v *Projection) covered() (low, high row.Cut, ok bool) {
 	st := &v.r.stats.Stats
 	if c := st.Covered; c != nil {

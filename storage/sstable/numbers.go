@@ -59,13 +59,13 @@ type numberBlock struct {
 	of     *numbers // nil for none
 	number int
 	b      []byte
-	// sparing says that the reader must not add blocks to the cache. Its reads also do not count as uses of the whole array, so they do
-	// not keep the array in memory.
+	// sparing says that the reader must not add blocks to the cache. Such a reader also does not mark the whole array as recently used, so
+	// it does not keep the array from being evicted.
 	sparing bool
 }
 
-// from returns the bytes of the array, starting at the i-th number. They hold at least two numbers, unless the i-th number is the last
-// one. The function load is called if the whole array is to be loaded into memory.
+// from returns the bytes of the array, starting at the i-th number. The result holds at least two numbers, unless the i-th number is the
+// last one. If the Budget grants room for the whole array, the given function is called to load it into memory.
 func (n *numbers) from(i int, held *numberBlock, load func(*numbers) (*[]byte, error)) ([]byte, error) {
 	r := n.r
 	if all := n.whole.value.Load(); all != nil {

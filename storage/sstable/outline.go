@@ -9,15 +9,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The format has no index within a row. So the first read that needs only some cells of a large row decodes all of it, and leaves an
-// outline in the cache. The outline divides the row into byte ranges, called stretches. Later reads decode only the stretches that they
-// need.
+// The SSTable format has no index within a row. So the first read that needs only some cells of a large row decodes the whole row, and
+// stores an outline of it in the cache. The outline divides the row into byte ranges, called stretches. Later reads decode only the
+// stretches that they need.
 
 // outline divides a large row into stretches, which are byte ranges that can be decoded separately. A simple column is one stretch. A
 // multi-cell column has one stretch for its deletion, and one for every few cells.
 //
-// The encoding begins with the number of stretches. For each stretch follow its offset in the row, the index of its column in the file,
-// and the end of its first cell path. These paths come last. All numbers have 4 bytes.
+// The encoding begins with the number of stretches. Each stretch then has three numbers: its offset in the row, the index of its column in
+// the file, and the offset at which the path of its first cell ends. The paths themselves come last. All numbers have 4 bytes.
 type outline []byte
 
 const stretchEntry = 12
@@ -32,8 +32,8 @@ func (o outline) offset(i int) int64 { return int64(o.field(i, 0)) }
 
 func (o outline) column(i int) int { return o.field(i, 1) }
 
-// path returns the path of the first cell in the i-th stretch. i must be above 0, which holds for every stretch of a multi-cell column's
-// cells.
+// path returns the path of the first cell in the i-th stretch. i must be above 0. That is always true for a stretch that holds cells of a
+// multi-cell column.
 func (o outline) path(i int) []byte { return o[4+stretchEntry*o.len():][o.field(i-1, 2):o.field(i, 2)] }
 
 // sketch builds the outline of a row while the row is decoded.
@@ -150,7 +150,7 @@ func (p *partition) stretches(o outline, first, end int) cursor {
 	return p.part(from, to)
 }
 
-// part returns bytes of the row that stay valid when the window moves.
+// part returns a cursor over a byte range of the current row. The cursor's bytes stay valid when the window moves.
 func (p *partition) part(from, to int64) cursor {
 	b, err := p.w.bytes(p.pos+from, int(to-from))
 	if b = b[:min(len(b), int(to-from))]; !p.w.lasts() {

@@ -23,8 +23,8 @@ const (
 type partState struct {
 	size int64         // bytes in memory
 	used atomic.Uint64 // Budget.clock at the last use
-	// Budget.mu guards the rest.
-	// since is the value of Budget.clock at the first of the counted misses.
+	// Budget.mu guards the remaining fields. The first of them holds the value that Budget.clock had at the earliest of the counted
+	// misses.
 	since uint64
 	// misses counts the reads that needed this metadata while it was not in memory. The count restarts at each attempt to make room by
 	// evicting other metadata.
@@ -102,9 +102,9 @@ func isDamage(err error) bool { return errors.Is(err, ErrCorrupt) || isMissing(e
 // awaitedPart is a size in bytes. A read waits while metadata up to this size are loaded. Larger metadata are loaded in the background.
 const awaitedPart = 1 << 20
 
-// missed reports to the Budget that a read needs this metadata, which is not in memory, and loads it if the Budget grants room. It returns
-// nil if the read has to do without the metadata. A load error is dropped: if it matters, the read meets it again in its own access to the
-// file.
+// missed is called when a read needs this metadata and does not find it in memory. It reports the miss to the Budget, and loads the
+// metadata if the Budget grants room. It returns nil if the read has to do without the metadata. A load error is dropped. If the error
+// matters, the read runs into it again when it accesses the file itself.
 func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
 	if !r.budget.missed(&p.partState) {
 		return nil

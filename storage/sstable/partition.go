@@ -5,18 +5,20 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// partition reads one partition of an SSTable, and is for one goroutine. It also serves as the iterator in the field Rows of the embedded
-// row.Partition. Each row is valid until the next call. The key and the static row stay valid as long as the partition does.
+// partition reads one partition of an SSTable. It is also the iterator that the embedded row.Partition holds in its field Rows. Each row
+// is valid until the next call. The key and the static row stay valid as long as the partition does. A partition is not safe for
+// concurrent use.
 type partition struct {
 	row.Partition
-	// start is the partition's offset in the uncompressed data. rows is the offset of its first row or marker.
+	// These two fields are offsets in the uncompressed data. The partition begins at the first offset, and its first row or marker begins
+	// at the second.
 	start, rows int64
 	d           *decoder
 	w           *window
 	err         error
-	// slices restricts the result; nil means the whole partition in the order of the file.
+	// slices restricts the result to some slices of the partition. If it is nil, the whole partition is returned in the order of the file.
 	slices *slicer
-	// pos is the offset of the next row. done is set at the end of the partition.
+	// pos is the offset of the next row. The flag done is set at the end of the partition.
 	pos  int64
 	done bool
 	// ahead says that partition.peek has decoded the first row, and that this row has not been returned yet.

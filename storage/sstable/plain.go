@@ -12,7 +12,8 @@ import (
 // decodes such rows in less than half the time of decoder.begin and decoder.rest. Those two methods handle everything else: other rows,
 // markers, rows that are not completely in the window, and damaged rows, for which they return a proper error.
 
-// plainHead reads the head of a partition without a deletion and a static row, if it is completely in the window.
+// plainHead is the fast path for reading the head of a partition. It applies only if the partition has neither a deletion nor a static
+// row, and the head lies completely in the window. It reports whether it has read the head.
 func (p *partition) plainHead(v *Projection) bool {
 	i := p.start - p.w.base
 	if !v.plainHeads || i < 0 || i > int64(len(p.w.buf)-2) {
@@ -54,8 +55,8 @@ func (p *partition) plain() bool {
 	return true
 }
 
-// peek decodes the partition's first row in advance if the fast path (partition.plain) can decode it, and finds out whether it is the only
-// row.
+// peek decodes the partition's first row in advance, if the fast path (partition.plain) can decode that row. It also finds out whether
+// that row is the partition's only one.
 func (p *partition) peek() {
 	if p.ahead = p.plain(); !p.ahead {
 		return
@@ -66,8 +67,8 @@ func (p *partition) peek() {
 	}
 }
 
-// plain decodes the row at b[start] into d.u and returns its length, or 0 if it is not plain. It calls nothing that is
-// not inlined, so that its position stays in a register.
+// plain is the fast path for decoding a row. It decodes the row at b[start] into d.u and returns the row's length, or returns 0 if the row
+// does not suit the fast path. It calls only functions that are inlined, so that the read position stays in a register.
 func (d *decoder) plain(b []byte, start int) int {
 	v, r, flags, i := d.v, &d.row, b[start], start+1
 	if flags&^flagAll != flagTimestamp {
@@ -146,8 +147,8 @@ func (d *decoder) plain(b []byte, start int) int {
 // holds reports whether b has n bytes from i on.
 func holds(b []byte, i int, n uint64) bool { return i <= len(b) && n <= uint64(len(b)-i) }
 
-// uvintAt returns the number at b[i] and the position after it. It loads eight bytes at once. If b has fewer, or the
-// number has nine, the position is beyond the end.
+// uvintAt decodes the variable-length integer at b[i], and returns it with the position after it. It loads eight bytes at once. If fewer
+// than eight bytes remain, or the integer is nine bytes long, it returns a position beyond the end of b.
 func uvintAt(b []byte, i int) (uint64, int) {
 	if i > len(b)-8 || b[i] == 0xff {
 		return 0, len(b) + 1

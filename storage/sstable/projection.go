@@ -17,21 +17,21 @@ type Projection struct {
 	// values describes the encoding of the clustering values.
 	values          []valueType
 	static, regular columns
-	// plain says that rows may be decoded by the fast path partition.plain. plainHeads says that the heads of partitions may be decoded by
-	// the fast path partition.plainHead.
+	// The flag plain is true if rows may be decoded by the fast path partition.plain. The flag plainHeads is true if the heads of
+	// partitions may be decoded by the fast path partition.plainHead.
 	plain, plainHeads bool
 	shortHeads        bool // see shortLiveHead
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a
 	// chunk.
 	chance float64
-	// keys says that the key cache is enabled for the table (option caching).
+	// keys is true if the table's caching option enables the key cache.
 	keys bool
 }
 
 // columns holds the static or the regular columns of a file, in its order.
 type columns struct {
 	list []column
-	// sorted says that the ids ascend, so cells already have the order of row.Row.
+	// sorted is true if the column ids ascend, so that decoded cells are already in the order that row.Row requires.
 	sorted bool
 	// complex says that there is a multi-cell column.
 	complex bool
@@ -136,8 +136,8 @@ func takes(t *types.Type, v valueType) bool {
 // Table returns the schema of the projection.
 func (v *Projection) Table() *schema.Table { return v.table }
 
-// side returns the side of a position as clusteringOrder.compare takes it: -1 if the position is before the rows that start with its
-// values, and 1 if it is after them.
+// side converts a position's side into the number that clusteringOrder.compare expects. The result is -1 if the position is before the
+// rows that start with its values, and 1 if it is after them.
 func side(c row.Cut) int {
 	if c.After {
 		return 1

@@ -19,7 +19,7 @@ import (
 // Reader is an open SSTable. It is safe for concurrent use. It keeps the Bloom filter, the summary, the chunk offsets
 // and the checksums of pages in memory, as far as its Budget allows.
 type Reader struct {
-	// fs verifies what it reads against Checksums.db. place.FS is the same file system without that check.
+	// fs is a file system that verifies all reads against Checksums.db. r.place.FS is the same file system without that check.
 	fs    vfs.FS
 	dir   string
 	desc  Descriptor
@@ -34,14 +34,14 @@ type Reader struct {
 	waits  *DiskWaits
 	budget *Budget
 	place  vfs.Place // makes the handles of the files
-	id     uint64    // identifies the table's keys in the cache
+	id     uint64    // identifies the SSTable's keys in the cache
 	murmur bool      // tokens are hashes of the keys (Murmur3)
-	// first and last are the lowest and highest key, nil if the table is empty.
+	// These fields are the lowest and the highest key. Both are nil if the SSTable is empty.
 	first, last           []byte
 	firstToken, lastToken token.Token
 	// refs counts the users, including the opener. The last one closes the files.
 	refs     atomic.Int64
-	charged  atomic.Int64 // bytes that the budget counts as fixed for this table
+	charged  atomic.Int64 // bytes that the budget counts as fixed for this SSTable
 	opened   bool         // Open has ended
 	onDemand bool         // see OpenOptions
 	closed   atomic.Bool
@@ -53,17 +53,17 @@ type Reader struct {
 	// statsSum is the CRC-32C of Statistics.db, and statsSize its size.
 	statsSum  uint32
 	statsSize int32
-	// rebuilding is held while damaged metadata is recomputed from a whole file. It also guards the field unvouched.
+	// rebuilding is held while damaged metadata is recomputed from a whole file. It also guards r.unvouched.
 	rebuilding sync.Mutex
 	// unvouched says that a damaged CRC.db cannot be recomputed, because Digest.crc32 does not confirm that Data.db is intact.
 	unvouched bool
-	// flaw is damage that Open has found and worked around. It makes the table suspect, so that it is written again.
+	// flaw is damage that Open has found and worked around. It makes the SSTable suspect, so that it is written again.
 	flaw error
 }
 
 // partitionIndex finds partitions by key. Each entry contains the position of a partition and the position of its block index.
 type partitionIndex interface {
-	// find returns the entry of a key; ok is false if the table does not have it. A trie may return the entry of
+	// find returns the entry of a key; ok is false if the SSTable does not have it. A trie may return the entry of
 	// another key.
 	find(f *Finder, k *sought) (e cache.Entry, ok bool, err error)
 	// blocks returns the block index of a partition, or nil if it has none. It is valid until f is used again.
@@ -71,21 +71,21 @@ type partitionIndex interface {
 	// seek returns the position in the data of the first partition that is not before the range; ok is false if there
 	// is none.
 	seek(rg *Range) (pos int64, ok bool, err error)
-	// ends returns the first and the last key, nil for an empty table.
+	// ends returns the first and the last key, nil for an empty SSTable.
 	ends() (first, last []byte)
 	// memory returns the bytes that are in memory now.
 	memory() int64
 	close()
 }
 
-// Resident is the memory that an open table takes now, in bytes: for the Bloom filter, the index summary, and chunk offsets
+// Resident is the memory that an open SSTable takes now, in bytes: for the Bloom filter, the index summary, and chunk offsets
 // or checksums.
 type Resident struct{ Filter, Summary, Chunks int64 }
 
 // Bytes returns the sum.
 func (r Resident) Bytes() int64 { return r.Filter + r.Summary + r.Chunks }
 
-// Resident returns the table's memory use.
+// Resident returns the SSTable's memory use.
 func (r *Reader) Resident() Resident {
 	return Resident{Filter: r.filter.bytes(), Summary: r.index.memory(), Chunks: r.data.table.whole.bytes()}
 }
@@ -99,23 +99,23 @@ type OpenOptions struct {
 	// Table, unless nil, is the table's schema. It supplies what headers of Cassandra 3.0 omit. Without it, Open
 	// guesses that from the data.
 	Table *schema.Table
-	// Damaged, unless nil, is called when the table becomes suspect.
+	// Damaged, unless nil, is called when the SSTable becomes suspect.
 	Damaged func(error)
-	// Budget bounds the table's memory; with nil all that reads need is loaded and kept. With a Budget, the Statistics
+	// Budget bounds the SSTable's memory; with nil all that reads need is loaded and kept. With a Budget, the Statistics
 	// lack their Cardinality and most empty buckets.
 	Budget *Budget
 	// OnDemand makes Open do as little as possible. The files are opened, and the filter, the summary and the chunk offsets are loaded,
 	// only when a read needs them. OnDemand requires a Budget.
 	OnDemand bool
-	// Handles limits the table's open file descriptors; nil has no limit. With a limit, files are opened again by name, so they must keep
-	// their names until the last reference is gone.
+	// Handles limits the SSTable's open file descriptors; nil has no limit. With a limit, files are opened again by name, so they must
+	// keep their names until the last reference is gone.
 	Handles *vfs.Handles
 	// Released, unless nil, is called when the last reference to the Reader is gone.
 	Released func()
 }
 
-// Open opens an SSTable with all its components, and reads and verifies Statistics.db. The caller closes the Reader.
-// Only the first of options is used.
+// Open opens an SSTable with all its components, and reads and verifies Statistics.db. The caller must close the Reader. If several
+// OpenOptions are passed, only the first is used.
 func Open(fsys vfs.FS, dir string, desc Descriptor, options ...OpenOptions) (*Reader, error) {
 	if len(desc.Version) != 2 {
 		return nil, ErrVersion
@@ -226,16 +226,16 @@ func (r *Reader) openFile(name string) (*vfs.Handle, error) {
 	return r.place.Open(name)
 }
 
-// charge counts memory that the table keeps until it is closed.
+// charge counts memory that the SSTable keeps until it is closed.
 func (r *Reader) charge(bytes int64) {
 	r.charged.Add(bytes)
 	r.budget.charge(bytes)
 }
 
-// path returns the path of one of the table's files.
+// path returns the path of one of the SSTable's files.
 func (r *Reader) path(name string) string { return path.Join(r.dir, name) }
 
-// Unchanged returns an error if another SSTable has taken the table's name since Open. It implements vfs.Witness.
+// Unchanged returns an error if another SSTable has taken the SSTable's name since Open. It implements vfs.Witness.
 func (r *Reader) Unchanged() error {
 	name := r.desc.File(CompStatistics)
 	b, err := readSmall(r.place.FS, r.dir, name, maxStatistics)
@@ -255,11 +255,11 @@ func (r *Reader) Unchanged() error {
 	return fmt.Errorf("%s: %w", r.path(r.desc.String()), err)
 }
 
-// guessedRows is the number of rows used to find out whether the table's user types are frozen.
+// guessedRows is the number of rows used to find out whether the SSTable's user types are frozen.
 const guessedRows = 100
 
-// guessFrozen treats the user types in a header of Cassandra 3.0 as frozen if the first rows are not readable
-// otherwise.
+// guessFrozen decides whether the user types in an SSTable of Cassandra 3.0 are frozen, which the header does not say. It treats them as
+// frozen if the first rows cannot be read otherwise.
 func (r *Reader) guessFrozen() error {
 	if r.desc.Version[0] != 'm' {
 		return nil
@@ -278,7 +278,7 @@ func (r *Reader) guessFrozen() error {
 	return r.use(header)
 }
 
-// use replaces the header with which the table is read.
+// use replaces the header with which the SSTable is read.
 func (r *Reader) use(h Header) error {
 	var err error
 	r.stats.Header = h
@@ -305,7 +305,7 @@ func (r *Reader) readFirst() error {
 	return s.err
 }
 
-// errClosed is the error of a scan of a closed table.
+// errClosed is the error of a scan of a closed SSTable.
 var errClosed = errors.New("the sstable is closed")
 
 // Close drops the opener's reference. Call it once. The files are closed after the last reference.
@@ -315,7 +315,7 @@ func (r *Reader) Close() {
 	}
 }
 
-// Ref adds a reference, which keeps the files open until Unref. It returns false if the table is already closed.
+// Ref adds a reference, which keeps the files open until Unref. It returns false if the SSTable is already closed.
 func (r *Reader) Ref() bool {
 	for {
 		n := r.refs.Load()
@@ -355,11 +355,11 @@ func (r *Reader) closeFiles() {
 	}
 }
 
-// Suspect reports whether a read has found damage. Compactions skip such a table, and its data must not be considered
+// Suspect reports whether a read has found damage. Compactions skip such an SSTable, and its data must not be considered
 // complete.
 func (r *Reader) Suspect() bool { return r.suspect.Load() }
 
-// Spoilt returns the damage that was found in Summary.db, Filter.db or Checksums.db, or nil. As in Cassandra, the table
+// Spoilt returns the damage that was found in Summary.db, Filter.db or Checksums.db, or nil. As in Cassandra, the SSTable
 // is then read without them, because its other files have all its rows.
 func (r *Reader) Spoilt() error {
 	if err := r.spoilt.Load(); err != nil {
@@ -389,7 +389,7 @@ func (r *Reader) without(err error) error {
 	return nil
 }
 
-// note marks the table as suspect if err reports corruption, and returns err.
+// note marks the SSTable as suspect if err reports corruption, and returns err.
 func (r *Reader) note(err error) error {
 	if err != nil && errors.Is(err, ErrCorrupt) && !r.suspect.Swap(true) && r.damaged != nil {
 		r.damaged(fmt.Errorf("%s: %w", r.dir, err))
@@ -397,13 +397,13 @@ func (r *Reader) note(err error) error {
 	return err
 }
 
-// CacheID returns the number that identifies the table's keys in the cache.
+// CacheID returns the number that identifies the SSTable's keys in the cache.
 func (r *Reader) CacheID() uint64 { return r.id }
 
-// RememberKey restores an entry that the key cache had for this table before a restart.
+// RememberKey restores an entry that the key cache had for this SSTable before a restart.
 func (r *Reader) RememberKey(h1, h2 int64, e cache.Entry) { r.cache.PutKey(r.id, h1, h2, e) }
 
-// Descriptor returns the descriptor, which names the table's files.
+// Descriptor returns the descriptor, which names the SSTable's files.
 func (r *Reader) Descriptor() Descriptor { return r.desc }
 
 // Statistics returns the content of Statistics.db. The caller must not change it.
@@ -432,7 +432,7 @@ func (r *Reader) openIndex(component string) (*paged, error) {
 	return p, err
 }
 
-// openPages opens a component for reading in pages, which are compared with sums.
+// openPages opens a component for reading in pages. Each page is verified against the given checksums.
 func (r *Reader) openPages(component string, sums *checksums) (*paged, error) {
 	name := r.desc.File(component)
 	f, err := r.openFile(name)

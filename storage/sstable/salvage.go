@@ -6,34 +6,34 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Salvage reads the intact part of a damaged table: all partitions that the index leads to, except those that are
-// damaged or out of order. For one goroutine:
+// Salvage reads the intact part of a damaged SSTable. It returns all partitions that the index leads to, except those that are damaged or
+// out of order. It is not safe for concurrent use. Usage:
 //
 //	for p := s.Next(); p != nil; p = s.Next() {
 //		for u := p.Rows.Next(); u != nil; u = p.Rows.Next() { ... }
 //	}
 //
-// If the rows of a partition return an error, it is recorded as damaged and the salvage continues with the next one. A
-// caller that cannot undo half a partition reads the table twice: first to find the damaged partitions, then again
-// without them. Source: org.apache.cassandra.io.sstable.format.SortedTableScrubber.
+// If reading a partition's rows fails, the partition is recorded as damaged, and the salvage continues with the next one. A caller that
+// cannot undo half a partition reads the SSTable twice: first to find the damaged partitions, then again without them. Source:
+// org.apache.cassandra.io.sstable.format.SortedTableScrubber.
 type Salvage struct {
 	s       *scan
 	skip    map[int64]bool
 	damaged map[int64]bool
 }
 
-// Salvage starts at the first partition. It skips the partitions in skip, which is the result of Damaged from an
-// earlier salvage, or nil.
+// Salvage returns a source over the intact partitions of a damaged SSTable, starting at the first partition. It skips the partitions at
+// the given positions. The caller passes either nil, or the result of Salvage.Damaged from an earlier pass.
 func (v *Projection) Salvage(skip map[int64]bool) *Salvage {
 	s := v.scan(All())
 	s.hold()
 	return &Salvage{s, skip, map[int64]bool{}}
 }
 
-// Damaged returns the positions in the data of the damaged partitions found so far.
+// Damaged returns the damaged partitions that were found so far. Each is identified by its position in the data.
 func (s *Salvage) Damaged() map[int64]bool { return s.damaged }
 
-// Start returns the position in the data of the last partition returned.
+// Start returns the position in the data at which the most recently returned partition begins.
 func (s *Salvage) Start() int64 { return s.s.p.start }
 
 // Next implements row.Source.
@@ -50,8 +50,8 @@ func (s *Salvage) Next() *row.Partition {
 			return nil
 		}
 		_ = s.s.v.r.note(s.s.err)
-		// Find the damaged partition. If the scan has got beyond the offset at, the partition there was intact, and the damage is in the
-		// one at the scan's position.
+		// Find out which partition is damaged. If the scan has advanced since this attempt began, the earlier partition was intact, and
+		// the damage is in the partition at the scan's current position.
 		at = max(at, s.s.pos)
 		s.damaged[at] = true
 		next, ok := s.after(at)

@@ -18,7 +18,8 @@ type samples struct {
 	guide    guide
 }
 
-// sampleOverhead is the memory that each sample takes in prefixes and in the guide, at most.
+// sampleOverhead is the most memory, in bytes, that one sample takes in the lookup structures, which are the list of token prefixes and
+// the guide.
 const sampleOverhead = 10
 
 // summaryHead is the number of bytes in Summary.db before the offsets of the samples.
@@ -119,8 +120,8 @@ func (x *bigIndex) readSamples() (*samples, error) {
 	return x.parseSamples(b)
 }
 
-// checkedOr returns err, the result of a read of Summary.db. If err is nil but the file's checksums are lost, it returns an error, because
-// the read was not verified.
+// checkedOr checks the outcome of a read of Summary.db. It normally returns the given error unchanged. If that error is nil but the file's
+// checksums are lost, it returns a new error, because the read was not verified.
 func (x *bigIndex) checkedOr(err error) error {
 	if s := x.summarySums; err == nil && s != nil && s.lost.Load() {
 		return corrupt(x.r.desc.File(CompSummary), 0, "its checksums are lost")
@@ -207,8 +208,8 @@ type stretch struct {
 	pos, end int64
 }
 
-// stretchOf returns the part of Index.db that may contain a key: it begins at the last sample that is not after the key. room is a buffer
-// for stretch.first. If sparing is set, nothing is added to the cache.
+// stretchOf returns the part of Index.db that may contain the given key. That part begins at the last sample that is not after the key.
+// The second argument is a buffer for that sample's key. If the last argument is true, nothing is added to the cache.
 func (x *bigIndex) stretchOf(k *sought, room *[]byte, sparing bool) (stretch, error) {
 	s := x.samples.value.Load()
 	if s != nil {
@@ -293,7 +294,7 @@ func (x *bigIndex) searchFile(k *sought, room *[]byte, sparing bool) (stretch, e
 	w.entries.open(pages, 1)
 	w.offsets.sparing, w.entries.sparing = sparing, sparing
 	found := stretch{pos: -1, end: x.size}
-	// The token prefixes of the samples from i to j lie between low and high.
+	// The variables low and high bound the token prefixes of the samples from i to j.
 	low, high := x.r.firstToken.Prefix, x.r.lastToken.Prefix
 	for i, j, step := 0, x.count, 0; i < j; step++ {
 		m := int(uint(i+j) / 2)

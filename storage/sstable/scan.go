@@ -10,8 +10,8 @@ type KeyBound struct {
 	// Open means that there is no limit on this side; the other fields are ignored.
 	Open  bool
 	Token token.Token
-	// If Key is nil, the bound refers to all partitions with the token: if Inclusive is set they are in the range, else
-	// they are not.
+	// If Key is nil, the bound refers to all partitions with the bound's token. These partitions are in the range only if Inclusive is
+	// set.
 	Key       []byte
 	Inclusive bool
 }
@@ -22,7 +22,7 @@ type Range struct{ Start, End KeyBound }
 // All returns the range of all partitions.
 func All() Range { return Range{KeyBound{Open: true}, KeyBound{Open: true}} }
 
-// compareBound orders a partition and a bound. 0 means the partition that the bound names.
+// compareBound compares a partition with a bound. The result is 0 if the bound names this partition.
 func (r *Reader) compareBound(tok token.Token, key []byte, b *KeyBound) int {
 	if b.Key == nil {
 		return tok.Compare(b.Token)
@@ -30,7 +30,8 @@ func (r *Reader) compareBound(tok token.Token, key []byte, b *KeyBound) int {
 	return r.order.compare(tok, key, b.Token, b.Key)
 }
 
-// before reports whether a partition comes before the range. The method behind reports whether it comes after the range.
+// before reports whether a partition comes before the range. Its counterpart, Reader.behind, reports whether a partition comes after the
+// range.
 func (r *Reader) before(tok token.Token, key []byte, rg *Range) bool {
 	if rg.Start.Open {
 		return false
@@ -55,7 +56,8 @@ func (v *Projection) Scan(rg Range) row.Source {
 	return s
 }
 
-// Metered charges the memory of large rows in a source from Scan or ScanParts to m, and returns the source.
+// Metered makes a source charge the meter m for the memory of large rows, and returns the same source. It affects only sources that Scan
+// or ScanParts has returned.
 func Metered(src row.Source, m *row.Meter) row.Source {
 	switch s := src.(type) {
 	case *scan:
@@ -80,8 +82,8 @@ func Sparing(src row.Source) {
 // and bypasses the cache.
 func (v *Projection) Stream(rg Range) row.Source { return v.StreamAhead(rg, scanAhead) }
 
-// StreamAhead works like Stream, but with a chosen read-ahead, for callers that read many tables at once. ahead is the number of bytes to
-// read ahead. At least one chunk is read.
+// StreamAhead works like Stream, but lets the caller choose how many bytes to read ahead. It is meant for callers that read many SSTables
+// at once. At least one chunk is always read.
 func (v *Projection) StreamAhead(rg Range, ahead int64) row.Source {
 	s := v.scan(rg)
 	s.w.stream(v.r.data.pages, ahead)
@@ -89,7 +91,7 @@ func (v *Projection) StreamAhead(rg Range, ahead int64) row.Source {
 	return s
 }
 
-// scan reads partitions in the order of the table. For one goroutine.
+// scan reads partitions in the order in which the SSTable stores them. It is not safe for concurrent use.
 type scan struct {
 	v    *Projection
 	w    window

@@ -7,9 +7,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// ScanParts reads the partitions of a range, but only a part of each. It returns the content of slices, as Lookup does. If slices is nil
-// it returns each partition from its first row, and the caller may stop early. It uses the index to go to the next partition, and the
-// block index to go to a slice, so the skipped parts cost nothing. A table without Index.db is read by Scan, which returns everything.
+// ScanParts reads the partitions of a range, but only the given slices of each partition, as Lookup does. If the list of slices is nil,
+// each partition is returned from its first row, and the caller may stop early. ScanParts uses the index to go to the next partition, and
+// the block index to go to a slice, so the skipped parts cost nothing. For an SSTable without Index.db, it falls back to Scan, which
+// returns everything.
 func (v *Projection) ScanParts(rg Range, slices []row.Slice) row.Source {
 	x, ok := v.r.index.(*bigIndex)
 	if !ok {
@@ -27,7 +28,7 @@ func (v *Projection) ScanParts(rg Range, slices []row.Slice) row.Source {
 	return s
 }
 
-// partsScan reads partitions in the order of the index. For one goroutine.
+// partsScan implements ScanParts. It reads partitions in the order of the index, and is not safe for concurrent use.
 type partsScan struct {
 	v      *Projection
 	x      *bigIndex
@@ -36,8 +37,8 @@ type partsScan struct {
 	w      window
 	d      decoder
 	p      partition
-	// The window index is positioned at the index entry of the next partition, whose offset is in the field at. The window within reads
-	// the block indexes of wide partitions.
+	// The first of these two windows reads the entries of Index.db, and s.at is the offset of the next partition's entry. The second
+	// window reads the block indexes of wide partitions.
 	index, within window
 	at            int64
 	blocks        promoted

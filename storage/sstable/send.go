@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Sink takes a piece of an SSTable: bytes at an offset of a component. It must not keep b.
+// Sink receives one piece of an SSTable's files. The piece b belongs at the given offset of the given component. A Sink must not keep b.
 type Sink func(component string, offset int64, b []byte) error
 
 // IsComponent reports whether name is a component that Helenus reads.
@@ -20,8 +20,8 @@ func IsComponent(name string) bool { return slices.Contains(components[:], name)
 // sendStep is the size of the pieces in which a whole SSTable is sent. A piece of this size fits into a processor's cache.
 const sendStep = 256 << 10
 
-// Send gives the table's files to sink unchanged, without TOC.txt and Checksums.db. It fails if one is damaged. It sends CompAttached only
-// if indexes is set, because older versions refuse that component.
+// Send passes the SSTable's files to the given Sink unchanged, except for TOC.txt and Checksums.db. It fails if a file is damaged. It
+// sends CompAttached only if the last argument is true, because older versions refuse that component.
 func (r *Reader) Send(sink Sink, indexes bool) error {
 	list, err := Components(r.fs, r.dir, r.desc)
 	if err != nil {
@@ -99,8 +99,8 @@ func (r *Reader) Share(ranges token.Ranges) (float64, error) {
 	return float64(bytes) / float64(max(r.data.length, 1)), nil
 }
 
-// SendPart builds a new SSTable in the given format version from the partitions in the ranges, and passes its files, except TOC.txt, to
-// sink. Nothing is written to disk.
+// SendPart builds a new SSTable in the given format version, from the partitions in the given token ranges. It passes the new SSTable's
+// files, except TOC.txt, to the given Sink. Nothing is written to disk.
 func (v *Projection) SendPart(ranges token.Ranges, version Version, o WriterOptions, sink Sink) error {
 	h := &v.r.stats.Header
 	o.Table, o.Partitioner = v.table, v.r.stats.Partitioner

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The SSTables of a table mostly have the same columns. The data derived from the columns takes kilobytes, so thousands of SSTables share
-// one copy of it.
+// The SSTables of a table mostly have the same columns. The data that are derived from the columns take kilobytes, so thousands of
+// SSTables share one copy of these data.
 
 // sharedColumns is the columns of a header, and what is derived from them. It is safe for concurrent use.
 type sharedColumns struct {
@@ -30,11 +30,11 @@ const (
 	mostProjections = 256
 )
 
-// columnMemo holds the columns of the headers that this process has parsed, by their encoding.
+// columnMemo caches the columns of the headers that this process has parsed. The key is the encoded form of the columns.
 var columnMemo struct {
 	sync.Mutex
 	known map[string]*sharedColumns
-	// bytes is the total size of the keys in the map known.
+	// bytes is the total size of the keys in columnMemo.known.
 	bytes int
 }
 

@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// othersShare is the most memory that memtables, requests and the minimum cache take together. They get half of the node's memory limit,
-// up to this amount. Another quarter of the limit is always left for garbage, and the SSTables get the rest.
+// othersShare is the most memory that is set aside for memtables, requests and the minimum cache together. These three get half of the
+// node's memory limit, but no more than this amount. Another quarter of the limit is always left for garbage, and the SSTables get the
+// rest.
 const othersShare = 8 << 30
 
-// ShareOf returns the part of a node's memory limit that is the Budget of its SSTables.
+// ShareOf returns the size of the SSTables' Budget on a node with the given memory limit.
 func ShareOf(limit int64) int64 { return max(limit/4, limit/4*3-othersShare) }
 
 // limitFor is the inverse of ShareOf.
@@ -25,17 +26,17 @@ type Shortage struct {
 	// Bytes is the size of the metadata that reads needed but did not find in memory, plus the amount by which the SSTables exceed their
 	// budget.
 	Bytes int64
-	// Raise is the number of bytes by which memory_limit has to grow so that the budget grows by Bytes.
+	// Raise is the amount, in bytes, by which memory_limit must be increased to make up for the shortage.
 	Raise int64
 }
 
 const (
-	// Reads that need evicted SSTable metadata are counted as misses, in periods of shortagePeriod. At least harmfulMisses misses make a
-	// Shortage.
+	// A read that needs evicted SSTable metadata counts as a miss. Misses are counted in periods whose length is shortagePeriod. They are
+	// reported as a Shortage once there are at least harmfulMisses of them.
 	shortagePeriod = 10 * time.Minute
 	harmfulMisses  = 1000
-	// A Shortage is logged at most once per warnPeriod. The first warning is delayed by warnDelay. Otherwise the memory that it recommends
-	// would cover only the metadata that reads happened to miss first.
+	// A Shortage is logged at most once per warnPeriod. The first warning is delayed by warnDelay. Without that delay, the recommended
+	// memory would cover only the metadata that reads happened to miss first.
 	warnPeriod = time.Hour
 	warnDelay  = 10 * time.Second
 )
@@ -103,7 +104,7 @@ func (b *Budget) Warn() {
 	}
 }
 
-// log warns of the Shortage unless it is zero.
+// log logs a warning about the shortage. It does nothing if no memory is lacking.
 func (s Shortage) log(to *slog.Logger) {
 	if s.Bytes == 0 {
 		return

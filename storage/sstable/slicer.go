@@ -4,10 +4,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// cuts is a range of rows in a partition, given by its start and end positions.
+// cuts is a range of rows in a partition. The range is given as a pair of positions (row.Cut), its start and its end.
 type cuts struct{ start, end row.Cut }
 
-// slicer returns the part of a partition that is inside slices.
+// slicer iterates over the rows and markers of a partition that lie within the requested slices.
 type slicer struct {
 	v        *Projection
 	p        *partition
@@ -25,7 +25,7 @@ type slicer struct {
 	edge   unfiltered   // marker at the end of a slice
 	// The remaining fields are used only in reverse order. block is the current block.
 	block block
-	// first and last are the offsets of the blocks in which the slice begins and ends.
+	// These fields are the offsets of two blocks: the one in which the slice begins, and the one in which it ends.
 	first, last int64
 	// items holds the positions of the current block's rows and markers that are still to be returned.
 	items []int64
@@ -49,7 +49,7 @@ func (s *slicer) start(v *Projection, p *partition, blocks blockIndex, slices []
 	}
 }
 
-// marker creates a marker at the end of a slice.
+// marker creates a range tombstone marker at the start or end of a slice.
 func (s *slicer) marker(c row.Cut, closed, opened row.Deletion) *unfiltered {
 	s.edge = unfiltered{Unfiltered: row.Unfiltered{Marker: row.Marker{Cut: c, Closed: closed, Opened: opened}}, position: -1}
 	return &s.edge

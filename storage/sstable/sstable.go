@@ -18,7 +18,7 @@ import (
 // ErrCorrupt is wrapped by every error about the content of a file.
 var ErrCorrupt = errors.New("corrupt sstable")
 
-// ErrVersion is wrapped by the error for a table with an unsupported version or format.
+// ErrVersion is wrapped by the error for an SSTable with an unsupported version or format.
 var ErrVersion = errors.New("unsupported sstable version")
 
 // CorruptError describes damage in a file.
@@ -46,18 +46,18 @@ func corrupt(file string, offset int64, format string, args ...any) error {
 	return &CorruptError{File: file, Offset: offset, Reason: fmt.Sprintf(format, args...)}
 }
 
-// ioError adds file and offset to an error of the file system.
+// ioError adds the file's name and the offset to an error of the file system.
 func ioError(file string, offset int64, err error) error {
 	return fmt.Errorf("%s at offset %d: %w", file, offset, err)
 }
 
-// readSmall reads a whole component of at most limit bytes into memory. If the file is missing, the error satisfies
-// errors.Is(err, fs.ErrNotExist).
+// readSmall reads a whole component into memory. Its size in bytes must not exceed the given limit. If the file is missing, the error
+// satisfies errors.Is(err, fs.ErrNotExist).
 func readSmall(fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
 	return readInto(nil, fsys, dir, name, limit)
 }
 
-// readInto reads a whole component of at most limit bytes. It reuses the memory of b if that is large enough.
+// readInto reads a whole component, whose size in bytes must not exceed the given limit. It reuses the memory of b if b is large enough.
 func readInto(b []byte, fsys vfs.FS, dir, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(path.Join(dir, name))
 	if err != nil {
@@ -78,7 +78,7 @@ func readInto(b []byte, fsys vfs.FS, dir, name string, limit int64) ([]byte, err
 	return b, nil
 }
 
-// readFull fills p from a position. A file that ends before is corrupt.
+// readFull fills p with the bytes at the given offset of a file. If the file is too short for that, it is reported as corrupt.
 func readFull(f vfs.File, name string, p []byte, off int64) error {
 	if len(p) == 0 {
 		return nil

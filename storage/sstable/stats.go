@@ -14,7 +14,7 @@ const maxStatistics = 16 << 20
 
 // Statistics is the content of Statistics.db. Source: org.apache.cassandra.io.sstable.metadata.MetadataSerializer.
 type Statistics struct {
-	// Partitioner is the class whose tokens order the table, or LocalPartitioner for an index table.
+	// Partitioner is the class whose tokens order the SSTable, or LocalPartitioner for an index table.
 	Partitioner  string
 	FilterChance float64
 	Cardinality  []byte // a HyperLogLog++ of the keys, not decoded
@@ -22,13 +22,14 @@ type Statistics struct {
 	Header       Header
 }
 
-// LogPosition is a position in the commit log of the node that wrote the table.
+// LogPosition is a position in the commit log of the node that wrote the SSTable.
 type LogPosition struct {
 	Segment int64
 	Offset  int32
 }
 
-// Bucket counts the values up to Offset that are greater than the previous bucket's Offset.
+// Bucket is one bucket of a histogram. It counts the values that are greater than the previous bucket's Offset, and at most its own
+// Offset.
 type Bucket struct{ Offset, Count int64 }
 
 // DropTime counts tombstones with approximately the same local deletion time.
@@ -69,10 +70,10 @@ type Stats struct {
 	sparse bool
 }
 
-// notCompressed is the CompressionRatio of an uncompressed table.
+// notCompressed is the CompressionRatio of an uncompressed SSTable.
 const notCompressed = -1
 
-// Covered is the range of clusterings in a table of version oa or da.
+// Covered is the range of clusterings in an SSTable of version oa or da.
 type Covered struct {
 	Types      []string
 	Start, End Bound
@@ -156,7 +157,7 @@ func (s *Statistics) parseFile(b []byte, name string, v Version) error {
 	return nil
 }
 
-// checksum reads a CRC32 and compares it with the CRC32 of the bytes in parts.
+// checksum reads a stored CRC32, and compares it with the CRC32 of the given byte slices taken together.
 func (c *cursor) checksum(parts ...[]byte) {
 	h := crc32.NewIEEE()
 	for _, p := range parts {
@@ -216,7 +217,8 @@ func parseLogPosition(c *cursor) LogPosition { return LogPosition{c.i64(), c.i32
 // statLocal reads a local deletion time of the statistics.
 func statLocal(c *cursor, v Version) int64 { return localOf(c.u32(), v) }
 
-// localOf converts a stored local deletion time to seconds. The greatest value that can be stored means none.
+// localOf converts a stored local deletion time to seconds. The greatest value that the format can store means that there is no deletion
+// time.
 func localOf(u uint32, v Version) int64 {
 	if u == math.MaxUint32 || u == math.MaxInt32 && !v.modern() {
 		return row.NoLocal

@@ -19,7 +19,7 @@ const (
 	dropSpool = 100_000
 )
 
-// histogram counts values in buckets whose bounds grow by a fifth. Source:
+// histogram counts values in buckets. Each bucket's bound is a fifth larger than the previous bound. Source:
 // org.apache.cassandra.utils.EstimatedHistogram.
 type histogram struct {
 	bounds []int64 // the last bucket has no bound
@@ -56,8 +56,8 @@ type dropTimes struct {
 	last, count int64           // the last time and its count, not in spool yet
 	spool       map[int64]int64 // counts by rounded time
 	bins        []DropTime
-	// lateApart keeps times after row.LastExpiry (in 2038) from being merged into a bin with earlier times. Reader.ExpiresLate relies on
-	// that to detect them.
+	// lateApart prevents times after row.LastExpiry (in 2038) from sharing a bin with earlier times. Reader.ExpiresLate relies on this
+	// separation to detect such late times.
 	lateApart bool
 }
 
@@ -91,7 +91,7 @@ func (d *dropTimes) keep() {
 	}
 }
 
-// fold moves the buffered times from the map spool into the histogram's bins.
+// fold moves the times that are buffered in d.spool into the histogram's bins.
 func (d *dropTimes) fold() {
 	points := make([]DropTime, 0, len(d.spool)+len(d.bins))
 	for second, n := range d.spool {

@@ -15,7 +15,7 @@ type summary struct {
 	first, last    []byte
 }
 
-// parseSummary decodes a summary, which keeps b.
+// parseSummary decodes a summary. The result keeps a reference to b.
 func parseSummary(b []byte, name string) (*summary, error) {
 	c := cursor{b: b, file: name}
 	s := &summary{interval: int(c.i32())}
@@ -64,8 +64,8 @@ func (s *summary) entry(i int) (key []byte, pos int64) {
 	return e[:len(e)-8], int64(binary.LittleEndian.Uint64(e[len(e)-8:]))
 }
 
-// SampleKeys returns the keys of the index summary; none for the bti format, or if the index cannot be read. The caller
-// must not change them.
+// SampleKeys returns the keys of the index summary. It returns nil for the bti format, and if the index cannot be read. The caller must
+// not change the keys.
 func (r *Reader) SampleKeys() (keys [][]byte) {
 	x, ok := r.index.(*bigIndex)
 	if !ok {

@@ -5,7 +5,7 @@ import "bytes"
 // pageSize is the size of pages in trie files; a node never crosses a page boundary.
 const pageSize = 4096
 
-// trie reads the nodes of a trie on disk. Children come before their parents in the file. For one goroutine. Source:
+// trie reads the nodes of a trie on disk. Children come before their parents in the file. A trie is not safe for concurrent use. Source:
 // org.apache.cassandra.io.tries.TrieNode.
 type trie struct {
 	w    *window
@@ -94,7 +94,8 @@ func (t *trie) node(pos int64) (node, error) {
 	return n, nil
 }
 
-// child returns the i-th transition. The position is -1 for a gap in a dense node.
+// child returns the i-th transition of the node: its byte, and the position of the child to which it leads. The position is -1 for a gap
+// in a dense node.
 func (n *node) child(i int) (key byte, pos int64) {
 	if n.kind >= nodeDense12 {
 		key = n.b[1] + byte(i)
@@ -159,7 +160,7 @@ func (t *trie) link(n *node, pos int64) error {
 type leaf struct {
 	path []byte
 	bits byte
-	// at is the position of the payload in the file. b starts there and ends with the page.
+	// at is the position of the payload in the file. The field b holds the bytes from that position to the end of the page.
 	at int64
 	b  []byte
 }
@@ -222,15 +223,15 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 // spot says where to look for a leaf: in a single node or in its whole subtree.
 type spot struct {
 	pos int64
-	// depth is the number of bytes of the search path that lead to the node, and key is the next byte after them. The boolean field is
-	// true if only the node's own payload is meant, and false if its whole subtree is meant.
+	// The field depth is the number of bytes of the search path that lead to the node, and the field key is the next byte after them. The
+	// boolean field is true if only the node's own payload is meant, and false if its whole subtree is meant.
 	depth  int
 	key    byte
 	itself bool
 }
 
-// below returns the last leaf before a path; ok is false if there is none. If the last parameter is true, a leaf exactly at the path
-// counts too. The leaf's path is appended to dst.
+// below returns the last leaf that comes before the given path, and reports whether there is one. If the last argument is true, a leaf
+// exactly at that path counts too. The leaf's path is appended to dst.
 func (t *trie) below(root int64, path, dst []byte, or bool) (l leaf, ok bool, err error) {
 	var best spot
 	for pos, i := root, 0; ; i++ {
@@ -305,7 +306,7 @@ func (t *trie) above(root int64, path, dst []byte) (l leaf, ok bool, err error) 
 	return l, err == nil, err
 }
 
-// edge returns the first leaf in the part of the trie that s describes, or the last leaf if the flag last is set.
+// edge returns the first or the last leaf in the part of the trie that s describes. The boolean argument is true to select the last leaf.
 func (t *trie) edge(s spot, path, dst []byte, last bool) (leaf, error) {
 	dst = append(dst, path[:s.depth]...)
 	if !s.itself {
@@ -338,7 +339,7 @@ func (t *trie) edge(s spot, path, dst []byte, last bool) (leaf, error) {
 	}
 }
 
-// prefix returns the leaf whose path is the longest prefix of path.
+// prefix finds the leaves whose paths are prefixes of the given path, and returns the deepest one.
 func (t *trie) prefix(root int64, path []byte) (l leaf, ok bool, err error) {
 	for pos, i := root, 0; ; i++ {
 		n, err := t.node(pos)

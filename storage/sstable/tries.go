@@ -198,13 +198,13 @@ type rowTrie struct {
 	v  *Projection
 	w  *window
 	at int64 // position of the entry in Rows.db; the trie comes before it
-	// path, found and next are reusable buffers for trie paths. They hold the path of the position being searched, of the block that was
-	// found, and of the block after it.
+	// These three fields are reusable buffers for trie paths. The first holds the path of the position that is being searched for. The
+	// second holds the path of the block that was found, and the third holds the path of the following block.
 	path, found, next []byte
 }
 
-// rowBlock is a decoded leaf of a partition's row index. It holds the lowest path of a block's content, the offset at which the block
-// starts, and the range deletion that is open at that offset.
+// rowBlock is a decoded leaf of a partition's row index, and describes one block. It holds a path that is a lower bound for the block's
+// content. It also holds the offset at which the block starts, and the range deletion that is open at that offset.
 type rowBlock struct {
 	path   []byte
 	offset int64

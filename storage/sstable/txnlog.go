@@ -30,8 +30,8 @@ var transactionRecord = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(ADD|REMOVE|COMMIT|ABORT):\[([^,]*),(\d+),(\d+)\]\[(\d+)\]$`)
 })
 
-// Void returns the tables that Cassandra's transaction logs in a folder mark as obsolete: new tables of transactions
-// that were not committed, and old tables that a committed one replaced. It does not change the logs. A damaged log is
+// Void returns the SSTables that Cassandra's transaction logs in a folder mark as obsolete. These are the new SSTables of transactions
+// that were not committed, and the old SSTables that a committed transaction has replaced. Void does not change the logs. A damaged log is
 // an error. Source: org.apache.cassandra.db.lifecycle.LogFile, LogRecord.
 func Void(fsys vfs.FS, dir string) (map[Descriptor]bool, error) {
 	names, err := fsys.List(dir)
@@ -55,7 +55,8 @@ func Void(fsys vfs.FS, dir string) (map[Descriptor]bool, error) {
 			added = removed
 		}
 		for _, prefix := range added {
-			// The prefix ends with a separator, because nb-1 would also match nb-11. The first versions left it out.
+			// The prefix normally ends with a separator, so that nb-1 does not also match nb-11. The first versions of Cassandra that
+			// wrote these logs left the separator out.
 			d, component, err := ParseFile(strings.TrimSuffix(path.Base(prefix), "-") + "-" + CompData)
 			if err != nil || component != CompData {
 				return nil, corrupt(name, 0, "%q is not a prefix of an SSTable's file names", prefix)

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Union returns a table with the columns of all readers' headers. They must belong to the same table, and there must be
-// at least one. Key columns get made-up names.
+// Union builds a table definition that has all columns in the headers of the given SSTables. There must be at least one SSTable, and all
+// must belong to the same table. The key columns get made-up names.
 func Union(readers ...*Reader) (*schema.Table, error) {
 	h := readers[0].stats.Header
 	h.Static, h.Regular = slices.Clone(h.Static), slices.Clone(h.Regular)
@@ -23,7 +23,8 @@ func Union(readers ...*Reader) (*schema.Table, error) {
 	return h.table()
 }
 
-// unite adds to a the columns that only b has. Of two versions of a user type it takes the one with more fields.
+// unite adds the columns of the second list to the first list, unless they are already there. If the lists have different versions of a
+// column's user type, it takes the version with more fields.
 func unite(a, b []HeaderColumn) []HeaderColumn {
 	for _, c := range b {
 		if i := slices.IndexFunc(a, func(x HeaderColumn) bool { return x.Name == c.Name }); i < 0 {

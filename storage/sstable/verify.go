@@ -12,12 +12,12 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Verify reads the whole table and returns the first problem: missing components, wrong checksums, a wrong order of
+// Verify reads the whole SSTable and returns the first problem: missing components, wrong checksums, a wrong order of
 // partitions, rows or markers, or indexes, summary, filter or statistics that do not match the data.
 func (r *Reader) Verify() error { return r.VerifyUntil(func() error { return nil }) }
 
-// VerifyUntil checks the table as Verify does, but can be interrupted. It calls stop for each partition and row, and returns the first
-// error that stop returns.
+// VerifyUntil checks the SSTable as Verify does, but can be interrupted. It calls the given function for each partition and row. If that
+// function returns an error, VerifyUntil stops and returns the error.
 func (r *Reader) VerifyUntil(stop func() error) error {
 	if _, err := Components(r.fs, r.dir, r.desc); err != nil {
 		return err
@@ -82,8 +82,8 @@ type indexed struct {
 	path     []byte    // path in the trie
 	hash     int       // low byte of the key's hash, or -1 if the index does not store it
 	at       int64     // position of the entry, for error messages
-	// The block index of a wide partition repeats two facts from the data. head is the length of the partition's header, and deletion is
-	// the partition deletion. head is 0 if the index does not store them.
+	// The block index of a wide partition repeats two facts from the data: the length of the partition's header, and the partition
+	// deletion. These fields hold them. The length is 0 if the index does not store these facts.
 	head     int64
 	deletion row.Deletion
 }
@@ -155,13 +155,14 @@ func (x *tries) indexedRows(v *Projection, keys *window, value int64, in indexed
 	return in, nil
 }
 
-// verifier reads the data and the index in parallel.
+// verifier reads an SSTable's data and its index side by side, and compares them.
 type verifier struct {
 	r    *Reader
 	seen *seen
 	stop func() error
 	self *Projection
-	// summary is the index summary, or nil for the bti format. sample is the number of its next sample to check.
+	// The field summary is the index summary, or nil for the bti format. The field sample is the number of the summary's next sample to
+	// check.
 	summary *samples
 	sample  int
 	n       int
@@ -266,7 +267,7 @@ func (c *verifier) entry(p *partition, in *indexed, name string) error {
 	return nil
 }
 
-// ends compares information about the whole table, such as its first and last key.
+// ends checks what the statistics and the index record about the whole SSTable, such as its first and last key, against the data.
 func (c *verifier) ends(first, last []byte) error {
 	st := &c.r.stats.Stats
 	if st.FirstKey != nil && (!bytes.Equal(st.FirstKey, first) || !bytes.Equal(st.LastKey, last)) {

@@ -150,7 +150,7 @@ func (b *blockVerifier) end() error {
 	if err := b.leave(); err != nil {
 		return err
 	}
-	// In the big format, the last block includes the byte that ends the partition, unless it was already full.
+	// In the big format, the last block includes the byte that ends the partition, unless that block was already full.
 	end := b.p.pos - b.p.start
 	n, err := b.list.count()
 	if err != nil {

@@ -22,7 +22,7 @@ type paged struct {
 	cache  *cache.Cache // nil if pages are not cached
 	id     uint64
 	waits  *DiskWaits
-	// read says that the cache may hold pages of the file. If it is false, closing the file skips Cache.Forget, which walks the whole
+	// read is true if the cache may hold pages of the file. If it is false, closing the file skips Cache.Forget, which walks the whole
 	// cache.
 	read atomic.Bool
 }
@@ -33,7 +33,7 @@ const indexPage = 4 << 10
 // rawBuffers pools buffers for reading and decompressing.
 var rawBuffers = sync.Pool{New: func() any { return new(rawReader) }}
 
-// load reads the i-th page into dst. chance is the probability that its checksum is verified.
+// load reads the i-th page into dst. The page's checksum is verified with the given probability.
 func (p *paged) load(dst []byte, i int64, chance float64, held *numberBlock) ([]byte, error) {
 	if !p.read.Load() {
 		p.read.Store(true)
@@ -57,7 +57,7 @@ type heldPage struct {
 	number int64
 }
 
-// page returns the i-th page, which must not be changed. If the result mine is true, the page is in the window's own buffer, which the
+// page returns the i-th page, which must not be changed. The second result is true if the page lies in the window's own buffer, which the
 // window will reuse.
 func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	p, own := w.p, &w.passing[i&1]
@@ -85,7 +85,7 @@ func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	return own.b, true, err
 }
 
-// rawReader reads the compressed content of Data.db with read-ahead. The result of bytes is valid until the next call.
+// rawReader reads the compressed content of Data.db with read-ahead. The bytes that it returns are valid until the next read.
 type rawReader struct {
 	f     vfs.File
 	name  string
@@ -113,8 +113,8 @@ func (r *rawReader) bytes(off int64, n int) ([]byte, error) {
 	return r.buf[off-r.base:][:n], nil
 }
 
-// window gives access to a moving part of a file. For one goroutine. With a cache it returns slices of cached pages,
-// and only copies data that crosses a page boundary. Otherwise it reads ahead into its own memory.
+// window gives access to a moving part of a file. If there is a cache, the window returns slices of cached pages, and copies only data
+// that crosses a page boundary. Without a cache, it reads ahead into its own memory. It is not safe for concurrent use.
 type window struct {
 	p       *paged
 	moving  bool // bypass the cache
@@ -128,8 +128,8 @@ type window struct {
 	own    []byte
 	// passing holds pages that the cache did not admit. There are two, for data that crosses from one page to the next.
 	passing [2]heldPage
-	// The fields latest and before hold the last two pages that came from the cache. Two are kept because a search in an index often goes
-	// back and forth between two pages.
+	// These fields hold the last two pages that came from the cache. Two are kept because a search in an index often goes back and forth
+	// between two pages.
 	latest, before heldPage
 	raw            rawReader
 	// chunks is the most recently used block of the chunks' offsets or checksums.
@@ -138,7 +138,7 @@ type window struct {
 	start  int    // where the cursor began in its bytes
 }
 
-// scanAhead is the read-ahead for scans of whole tables, in bytes.
+// scanAhead is the read-ahead for scans of whole SSTables, in bytes.
 const scanAhead = 256 << 10
 
 // open starts to read a file, with the cache if there is one.
@@ -167,8 +167,8 @@ func (p *paged) window() *window {
 // lasts reports whether returned slices remain valid when the window moves.
 func (w *window) lasts() bool { return !w.mine }
 
-// bytes returns the bytes from pos: at least n, or all up to the end of the file. Earlier results become invalid,
-// unless lasts returned true for them.
+// bytes returns at least n bytes starting at pos, or all remaining bytes if the file ends sooner. The call invalidates earlier results,
+// unless the method window.lasts returned true for them.
 func (w *window) bytes(pos int64, n int) ([]byte, error) {
 	if i := pos - w.base; i >= 0 && i < int64(len(w.buf)) {
 		if b := w.buf[i:]; len(b) >= n || pos+int64(len(b)) == w.p.length {
@@ -217,7 +217,7 @@ func (w *window) prefetch(pos, n int64) error {
 	return err
 }
 
-// move returns at least the bytes from pos to end.
+// move returns bytes that start at pos and reach at least to the given end offset.
 func (w *window) move(pos, end int64) ([]byte, error) {
 	w.mine = true
 	if have := w.base + int64(len(w.buf)); pos < w.base || pos >= have {
@@ -260,8 +260,8 @@ func (w *window) more(end int64) error {
 	return nil
 }
 
-// at returns a cursor at pos with at least n bytes, or all up to the end of the file. Decode in a loop, which repeats
-// with more bytes if they were too few:
+// at returns a cursor that starts at pos. The cursor has at least n bytes, or all remaining bytes if the file ends sooner. Decode in a
+// loop like the following, which repeats with more bytes if there were too few:
 //
 //	for n := 1; n > 0; n = w.again() {
 //		c := w.at(pos, n)

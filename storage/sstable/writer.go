@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Writer writes an SSTable of version nb or oa. For one goroutine. After an error, only Abort may be called. Source:
+// Writer writes an SSTable of version nb or oa. It is not safe for concurrent use. After an error, only Abort may be called. Source:
 // org.apache.cassandra.io.sstable.format.big.BigTableWriter.
 type Writer struct {
 	fs    vfs.FS
@@ -33,7 +33,7 @@ type Writer struct {
 	// These fields describe the previous partition.
 	lastToken token.Token
 	lastKey   []byte
-	// lowest and highest are the lowest and the highest clustering or bound that was written. The field at is a reused buffer.
+	// These two fields hold the lowest and the highest clustering or bound that was written. The field after them is a reused buffer.
 	lowest, highest edge
 	at              edge
 	// Reused buffers.
@@ -75,7 +75,7 @@ func NewWriter(fs vfs.FS, dir string, d Descriptor, o WriterOptions) (*Writer, e
 	return w, nil
 }
 
-// give gives up the SSTable: it deletes the files that were created, and returns err.
+// give abandons the SSTable after an error. It deletes the files that were created, and returns err.
 func (w *Writer) give(err error) error {
 	if e := w.Abort(); e != nil {
 		return fmt.Errorf("%w; and %w", err, e)

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// fileColumns describes the static or the regular columns of a file being written, in its order, and their cells in the
-// current row.
+// fileColumns describes either the static or the regular columns of an SSTable that is being written, in the order of the file. It also
+// tracks where each column's cells are in the current row.
 type fileColumns struct {
 	list []fileColumn
 	// index maps a column id to the column's position in the file plus one. 0 means a dropped column, and -1 means a column that the file
@@ -24,16 +24,16 @@ type fileColumn struct {
 	value     valueType
 	complex   bool
 	droppedAt int64
-	// The following fields locate this column's data in the row that is being written. They are valid only if the field row holds that
-	// row's number. first and last give the range of the column's cells. deletion is the index of the column's deletion plus one, or 0 if
-	// it has none.
+	// The following fields locate this column's data in the row that is being written. They are valid only if fileColumn.row holds that
+	// row's number. The fields first and last give the range of the column's cells. The field deletion is the index of the column's
+	// deletion plus one, or 0 if the column has none.
 	row         uint32
 	first, last int32
 	deletion    int32
 }
 
-// newFileColumns returns the columns of a file. header lists them in the file's order, and columns lists the matching columns of the
-// schema.
+// newFileColumns describes the columns of an SSTable that is being written. The first list holds the header's columns in the order of the
+// file. The second list holds the matching columns of the schema.
 func newFileColumns(t *schema.Table, header []HeaderColumn, columns []*schema.Column) fileColumns {
 	cs := fileColumns{list: make([]fileColumn, len(header))}
 	for id := range t.ByID {
@@ -72,8 +72,7 @@ func (cs *fileColumns) take(id schema.ColumnID, timestamp int64) (*fileColumn, e
 	return c, nil
 }
 
-// arrange finds the columns of a row and the positions of their cells. complexes reports whether there are column
-// deletions.
+// arrange finds out which columns a row has, and where their cells are. It reports whether the row has any column deletions.
 func (cs *fileColumns) arrange(r *row.Row) (complexes bool, err error) {
 	cs.row++
 	cs.present = cs.present[:0]
@@ -82,7 +81,7 @@ func (cs *fileColumns) arrange(r *row.Row) (complexes bool, err error) {
 		start := i
 		for i++; i < len(r.Cells) && r.Cells[i].Column == id; i++ {
 		}
-		// Cells that a column drop hides can be anywhere among the cells of their column. They are skipped when the row is written.
+		// A column drop may hide some cells, and these can be anywhere among the column's cells. They are skipped when the row is written.
 		newest := r.Cells[start].Timestamp
 		for j := start + 1; j < i; j++ {
 			newest = max(newest, r.Cells[j].Timestamp)

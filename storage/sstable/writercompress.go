@@ -21,15 +21,15 @@ import (
 // CompressionChoice selects the compression of Data.db. Source: Cassandra's setting flush_compression.
 type CompressionChoice uint8
 
-// The choices. TableCompression uses the table's options. FastCompression does too, but replaces a slow compressor
-// (Zstd, Deflate, LZ4 high) by LZ4 with default chunks. NoCompression disables it.
+// These are the choices of compression. TableCompression uses the table's options. FastCompression does too, but replaces a slow
+// compressor (Zstd, Deflate, LZ4 high) by LZ4 with the default chunk length. NoCompression disables compression.
 const (
 	TableCompression CompressionChoice = iota
 	FastCompression
 	NoCompression
 )
 
-// compressor compresses chunks. For one goroutine.
+// compressor compresses chunks. It is not safe for concurrent use.
 type compressor interface {
 	// compress appends the compressed form of a non-empty chunk to dst.
 	compress(dst, chunk []byte) ([]byte, error)

@@ -19,7 +19,7 @@ type output struct {
 	name string
 	off  int64 // bytes written so far
 	buf  []byte
-	// sum is the CRC32 of the written bytes, if summed is set.
+	// sum is the CRC32 of the written bytes. It is computed only if o.summed is true.
 	sum    uint32
 	summed bool
 }

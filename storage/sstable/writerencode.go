@@ -18,7 +18,8 @@ func appendVint(dst []byte, v uint64) []byte {
 	if n == 9 {
 		return binary.BigEndian.AppendUint64(append(dst, 0xff), v)
 	}
-	// The encoding is n-1 one bits and a zero bit, followed by the value. It is shifted so that it starts in the first byte.
+	// The encoding begins with n-1 bits set to 1 and one bit set to 0, followed by the value. Shift it left, so that it starts in the
+	// first of the eight bytes.
 	v |= uint64(1<<(n-1)-1) << (7*n + 1)
 	return binary.BigEndian.AppendUint64(dst, v<<(64-8*n))[:len(dst)+n]
 }
@@ -68,9 +69,9 @@ func hides(r *row.Row, enclosing row.Deletion) bool {
 	return false
 }
 
-// visible returns r without its deleted data. That data must not be written: Cassandra does not apply deletions within a single SSTable,
-// and so would show it. Most sources have already dropped it, but they keep deleted counter cells. The result is valid until the next
-// call.
+// visible returns the row r without its deleted data. Deleted data must not be written, because Cassandra does not apply deletions within
+// a single SSTable, and so would show these data. Most sources have already dropped deleted data, except for deleted counter cells. The
+// result is valid until the next call.
 func (e *encoder) visible(r *row.Row, enclosing row.Deletion) *row.Row {
 	if !hides(r, enclosing) {
 		return r
@@ -145,8 +146,9 @@ func (e *encoder) clustering(dst []byte, values [][]byte) ([]byte, error) {
 	return dst, nil
 }
 
-// row appends a row or a static row. The parameter previous is the size of the previous row or marker. The result prefix is the range of
-// the clustering within the returned bytes. If nothing remains of a regular row, nothing is appended. A static row is always appended.
+// row appends a regular or a static row. The last argument is the size of the previous row or marker. The second result gives the start
+// and end of the clustering within the returned bytes. If nothing remains of a regular row, nothing is appended. A static row is always
+// appended.
 func (e *encoder) row(dst []byte, r *row.Row, static bool, previous int64) (out []byte, prefix [2]int, err error) {
 	cs, flags := &e.regular, byte(0)
 	if static {

@@ -23,7 +23,7 @@ type indexWriter struct {
 	first, last []byte
 }
 
-// add appends the entry of a partition; position is its position in the data.
+// add appends the index entry for a partition that begins at the given position in the data.
 func (x *indexWriter) add(key []byte, position int64, b *blockBuilder, del row.Deletion) error {
 	if x.keys == 0 {
 		x.first = append(x.first, key...)
@@ -93,8 +93,8 @@ func appendDeletion(dst []byte, d row.Deletion, v Version) []byte {
 	return binary.BigEndian.AppendUint32(appendUint64(dst, uint64(d.Timestamp)), storedLocal(d.Local, v))
 }
 
-// blockBuilder builds the block index of a partition. A block has consecutive rows and markers of at least size bytes.
-// Offsets are relative to the start of the partition.
+// blockBuilder builds the block index of a partition. A block consists of consecutive rows and markers, and is closed once its length in
+// bytes reaches blockBuilder.size. Offsets are relative to the start of the partition.
 type blockBuilder struct {
 	version Version
 	size    int64

@@ -11,8 +11,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// EncodingStats are the values that times in a file are stored relative to. They should be close to the minimums, so
-// that the differences are small, but need not be exact. Source: org.apache.cassandra.db.rows.EncodingStats.
+// EncodingStats holds base values for timestamps, deletion times and TTLs. An SSTable stores its times as differences from these bases.
+// The bases should be close to the minimums in the data, so that the differences are small, but they need not be exact. Source:
+// org.apache.cassandra.db.rows.EncodingStats.
 type EncodingStats struct {
 	MinTimestamp int64 // microseconds
 	MinLocal     int64 // seconds
@@ -26,12 +27,12 @@ var DefaultEncodingStats = EncodingStats{MinTimestamp: epochMicros, MinLocal: ep
 // block of this size.
 const defaultColumnIndexSize = 4 << 10
 
-// WriterOptions configure a Writer. It also uses the options of Table for compression, the Bloom filter and the
-// summary.
+// WriterOptions configure a Writer. The settings for compression, the Bloom filter and the summary come from the table options of the
+// field Table.
 type WriterOptions struct {
 	Table *schema.Table
-	// Static and Regular are the columns that the file lists; if both are nil, all columns of the table. Cells of
-	// dropped columns are left out. A cell of another column that the file does not list is an error.
+	// Static and Regular are the columns that the file lists. If both are nil, the file lists all columns of the table. Cells of dropped
+	// columns are left out. A cell of any other column that the file does not list is an error.
 	Static, Regular []*schema.Column
 	// Partitioner is a class name; "" means Murmur3Partitioner. It is LocalPartitioner for an index table, whose
 	// partitions are ordered by the value of the key.
@@ -43,14 +44,14 @@ type WriterOptions struct {
 	Compression     CompressionChoice
 	Level           int32
 	RepairedAt      int64 // Unix milliseconds; 0 if not repaired
-	// Encoding holds the values that times are stored relative to; the zero value means DefaultEncodingStats.
+	// Encoding holds the base values from which stored times are measured. The zero value means DefaultEncodingStats.
 	Encoding EncodingStats
 	HostID   *schema.UUID // id of the node, or nil
 	// Guard logs partitions and collections that are too large; nil checks nothing.
 	Guard *guardrail.Guard
 }
 
-// describe sets the statistics that describe the table, and the parameters for encoding rows.
+// describe sets the statistics that describe the SSTable, and the parameters for encoding rows.
 func (w *Writer) describe() error {
 	t, o := w.opts.Table, &w.opts
 	if o.Partitioner == "" {

@@ -148,7 +148,7 @@ func (w *Writer) appendRows(p *row.Partition, start int64) (some bool, err error
 	return true, w.raise(lastKind, last)
 }
 
-// lower updates the lowest clustering with the first row or marker of a partition.
+// lower is called with the first row or marker of a partition. It updates the SSTable's lowest clustering if that item comes before it.
 func (w *Writer) lower(u *row.Unfiltered, kind BoundKind) {
 	values := u.Marker.Values
 	if u.Row != nil {
@@ -159,7 +159,8 @@ func (w *Writer) lower(u *row.Unfiltered, kind BoundKind) {
 	}
 }
 
-// raise updates the highest clustering with the last row or marker of a partition, given in encoded form.
+// raise is called with the encoded clustering of a partition's last row or marker. It updates the SSTable's highest clustering if the
+// given one is higher.
 func (w *Writer) raise(kind BoundKind, prefix []byte) error {
 	w.cursor = cursor{b: prefix}
 	c := &w.cursor

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// appendUTF appends a 16-bit length and a string. The result equals that of Java's writeUTF, except for the few characters that Java
-// encodes differently from UTF-8.
+// appendUTF appends a 16-bit length and a string. Java's writeUTF writes the same bytes, except for the few characters that Java encodes
+// differently from UTF-8.
 func appendUTF(dst []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
 }
@@ -19,7 +19,8 @@ func appendUTF(dst []byte, s string) []byte {
 // appendVBytes appends a variable-length integer and a string.
 func appendVBytes(dst []byte, s string) []byte { return append(appendVint(dst, uint64(len(s))), s...) }
 
-// storedLocal returns a local deletion time as stored by version v, which caps it at the greatest possible value.
+// storedLocal converts a local deletion time to the form in which the format version v stores it. A time beyond that version's range is
+// capped at the greatest possible value.
 func storedLocal(second int64, v Version) uint32 {
 	switch {
 	case v == OA && second == row.NoLocal:

@@ -21,7 +21,7 @@ func (b *busyStores) add(st *Store) {
 	}
 }
 
-// Busy returns the stores that have data in memtables or are flushed by time. The caller owns the slice.
+// Busy returns the stores that have data in memtables or are flushed periodically. The caller owns the slice.
 func (ts *Set) Busy() []*Store {
 	b := &ts.busy
 	b.mu.Lock()
@@ -42,7 +42,8 @@ func (ts *Set) Busy() []*Store {
 	return slices.Clone(b.list)
 }
 
-// NoteBusy makes Set.Busy return the store for as long as it has data in memtables or is flushed by time.
+// NoteBusy puts the store on the list that Set.Busy returns. The store stays there for as long as it has data in memtables or is flushed
+// periodically.
 func (st *Store) NoteBusy() {
 	if !st.busy.Load() {
 		st.set.busy.add(st)

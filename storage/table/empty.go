@@ -2,8 +2,8 @@ package table
 
 import "github.com/helenusdb/helenus/storage/manifest"
 
-// Empty discards the data of some stores and their indexes in one step. If the flag gone is set, the tables are being dropped and accept
-// no more writes. After an error the data is no longer in memory, but may return at the next start.
+// Empty discards the data of the given stores and of their indexes in one step. The second argument is true if the tables are being
+// dropped, and then they accept no more writes. After an error the data are no longer in memory, but may reappear at the next start.
 func (ts *Set) Empty(list []*Store, gone bool) error {
 	var all []*Store
 	for _, st := range list {
@@ -51,8 +51,8 @@ func (ts *Set) voidUpTo(all []*Store, seq uint64) error {
 	if ts.manifest == nil {
 		return nil
 	}
-	// Sync the commit log up to seq first. If a crash lost the record seq, its number would be given to a new write, and a replay would
-	// skip that write as truncated.
+	// First sync the commit log up to the sequence number seq. If a crash lost the record with that number, the number would be given to a
+	// new write, and a replay would skip that write as truncated.
 	if reached, _ := ts.manifest.Log(); seq > reached {
 		if err := ts.opts.SyncLog(); err != nil {
 			return err
@@ -91,7 +91,8 @@ func (st *Store) clear(fresh *State) emptied {
 	return old
 }
 
-// finish frees the old data. Files are deleted when they have no readers, unless the manifest could not be written.
+// finish frees the data that a store had before it was emptied. The SSTables' files are deleted once they have no readers, unless the
+// manifest could not be written.
 func (old *emptied) finish(ts *Set) {
 	for _, m := range old.frozen {
 		close(m.done)

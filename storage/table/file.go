@@ -16,7 +16,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// File is a live SSTable, with all its component files. It stays usable until the storage.Live that returned it is released.
+// File is a live SSTable, with all its component files. A File that was obtained from a storage.Live stays usable until that Live is
+// released.
 type File struct {
 	fs    vfs.FS
 	store *Store
@@ -30,12 +31,12 @@ type File struct {
 	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
-	// refs counts the references to the SSTable. Each version of the table's list of live SSTables holds one while it is in use, and so
-	// does each caller of Hold.
+	// refs counts the references to the SSTable. Each list of live SSTables that includes it holds one reference for as long as that list
+	// is in use. Each caller of Hold also holds one.
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.
 	drop atomic.Pointer[func(*File)]
-	// kept says that the SSTable's files are to be renamed instead of deleted once the SSTable is no longer live.
+	// kept is true if the SSTable's files must be renamed, and not deleted, once the SSTable is no longer live.
 	kept atomic.Bool
 	// known caches the description of this SSTable for the compaction strategies.
 	known atomic.Pointer[compaction.Table]
@@ -48,7 +49,7 @@ func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
 	return ts.openFile(st, w, false)
 }
 
-// openFile implements openTable. For onDemand see sstable.OpenOptions.
+// openFile implements openTable. The last argument is passed on as sstable.OpenOptions.OnDemand.
 func (ts *Set) openFile(st *Store, w manifest.Written, onDemand bool) (*File, error) {
 	fsys, dir, d, o := ts.root.FS, st.Dir, w.Descriptor, &ts.opts
 	f := &File{fs: fsys, store: st, dir: dir, name: d.String(), opened: time.Now()}
@@ -83,7 +84,7 @@ func (ts *Set) openFile(st *Store, w manifest.Written, onDemand bool) (*File, er
 // Keep causes the SSTable's files to be renamed instead of deleted once the SSTable is no longer live. See folder.KeepSSTables.
 func (f *File) Keep() { f.kept.Store(true) }
 
-// Reader returns the open table.
+// Reader returns the SSTable's open reader.
 func (f *File) Reader() *sstable.Reader { return f.reader }
 
 // Dir returns the folder that the files are in.
@@ -92,16 +93,16 @@ func (f *File) Dir() string { return f.dir }
 // Descriptor returns the common part of the file names.
 func (f *File) Descriptor() sstable.Descriptor { return f.reader.Descriptor() }
 
-// Size returns the total bytes of all components.
+// Size returns the total size of all components, in bytes.
 func (f *File) Size() int64 { return f.size + f.indexes.size.Load() }
 
-// Level returns the table's level in leveled compaction.
+// Level returns the SSTable's level in leveled compaction.
 func (f *File) Level() int { return int(f.level.Load()) }
 
 // RepairedAt returns the time of the last repair in Unix milliseconds, or 0.
 func (f *File) RepairedAt() int64 { return f.repairedAt.Load() }
 
-// MaxTimestamp returns the greatest timestamp in the table.
+// MaxTimestamp returns the greatest timestamp in the SSTable.
 func (f *File) MaxTimestamp() int64 { return f.reader.Statistics().Stats.MaxTimestamp }
 
 // Hold takes a reference that keeps the SSTable readable until Release. Unlike a State, this reference keeps no memtables or other
@@ -136,13 +137,13 @@ func (f *File) released() {
 	}
 }
 
-// UnrepairedAt reports whether the SSTable is unrepaired and was live at a time.
+// UnrepairedAt reports whether the SSTable is unrepaired now, and was already live at the time t.
 func (f *File) UnrepairedAt(t time.Time) bool { return f.RepairedAt() == 0 && !f.opened.After(t) }
 
 // Store returns the store of the SSTable's table.
 func (f *File) Store() *Store { return f.store }
 
-// SizeWithoutIndexes returns the bytes of all components but the index file.
+// SizeWithoutIndexes returns the total size in bytes of all components except the file of storage-attached indexes.
 func (f *File) SizeWithoutIndexes() int64 { return f.size }
 
 // Obsolete reports whether the SSTable is no longer live, and will be deleted when its last reader has finished.

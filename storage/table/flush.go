@@ -36,7 +36,7 @@ func (ts *Set) Freeze(stores ...*Store) {
 		if _, dirty := v.Active(); !dirty || fresh[st] == nil {
 			continue
 		}
-		// Freeze the index memtables first: a flush may begin as soon as the read state shows the memtable as frozen.
+		// Freeze the index memtables first, because a flush may begin as soon as the table's State shows its own memtable as frozen.
 		var ofIndexes []indexMemtable
 		for _, s := range v.IndexStores() {
 			if s.Current().Mem.Clean() {
@@ -73,7 +73,8 @@ func (st *Store) freezeLocked(next *Memtable, seq uint64) *Memtable {
 	return m
 }
 
-// Flush flushes stores. It returns when they are on disk, or when an attempt for one of them has failed.
+// Flush flushes the memtables of the given stores. It returns when all of them are on disk, or when an attempt to flush one of them has
+// failed.
 func (ts *Set) Flush(ctx context.Context, stores []*Store) error {
 	ts.Freeze(stores...)
 	for _, st := range stores {
@@ -112,8 +113,8 @@ func (ts *Set) flushOldest(st *Store) error {
 	return err
 }
 
-// flush writes a frozen memtable and its index memtables to SSTables and makes them live, first in the manifest, then
-// in the read states. Only then may the log be released.
+// flush writes a frozen memtable and its index memtables to SSTables. It makes the SSTables live, first in the manifest and then in each
+// store's State. Only then may the commit log be released.
 func (ts *Set) flush(st *Store, m *Memtable) error {
 	st.publishing.Lock()
 	files, written := m.files, m.written
@@ -165,7 +166,7 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 	return nil
 }
 
-// publish replaces a frozen memtable by the SSTable f in the store's state. f is nil if the memtable had nothing to write.
+// publish replaces a frozen memtable by the SSTable f in the store's state. If the memtable had nothing to write, f is nil.
 func (ts *Set) publish(st *Store, m *Memtable, f *File) {
 	st.swap(func(v *State) {
 		v.Frozen = v.without(m)
@@ -257,7 +258,8 @@ func (ts *Set) writeMemory(st *Store, m *Memtable) (*File, error) {
 	return f, err
 }
 
-// EncodingOf returns the minimum timestamp, deletion time and TTL of s. An SSTable stores its times as differences from these.
+// EncodingOf returns the minimum timestamp, deletion time and TTL in the given statistics. An SSTable stores its times as differences from
+// these minimums.
 func EncodingOf(s row.Stats) sstable.EncodingStats {
 	out := sstable.DefaultEncodingStats
 	if s.MinTimestamp != row.NoStats.MinTimestamp {
@@ -276,7 +278,7 @@ func EncodingOf(s row.Stats) sstable.EncodingStats {
 var errStopped = errors.New("the flush has not ended yet")
 
 // await waits until a frozen memtable is on disk or has been discarded. It also returns when an attempt to flush the memtable fails, or
-// when the channel stop is closed.
+// when the given channel is closed.
 func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	a := m.attempt.Load()
 	select {
@@ -291,8 +293,8 @@ func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	}
 }
 
-// FlushedUpTo returns the sequence number up to which some stores no longer need the commit log. The function list must return these
-// stores. It is called while writes are blocked.
+// FlushedUpTo returns the sequence number up to which a group of stores no longer needs the commit log. The argument is a function that
+// returns these stores. That function is called while writes are blocked.
 func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/background"
 )
 
-// flushQueue holds the stores with frozen memtables, and counts the goroutines that flush them. Only one goroutine
-// flushes a store at a time, so its memtables reach the disk in the order they were written.
+// flushQueue holds the stores that have frozen memtables, and counts the goroutines that flush these stores. Only one goroutine flushes a
+// store at a time, so a store's memtables reach the disk in the order in which they were written.
 type flushQueue struct {
 	bg          *background.Group
 	writers     int // most goroutines at a time

@@ -19,8 +19,9 @@ import (
 )
 
 // indexEntries stores the entries of an index in a hidden table, with one partition per indexed value and one row per entry. The hidden
-// table is flushed together with the base table in one manifest edit. So a replay of the commit log restores the entries of exactly those
-// rows that it restores. A row's timestamp comes from the counter Set.tick, so that the later of an addition and a removal wins.
+// table is flushed together with the base table, in one manifest edit. So whenever a replay of the commit log restores a row, it also
+// restores that row's index entries, and no others. The rows of the hidden table take their timestamps from the counter Set.tick. So if an
+// entry is both added and removed, the later operation wins.
 //
 // Source: org.apache.cassandra.index.internal.CassandraIndex. The layout is our own, because Cassandra rebuilds its index tables when it
 // imports a table.
@@ -32,8 +33,9 @@ type indexEntries struct {
 	builders sync.Pool // pools *request.Builder
 }
 
-// These are the columns of the hidden table that stores an index. The partition key is the indexed value. The clustering columns are the
-// base partition's token, in two parts, and its key. In an index of rows, the base row's clustering follows.
+// These are the columns of the hidden table that stores an index. The partition key is the indexed value. The first two clustering columns
+// hold the two parts of the base partition's token, and the third holds the base partition's key. If the index points to single rows, the
+// base row's clustering follows.
 const (
 	columnValue schema.ColumnID = iota + 1
 	columnToken

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// newIndexes returns the classic indexes of t. It reuses the unchanged indexes from the list old. dir is the folder of the base table.
+// newIndexes returns the classic indexes of the table t. The last argument lists the table's previous indexes, and those that are
+// unchanged are reused. dir is the folder of the base table.
 func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*index.Index {
 	var out []*index.Index
 	for _, def := range t.Indexes {
@@ -36,7 +37,7 @@ func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*in
 	return out
 }
 
-// BeginRebuild marks the classic indexes as not built. Until EndRebuild, reads that need one scan all rows.
+// BeginRebuild marks the classic indexes as not built. Until EndRebuild is called, a read that needs such an index scans all rows instead.
 func (st *Store) BeginRebuild() {
 	st.swap(func(v *State) {
 		v.Indexes, v.Rebuilding = slices.Clone(v.Indexes), true
@@ -76,7 +77,7 @@ func (v *State) IndexStores() []*Store {
 	return out
 }
 
-// StoreOf returns the store of an index's hidden table, nil for an index in memory.
+// StoreOf returns the store of an index's hidden table. It returns nil for an index that is kept only in memory.
 func StoreOf(x *index.Index) *Store {
 	if entries, ok := x.Entries().(*indexEntries); ok {
 		return entries.store
@@ -94,7 +95,7 @@ func (ts *Set) KeepBuilt(ctx context.Context, st *Store) error {
 	return ts.keepBuilt(ctx, st, complete)
 }
 
-// keepBuilt implements KeepBuilt. The flag complete says that the rows of all live SSTables have been added to the indexes.
+// keepBuilt implements KeepBuilt. The last argument is true if the rows of all live SSTables have been added to the indexes.
 func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 	all := st.Current().Indexes
 	if ts.manifest == nil || len(all) == 0 {

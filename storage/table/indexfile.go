@@ -25,7 +25,7 @@ type fileIndexes struct {
 	size    atomic.Int64
 }
 
-// set replaces the open file, which is closed as soon as no search holds it. x may be nil.
+// set replaces the open index file with x, which may be nil. The old file is closed as soon as no search holds it.
 func (i *fileIndexes) set(x *attached.File) {
 	old := i.file.Swap(x)
 	// A search still uses the old index file. The search holds no reference to the SSTable, whose files may be deleted next, so keep the
@@ -51,7 +51,7 @@ func (f *File) Indexes() *attached.File {
 // HoldIndexes returns the index file for a search, or nil if there is none. The caller must release the file.
 func (f *File) HoldIndexes() *attached.File {
 	for {
-		// Hold fails if the file was just replaced. The loop then takes the new one.
+		// The call of Hold fails if the file was just replaced. The loop then takes the new file.
 		if x := f.Indexes(); x == nil || x.Hold() {
 			return x
 		}
@@ -149,7 +149,7 @@ func hasGraphs(st *Store, names []string) bool {
 // HasIndexes reports whether the SSTable has an index file.
 func (f *File) HasIndexes() bool { return f.indexes.size.Load() > 0 }
 
-// UpdateIndexes runs update, which may replace or remove the index file. One update runs at a time.
+// UpdateIndexes calls the given function, which may replace or remove the index file. Only one such call runs at a time.
 func (f *File) UpdateIndexes(update func() error) error {
 	f.indexes.writing.Lock()
 	defer f.indexes.writing.Unlock()

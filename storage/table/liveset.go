@@ -18,8 +18,8 @@ type liveSet struct {
 	held  request.Held
 	// depth is the number of SSTables that cover a token, averaged over the ring.
 	depth float64
-	// refs counts the users of all states that share this set, plus one while such a state is the store's current state. While refs is
-	// positive, the set holds a reference to each SSTable.
+	// refs counts the users of all States that share this liveSet. It is one higher while one of these States is the store's current
+	// State. While refs is positive, the liveSet holds a reference to each SSTable.
 	refs atomic.Int64
 }
 
@@ -37,8 +37,8 @@ func newLiveSet(tables []SSTable) *liveSet {
 	return s
 }
 
-// span returns the prefixes of the SSTable's first and last token. An SSTable that cannot be read covers the whole ring,
-// so that every read reports its error.
+// span returns the prefixes of the SSTable's first and last token. For an SSTable that cannot be read, it returns the whole ring, so that
+// every read runs into that SSTable's error.
 func (t *SSTable) span() interval.Span {
 	first, _ := t.reader.First()
 	last, _ := t.reader.Last()
@@ -48,7 +48,7 @@ func (t *SSTable) span() interval.Span {
 	return interval.Span{First: first.Prefix, Last: last.Prefix}
 }
 
-// SpanOf returns the token prefixes that the partitions of a range can have.
+// SpanOf returns the interval of token prefixes that contains all partitions of a range.
 func SpanOf(rg request.KeyRange) interval.Span {
 	s := interval.Span{Last: math.MaxUint64}
 	if !rg.Start.Open {
@@ -60,7 +60,7 @@ func SpanOf(rg request.KeyRange) interval.Span {
 	return s
 }
 
-// SpanOfRead returns the token prefixes that the partitions of a read can have.
+// SpanOfRead returns the interval of token prefixes that contains all partitions of a read.
 func SpanOfRead(r *request.Read, p token.Partitioner) interval.Span {
 	switch {
 	case r.Keys == nil:
@@ -75,7 +75,8 @@ func SpanOfRead(r *request.Read, p token.Partitioner) interval.Span {
 // noSpans is the index of a state without SSTables.
 var noSpans interval.Index
 
-// Spans returns the index of the SSTables by their token prefixes. Its positions are those in v.SSTables.
+// Spans returns an interval tree that finds SSTables by their token prefixes. The tree identifies each SSTable by its position in
+// v.SSTables.
 func (v *State) Spans() *interval.Index {
 	switch {
 	case len(v.SSTables) == 0:
@@ -121,7 +122,7 @@ func (x *Excerpt) At(v *State, tok token.Token) *State {
 	return x.of(v)
 }
 
-// of returns v with only the SSTables at x.positions, in the order that they have in v.
+// of returns a copy of the State v that has only the SSTables listed in x.positions. The SSTables keep their order.
 func (x *Excerpt) of(v *State) *State {
 	tables := x.state.SSTables[:0]
 	if tables == nil {
@@ -147,8 +148,8 @@ func (v *State) Within(s interval.Span) *State {
 	return x.of(v)
 }
 
-// Only returns a state with only the repaired or only the unrepaired data that v has in a span of tokens. Reads of that state bypass the
-// row cache. The result is valid as long as v is, and must not be released.
+// Only returns a copy of the State v that is restricted to either repaired or unrepaired data, in the given span of tokens. Reads of the
+// copy bypass the row cache. The copy is valid as long as v is, and must not be released.
 func (v *State) Only(which request.RepairState, in interval.Span) *State {
 	if which == request.AllData {
 		return v

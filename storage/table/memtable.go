@@ -18,19 +18,20 @@ type Memtable struct {
 	// Filling is the time when the maintenance loop first saw data in the memtable, or last found it too small to flush.
 	Filling time.Time
 	first   atomic.Uint64
-	// unlogged is set once the memtable has data without a log record, as in an engine in memory.
+	// unlogged is set once the memtable has data without a commit log record. That happens, for example, in an engine that runs only in
+	// memory.
 	unlogged atomic.Bool
-	// upTo is a commit log sequence number that is set when the memtable is frozen. Later memtables hold only records after it. The
-	// channel done is created at the same time, and is closed when the memtable is on disk or its data has been discarded. The channel
-	// attempt.failed is closed when an attempt to flush the memtable fails.
+	// upTo is the commit log's sequence number at the moment when the memtable was frozen. Later memtables hold only records with higher
+	// numbers. The freeze also creates two channels. Memtable.done is closed when the memtable is on disk or its data has been discarded.
+	// The channel in Memtable.attempt is closed when an attempt to flush the memtable fails.
 	upTo    uint64
 	done    chan struct{}
 	attempt atomic.Pointer[attempt]
 	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
 	ofIndexes []indexMemtable
 	// files holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its memtable had
-	// nothing to write. The flag written says that the list is valid, which it is until the manifest lists these SSTables.
-	// Store.publishing guards both fields.
+	// nothing to write. The flag below it is true while the list is valid, which is from the write until the manifest lists these
+	// SSTables. Store.publishing guards both fields.
 	files   []*File
 	written bool
 }
@@ -47,17 +48,18 @@ type attempt struct {
 	err    error
 }
 
-// newMemtable returns an empty memtable. expected is the size of its predecessor in bytes, or 0.
+// newMemtable returns an empty memtable. The second argument is its expected size in bytes, which is the size of the previous memtable, or
+// 0.
 func newMemtable(t *schema.Table, expected int64) *Memtable {
 	m := &Memtable{Table: memtable.NewFor(t, expected), Born: time.Now()}
 	m.Attached.Define(attached.Of(t), true)
 	return m
 }
 
-// Bytes returns the memory of the memtable and its attached indexes.
+// Bytes returns the memory that the memtable and its storage-attached indexes use, in bytes.
 func (m *Memtable) Bytes() int64 { return m.Table.Bytes() + m.Attached.Bytes() }
 
-// Size returns the bytes of a frozen memtable and its index memtables.
+// Size returns the total size in bytes of a frozen memtable and its index memtables.
 func (m *Memtable) Size() int64 {
 	n := m.Bytes()
 	for _, x := range m.ofIndexes {
@@ -72,7 +74,8 @@ func (m *Memtable) redefine(t *schema.Table, indexes []*attached.Index) {
 	m.Attached.Define(indexes, m.Empty())
 }
 
-// wrote notes that the log record seq has data in the memtable. 0 means data without a record.
+// wrote records that the memtable holds data from the commit log record with the sequence number seq. If seq is 0, the data have no log
+// record.
 func (m *Memtable) wrote(seq uint64) {
 	if seq == 0 && !m.unlogged.Load() {
 		m.unlogged.Store(true)

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Reading the clock costs a noticeable part of a write, so only every sampleWrites-th write and sampleReads-th read is
-// timed.
+// Reading the clock takes a noticeable part of a write's time, so requests are only sampled. One write in sampleWrites is timed, and one
+// read in sampleReads.
 const (
 	sampleWrites = 64
 	sampleReads  = 16
@@ -22,10 +22,11 @@ type Metrics struct {
 	scans         atomic.Int64 // reads of ranges
 	flushes       atomic.Int64
 	flushBytes    atomic.Int64
-	// readTime, scanTime and writeTime hold the durations, in nanoseconds, of a sample of the reads, scans and writes. tablesPerRead holds
-	// the number of SSTables for every partition lookup.
+	// The first three histograms hold the durations of sampled reads, scans and writes, in nanoseconds. The last one counts, for every
+	// partition lookup, how many SSTables had the partition.
 	readTime, scanTime, writeTime, tablesPerRead latency.Histogram
-	// liveRows and tombstones hold the mean and the maximum number of live rows and of tombstones that recent sampled reads have scanned.
+	// These fields summarise how many live rows and how many tombstones recent sampled reads have scanned. Each holds a mean and a
+	// maximum.
 	liveRows, tombstones recent
 	scanned              atomic.Pointer[scanCounts]
 }
@@ -46,9 +47,10 @@ func (m *Metrics) CountRead(r *request.Read) *latency.Histogram {
 	return nil
 }
 
-// Figures holds the size and activity of a table since the start, named like Cassandra's metrics.
+// Figures holds a table's size, and its activity since the node started. The fields are named like Cassandra's metrics.
 type Figures struct {
-	// MemtableLiveDataSize is the size of the active memtable; AllMemtablesLiveDataSize includes those being flushed.
+	// MemtableLiveDataSize is the size of the active memtable. AllMemtablesLiveDataSize also includes the memtables that are being
+	// flushed.
 	MemtableLiveDataSize, AllMemtablesLiveDataSize int64
 	MemtableSwitchCount, PendingFlushes            int64
 	LiveSSTableCount, LiveDiskSpaceUsed            int64
@@ -65,9 +67,9 @@ type Figures struct {
 	LiveScanned, TombstoneScanned Recent
 }
 
-// Latencies are histograms of one table: how long local reads of partitions, reads of ranges, and writes took, in
-// nanoseconds, and how many SSTables a partition read touched. Source: TableMetrics.readLatency, rangeLatency,
-// writeLatency, sstablesPerReadHistogram.
+// Latencies holds four histograms of one table. The first three hold the durations of local partition reads, range reads and writes, in
+// nanoseconds. The fourth counts how many SSTables a partition read touched. Source: TableMetrics.readLatency, rangeLatency, writeLatency,
+// sstablesPerReadHistogram.
 type Latencies struct{ Read, Scan, Write, SSTablesPerRead latency.Distribution }
 
 // Summaries are a table's histograms for monitoring. They cover the durations of requests in nanoseconds, and how much data each read has

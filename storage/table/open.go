@@ -11,14 +11,14 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// At startup, the filters and summaries of at most eagerSSTables SSTables are loaded, up to a total of eagerBytes. Reads load the others
-// on demand, so the startup time does not grow with the number of partitions.
+// At startup, filters and summaries are loaded for at most eagerSSTables SSTables, and only until they take eagerBytes in total. Reads
+// load the remaining ones on demand, so the startup time does not grow with the number of partitions.
 const (
 	eagerSSTables = 1000
 	eagerBytes    = 64 << 20
 )
 
-// Opening opens the live SSTables of stores that are not in use yet. For one goroutine.
+// Opening opens the live SSTables of stores that are not in use yet. It is not safe for concurrent use.
 type Opening struct {
 	set *Set
 	// pending lists the SSTables to open. The SSTables of one store are adjacent in the list.
@@ -36,8 +36,8 @@ type pendingFile struct {
 // NewOpening returns an Opening without stores.
 func (ts *Set) NewOpening() *Opening { return &Opening{set: ts} }
 
-// Add cleans the folder of a store, and queues its live SSTables for opening. If the flag meant is set, the operator has removed SSTables
-// on purpose, so missing SSTables are dropped from the manifest instead of causing an error.
+// Add cleans the folder of a store, and queues the store's live SSTables for opening. The boolean argument is true if the operator has
+// removed SSTables on purpose. Missing SSTables are then dropped from the manifest instead of causing an error.
 func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	live, err := st.Recover(st.Schema(), meant, found)
 	if err != nil {
@@ -52,8 +52,8 @@ func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	return nil
 }
 
-// Finish opens the SSTables in parallel, and gives them to their stores. For each SSTable that cannot be opened it calls the function
-// unopenable. If that function returns nil, Finish goes on without the SSTable.
+// Finish opens the SSTables in parallel, and gives them to their stores. It calls the given function for each SSTable that cannot be
+// opened. If that function returns nil, Finish goes on without the SSTable.
 func (o *Opening) Finish(unopenable func(*Store, sstable.Descriptor, error) error) error {
 	ts := o.set
 	vfs.Each(ts.root.FS, len(o.pending), func(i int) {

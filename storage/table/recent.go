@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// recentWindow is the length of one of the two time windows over which the type recent keeps its values.
+// recentWindow is the length of a time window for recent statistics. These statistics cover two such windows, the current one and the
+// previous one.
 const recentWindow = 5 * time.Minute
 
-// recent keeps the mean and maximum of the values in the current and the previous window, which each last recentWindow. The zero value is
-// empty. It is safe for concurrent use.
+// recent keeps the mean and the maximum of the values that were added in the current and the previous time window. Each window lasts for
+// recentWindow. The zero value is empty. It is safe for concurrent use.
 type recent struct {
 	mu          sync.Mutex // guards the rest
 	began       time.Time  // start of the current window
@@ -37,7 +38,7 @@ func (r *recent) add(v int64, at time.Time) {
 	r.now.most = max(r.now.most, v)
 }
 
-// Recent is the mean and maximum of Count values; Count may be 0.
+// Recent holds the number of recent values, which may be 0, together with their mean and their maximum.
 type Recent struct {
 	Count, Max int64
 	Mean       float64

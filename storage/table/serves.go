@@ -14,15 +14,15 @@ func (ts *Set) Serving(t *schema.Table) *Store {
 	return nil
 }
 
-// Serves reports whether the store can serve a request that was planned with the table definition t. That can fail if t was dropped
-// meanwhile and another table was created with the same id (CREATE TABLE ... WITH ID). The bytes of the request would then mean something
+// Serves reports whether the store can serve a request that was planned with the table definition t. It cannot if t was dropped meanwhile,
+// and an incompatible table was created with the same id (CREATE TABLE ... WITH ID). The bytes of the request would then mean something
 // else.
 func (st *Store) Serves(t *schema.Table) bool {
 	now := st.Schema()
 	return now == t || follows(now, t)
 }
 
-// follows reports whether ALTER statements could have turned the table definition was into the definition now.
+// follows reports whether the first table definition could have been derived from the second by ALTER statements.
 func follows(now, was *schema.Table) bool {
 	same := func(a, b *schema.Column) bool {
 		return a.ID == b.ID && a.Kind == b.Kind && a.Desc == b.Desc && (a.Type == b.Type || a.Type.String() == b.Type.String())

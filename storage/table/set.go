@@ -1,6 +1,6 @@
-// Package table holds the memtables and the live SSTables of tables, and the locks and reference counts that guard them.
-// A Store is one table, a State is its content at one moment, and a Set is all tables of an engine. Each change of the
-// SSTables is made first in the manifest and then in the State.
+// Package table holds the memtables and the live SSTables of tables, and the locks and reference counts that guard them. A Store holds the
+// data of one table. A State is a table's content at one moment. A Set holds all tables of an engine. Each change of the SSTables is made
+// first in the manifest and then in the State.
 //
 // Source: org.apache.cassandra.db.ColumnFamilyStore, db.lifecycle.Tracker.
 package table
@@ -25,7 +25,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Errors about tables and SSTables that have gone.
+// These errors say that a table or SSTable is unknown, or has been removed meanwhile.
 var (
 	ErrUnknownTable = errors.New("the storage engine does not know the table")
 	ErrTruncated    = errors.New("the table was truncated meanwhile")
@@ -46,8 +46,8 @@ type Options struct {
 	Guardrails      *guardrail.Rails
 	FlushWriters    int
 	ColumnIndexSize func() int64
-	// Sequence returns the number of the last log record. It is called while nobody writes. SyncLog makes the records
-	// of all memtables durable.
+	// Sequence returns the sequence number of the last commit log record. It is called only while no write is in progress. SyncLog makes
+	// the log records of all memtables durable.
 	Sequence func() uint64
 	SyncLog  func() error
 	// Read reads the hidden table of an index.
@@ -58,23 +58,25 @@ type Options struct {
 // Events holds the callbacks through which a Set reports changes to the engine. Only the callback Damaged may be nil. A callback must not
 // change the Set.
 type Events struct {
-	// Opened is called for a new SSTable before it becomes live. The flag graphs says that the SSTable replaces one that has a graph for
-	// vector search.
+	// Opened is called for a new SSTable before it becomes live. The second argument is true if the SSTable replaces one that has a graph
+	// for vector search.
 	Opened func(f *File, graphs bool)
 	// Flushed is called with the SSTable that has replaced a memtable.
 	Flushed func(*File)
 	// Changed is called each time a store's set of live SSTables has changed.
 	Changed func(*Store)
-	// Freed is called when memtables have been freed. Due is called when a flush has failed, or when files wait for DeleteObsolete.
+	// The callback Freed is called when memtables have been freed. The callback Due is called when a flush has failed, or when files are
+	// waiting for DeleteObsolete.
 	Freed, Due func()
 	// Damaged is called when a read first finds an SSTable damaged.
 	Damaged func(error)
 }
 
-// Set is the tables of one engine. It is safe for concurrent use, but the caller runs only one change of the schema
-// or truncation at a time.
+// Set holds the tables of one engine. It is safe for concurrent use, but the caller must run only one schema change or truncation at a
+// time.
 //
-// Lock order: Store.adopting, the caller's lock for such changes, Store.publishing, gate, Store.mu.
+// Locks are taken in this order: Store.adopting, the caller's lock for schema changes and truncations, Store.publishing, Set.gate,
+// Store.mu.
 type Set struct {
 	opts     Options
 	root     *folder.Root
@@ -87,9 +89,10 @@ type Set struct {
 	busy     busyStores
 	flushes  flushQueue
 	obsolete obsoleteFiles
-	// gate keeps writes apart from the operations that must not overlap a write: changing the set of tables or indexes, truncating, and
-	// freezing a memtable. These operations lock the gate exclusively. Each write holds a shared lock from its append to the commit log
-	// until it is in the memtable. While it holds the lock, a write waits for the disk only if the log's buffer is full.
+	// gate is the lock that keeps writes from overlapping with three operations: changing the set of tables or indexes, truncating, and
+	// freezing a memtable. These operations lock the gate exclusively. Each write takes a shared lock before it appends to the commit log,
+	// and keeps the lock until its data are in the memtable. While a write holds the lock, it waits for the disk only if the log's buffer
+	// is full.
 	gate sync.RWMutex
 }
 

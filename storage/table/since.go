@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// Since returns a store that serves the read r without the SSTables whose timestamps are all below r.Since. That store can
-// only be read, and only until release is called. It bypasses the row cache.
+// Since returns a read-only view of the store for the read r. The view leaves out the SSTables whose timestamps are all below r.Since, and
+// bypasses the row cache. It is valid until the returned function is called.
 func (st *Store) Since(r *request.Read) (view *Store, release func()) {
 	v := st.Acquire()
 	span := SpanOf(r.Range)

@@ -27,7 +27,8 @@ type State struct {
 	Indexes  []*index.Index
 	Attached []*attached.Index
 	Layout   *row.Layout
-	// Rebuilding says that the indexes which are not built now were usable before the node last started, and are being rebuilt.
+	// Rebuilding is true while the classic indexes are being rebuilt after a start. Any index that is not built now was usable before that
+	// start.
 	Rebuilding bool
 	// RowCacheID identifies the table definition in the row cache, and SetID identifies the set of SSTables. CachedRows is the number of
 	// rows cached per partition. All three are 0 without a row cache.
@@ -38,16 +39,16 @@ type State struct {
 	live *liveSet
 }
 
-// SSTable is a live SSTable, with a Projection that reads it by the table's current definition. Err is set if the SSTable cannot be read
-// by that definition.
+// SSTable is a live SSTable, together with a Projection that reads it according to the table's current definition. The field Err is set if
+// the SSTable does not fit that definition.
 type SSTable struct {
 	*File
 	Projection *sstable.Projection
 	Err        error
 }
 
-// Active returns the total bytes of the active memtables of the table and of its indexes. dirty says that at least one of these memtables
-// has data.
+// Active returns the total size in bytes of the active memtables of the table and of its indexes. It also reports whether at least one of
+// these memtables has data.
 func (v *State) Active() (bytes int64, dirty bool) {
 	if dirty = !v.Mem.Clean(); dirty {
 		bytes = v.Mem.Bytes()
@@ -60,7 +61,7 @@ func (v *State) Active() (bytes int64, dirty bool) {
 	return bytes, dirty
 }
 
-// Index returns the index with a name, or nil.
+// Index returns the classic index that has the given name, or nil.
 func (v *State) Index(name string) *index.Index {
 	return lists.Find(v.Indexes, func(x *index.Index) bool { return x.Definition.Name == name })
 }
@@ -111,7 +112,7 @@ func (v *State) without(m *Memtable) []*Memtable {
 	return slices.DeleteFunc(slices.Clone(v.Frozen), func(x *Memtable) bool { return x == m })
 }
 
-// Release ends one use of the read state.
+// Release drops one reference to the State.
 func (v *State) Release() {
 	if len(v.SSTables) == 0 || v.live.refs.Add(-1) != 0 {
 		return
@@ -121,13 +122,13 @@ func (v *State) Release() {
 	}
 }
 
-// sstableOf returns an SSTable as read with the definition t.
+// sstableOf prepares a file for reading with the table definition t.
 func sstableOf(f *File, t *schema.Table) SSTable {
 	v, err := f.reader.Project(t)
 	return SSTable{f, v, err}
 }
 
-// sorted sorts tables as State.SSTables requires.
+// sorted sorts the given SSTables by descending maximum timestamp, as State.SSTables requires.
 func sorted(tables []SSTable) []SSTable {
 	slices.SortStableFunc(tables, func(a, b SSTable) int { return cmp.Compare(b.MaxTimestamp(), a.MaxTimestamp()) })
 	return tables
@@ -146,7 +147,7 @@ func (v *State) Memtable(i int) *Memtable {
 	return v.Frozen[len(v.Frozen)-i]
 }
 
-// Held returns the total bytes of all active and frozen memtables of the table and of its indexes.
+// Held returns the total size in bytes of all active and frozen memtables, for both the table and its indexes.
 func (v *State) Held() int64 {
 	n, _ := v.Active()
 	for _, m := range v.Frozen {
@@ -180,7 +181,8 @@ func (v *State) MaxTimestamp() int64 {
 	return most
 }
 
-// MemtableBytes returns the total bytes of the table's active and frozen memtables. It does not count the memtables of classic indexes.
+// MemtableBytes returns the total size in bytes of the table's active and frozen memtables. It does not count the memtables of classic
+// indexes.
 func (v *State) MemtableBytes() int64 {
 	return v.Mem.Bytes() + lists.Sum(v.Frozen, (*Memtable).Bytes)
 }

@@ -102,9 +102,9 @@ func (st *Store) Listed() bool { return !st.unlisted.Load() }
 // SetListed sets the result of Listed.
 func (st *Store) SetListed(listed bool) { st.unlisted.Store(!listed) }
 
-// Adopt calls f, which must make imported or streamed SSTables live and index their rows. Only one such call runs at a time. Adding the
-// SSTables marks the classic indexes as not built in the manifest. If f succeeds, Adopt records the indexes that are complete as built
-// again.
+// Adopt calls f, which must make imported or streamed SSTables live and index their rows. Only one such call runs at a time. When the
+// SSTables are added, the manifest marks the classic indexes as not built. If f succeeds, Adopt removes that mark from the indexes that
+// are complete.
 func (st *Store) Adopt(ctx context.Context, f func() error) error {
 	st.adopting.Lock()
 	defer st.adopting.Unlock()
@@ -114,7 +114,7 @@ func (st *Store) Adopt(ctx context.Context, f func() error) error {
 	return st.set.keepBuilt(ctx, st, true)
 }
 
-// WriteBuffers holds the memory that Apply uses again and again.
+// WriteBuffers holds the memory that Apply reuses from call to call.
 type WriteBuffers struct {
 	Row      row.Row
 	attached attached.Scratch
@@ -145,7 +145,7 @@ func (st *Store) Apply(m *request.Mutation, seq uint64, sc *WriteBuffers) error 
 	})
 }
 
-// Acquire returns the store's current read state. The caller must release it.
+// Acquire returns the store's current State, and takes a reference to it. The caller must release the State.
 func (st *Store) Acquire() *State {
 	for {
 		v := st.Current()

@@ -23,16 +23,16 @@ import (
 
 // ImportOptions say how to import SSTables from other folders.
 type ImportOptions struct {
-	// KeepLevel and KeepRepaired keep the compaction level and repair state of the tables. Otherwise they start at
-	// level 0, unrepaired.
+	// KeepLevel keeps the SSTables' compaction level, and KeepRepaired keeps their repair state. Without these options, imported SSTables
+	// start at level 0 and are unrepaired.
 	KeepLevel, KeepRepaired bool
-	// NoVerify skips reading every byte.
+	// NoVerify skips the verification that reads every byte of the SSTables.
 	NoVerify bool
 	// Foreign lists the token ranges in which an imported SSTable must have no partition.
 	Foreign token.Ranges
 	// Copy leaves the original files in place; otherwise they are moved.
 	Copy bool
-	// Again skips SSTables that are already live, so that an interrupted import can be repeated.
+	// Again makes the import skip SSTables that are already live, so that an interrupted import can be repeated.
 	Again bool
 }
 
@@ -42,11 +42,12 @@ var ErrForeign = errors.New("it has partitions of which this node is no replica"
 // importDir is a subfolder of a table's folder for files copied from another volume during an import.
 const importDir = "import"
 
-// ImportFolder imports the SSTables of a folder into a live table under new names and returns their number. It skips
-// tables that Cassandra's transaction logs in the folder mark as void. It checks all tables first: that they are
-// complete, use the cluster's partitioner, match the table's columns and, unless o.NoVerify is set, that every byte is
-// readable. After an error nothing was imported, except that a table with views may have some of the rows.
-// Source: org.apache.cassandra.db.SSTableImporter.
+// ImportFolder imports the SSTables in a folder into a live table, and returns how many it has imported. The SSTables get new names. It
+// skips SSTables that Cassandra's transaction logs in the folder mark as void.
+//
+// It first checks that all SSTables are complete, use the cluster's partitioner, and match the table's columns. Unless o.NoVerify is set,
+// it also checks that every byte is readable. After an error nothing has been imported, except that a table with materialized views may
+// have received some of the rows. Source: org.apache.cassandra.db.SSTableImporter.
 func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string, o ImportOptions) (int, error) {
 	st, end, err := tr.begin(ctx, id)
 	if err != nil {
@@ -96,7 +97,7 @@ func (tr *Service) ownerOf(dir string) *schema.Table {
 	return nil
 }
 
-// withoutLive removes from found the SSTables whose content is already live in the store.
+// withoutLive returns the given SSTables, except those whose content is already live in the store.
 func (tr *Service) withoutLive(st *table.Store, dir string, found []sstable.Descriptor) ([]sstable.Descriptor, error) {
 	v := st.Acquire()
 	defer v.Release()
@@ -154,9 +155,9 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 // rows may replace.
 var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 
-// takeExamined makes checked SSTables live. Unless the flag stay is set, it removes the original files. If the originals are in the
-// table's own folder, the same manifest edit marks them for deletion, so that a crash cannot make them live twice. The function viewsReady
-// is called just before the SSTables become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
+// takeExamined makes checked SSTables live. It then removes the original files, unless the boolean argument is true. If the originals are
+// in the table's own folder, the same manifest edit marks them for deletion, so that a crash cannot make them live twice. The function
+// viewsReady is called just before the SSTables become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
@@ -266,7 +267,7 @@ func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string
 }
 
 // importTables imports checked SSTables from another folder on the same volume. It hard-links them into the table's folder under new
-// names, and calls the function publish to make them live.
+// names, and calls the given function to make them live.
 func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, publish func([]manifest.Written) error) error {
 	if err := st.Make(); err != nil {
 		return err
@@ -279,7 +280,7 @@ func (tr *Service) importTables(ctx context.Context, st *table.Store, from strin
 		if err := st.Link(from, w.Descriptor, to.Descriptor); err != nil {
 			return errors.Join(err, st.RemoveUnused(added))
 		}
-		// Build the index files now, because publish blocks schema changes while it runs.
+		// Build the index files now, because schema changes are blocked during the later step that makes the SSTables live.
 		if len(st.Current().Attached) > 0 {
 			tr.tables.Prepare(st, to)
 		}

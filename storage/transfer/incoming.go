@@ -27,7 +27,8 @@ type Incoming struct {
 	received []manifest.Written
 }
 
-// Incoming begins to collect SSTables for a table. Call it before the other node selects them, and Close at the end.
+// Incoming begins to collect the SSTables that another node sends for a table. Call it before the other node selects those SSTables. The
+// caller must close the result at the end.
 func (tr *Service) Incoming(id schema.UUID) (*Incoming, error) {
 	st, err := tr.find(id)
 	if err != nil {
@@ -36,15 +37,15 @@ func (tr *Service) Incoming(id schema.UUID) (*Incoming, error) {
 	return &Incoming{service: tr, store: st, truncations: st.Truncations()}, st.Make()
 }
 
-// Room returns how many bytes the data directories can take without leaving too little for flushes.
+// Room returns how many more bytes can be written to the data directories while leaving enough space for flushes.
 func (in *Incoming) Room() (int64, error) {
 	free, _, err := in.service.root.FS.Space(in.service.root.Dir)
 	return free - in.service.host.MemoryBytes(), err
 }
 
-// Receive writes the files of one SSTable. It calls the function fill, which must pass the pieces of the files to the given sink. If
-// Receive succeeds, the caller must call the returned function, which syncs and indexes the SSTable and may take long. After an error the
-// files are gone. Several SSTables can be received at once.
+// Receive writes the files of one SSTable. It calls the given function, which must pass the pieces of the files to the sink that it gets.
+// If Receive succeeds, the caller must call the returned function, which syncs and indexes the SSTable and may take long. After an error
+// the files are deleted. Several SSTables can be received at once.
 func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(context.Context) error, err error) {
 	tr, st, w := in.service, in.store, p.Written
 	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {

@@ -15,23 +15,24 @@ import (
 // Part describes an SSTable that goes from one node to another.
 type Part struct {
 	manifest.Written
-	// Whole says that the files go unchanged. Otherwise a new SSTable is made from some partitions, and Bytes is an
-	// estimate.
+	// Whole is true if the SSTable's files are sent unchanged. Otherwise a new SSTable is made from some of its partitions, and the field
+	// Bytes is only an estimate.
 	Whole bool
 	Bytes int64
 }
 
-// Outgoing holds a table's data in some ranges for another node. The files stay until Release.
+// Outgoing holds the SSTables that must be sent to another node for some token ranges of a table. Their files are not deleted until
+// Release is called.
 type Outgoing struct {
 	Parts []Part
 
 	service *Service
-	// tables[i] is the SSTable of Parts[i]. Each is held until Release.
+	// tables[i] is the SSTable that Parts[i] describes. The Outgoing holds a reference to each of these SSTables until Release is called.
 	tables []table.SSTable
 	ranges token.Ranges
 }
 
-// Outgoing flushes a table and returns its SSTables that have data in the ranges. If the flag whole is set, an SSTable that lies
+// Outgoing flushes a table and returns its SSTables that have data in the given ranges. If the last argument is true, an SSTable that lies
 // completely inside the ranges is sent unchanged.
 func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ranges, whole bool) (*Outgoing, error) {
 	st, err := tr.find(id)
@@ -71,8 +72,8 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	return o, nil
 }
 
-// Send passes the SSTable that Parts[i] describes to sink. Several SSTables can be sent at once. The flag indexes says that the receiver
-// accepts index files.
+// Send passes the SSTable that Parts[i] describes to the given sink. The boolean argument is true if the receiver accepts index files.
+// Several SSTables can be sent at once.
 func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
 	p, t := &o.Parts[i], o.tables[i]
 	switch {

@@ -11,12 +11,12 @@ import (
 
 // Adoption reports what the engine did at startup with the SSTables that an operator had put into the folders of tables.
 type Adoption struct {
-	// Taken lists the tables that adopted SSTables, once for each SSTable.
+	// Taken has one element for each SSTable that was adopted. The element is the table that received the SSTable.
 	Taken []*schema.Table
 	// ToRefresh lists the tables whose new SSTables were not adopted, because they would change materialized views that other nodes may
 	// hold. The caller must import them later with Refresh.
 	ToRefresh []*schema.Table
-	// Left lists why SSTables could not be adopted. They stay where they are.
+	// Left holds the reasons why other SSTables could not be adopted. Those SSTables stay where they are.
 	Left []error
 }
 
@@ -39,7 +39,7 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 }
 
 // Adopt imports the SSTables that were put into table folders before the node started. An SSTable is left where it is if it cannot be
-// imported, or if admit returns an error for its table.
+// imported, or if the given function returns an error for its table.
 func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 	for st := range tr.tables.All().Values() {
 		if st.Tidy {

@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// These are names below a table's folder. The folder staging/<job>/<attempt> holds the received files, and a marker file beside that
-// folder says that they were imported.
+// These constants name files and folders below a table's folder. The folder staging/<job>/<attempt> holds the received files. A marker
+// file beside that folder records that the files were imported.
 const (
 	stagingDir   = "staging"
 	importedMark = ".imported"
@@ -52,7 +52,7 @@ func (s *Staging) has(name string) bool {
 // Begun reports whether any attempt of the job has begun.
 func (s *Staging) Begun() bool { return s.has(path.Dir(s.dir)) }
 
-// Begin begins or continues the attempt. It returns the names of the files received so far. imported is true if the attempt has already
+// Begin begins or continues the attempt. It returns the names of the files received so far, and reports whether the attempt has already
 // imported its files.
 func (s *Staging) Begin(ctx context.Context) (files []string, imported bool, err error) {
 	err = s.inTurn(ctx, func() (err error) {

@@ -25,10 +25,11 @@ type Host struct {
 	Apply   func([]request.Mutation) (commitlog.Commit, error)
 	SyncLog func() error
 	Flush   func(ctx context.Context, tables ...schema.UUID) error
-	// Bringing is called before SSTables from a folder are added to a table. It runs within the callback Steady. If it returns an error,
+	// Bringing is called before SSTables from a folder are added to a table. It runs within a call of Host.Steady. If it returns an error,
 	// no SSTable is added.
 	Bringing func(*schema.Table) error
-	// UnlessTruncated runs f while no truncation can begin. It returns an error instead if st.Truncations no longer equals truncations.
+	// UnlessTruncated runs f while no truncation can begin. The caller passes an earlier result of st.Truncations. If the table has been
+	// truncated since then, UnlessTruncated returns an error instead of running f.
 	UnlessTruncated func(st *table.Store, truncations int64, f func() error) error
 	// Steady runs f while the schema cannot change, no truncation can begin, and no write derives view rows from the store.
 	Steady func(st *table.Store, f func() error) error
@@ -67,7 +68,8 @@ func (tr *Service) find(id schema.UUID) (*table.Store, error) {
 	return nil, table.ErrUnknownTable
 }
 
-// begin waits until no other import works on a table, and returns its store. After success the caller must call end.
+// begin waits until no other import works on a table, and returns the table's store. After success, the caller must call the returned
+// function when it is done.
 func (tr *Service) begin(ctx context.Context, id schema.UUID) (st *table.Store, end func(), err error) {
 	if end, err = tr.imports.Take(ctx, id); err != nil {
 		return nil, nil, err
@@ -78,7 +80,7 @@ func (tr *Service) begin(ctx context.Context, id schema.UUID) (st *table.Store, 
 	return st, end, err
 }
 
-// Abandon removes what restores have collected for a table that is dropped.
+// Abandon removes the files that restores have staged for a dropped table.
 func (tr *Service) Abandon(st *table.Store) {
 	// The removal fails if a restore is writing there. That restore then calls Abandon again.
 	_ = vfs.RemoveAll(tr.root.FS, path.Join(st.Dir, stagingDir))
@@ -90,8 +92,8 @@ func (tr *Service) holds(id schema.UUID) bool {
 	return st != nil && !st.Current().Empty()
 }
 
-// makeLive calls publish, which makes SSTables in the store's folder live, and adds their rows to the indexes. If they do
-// not become live, it removes them.
+// makeLive calls the given function, which must make the new SSTables in the store's folder live. makeLive then adds their rows to the
+// indexes. If the function fails, makeLive removes the new SSTables.
 func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manifest.Written, publish func() error) error {
 	return st.Adopt(ctx, func() error {
 		older := map[*table.File]bool{}
@@ -109,8 +111,8 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 	})
 }
 
-// indexTables adds the rows of newly imported SSTables to the table's classic indexes. It indexes every live SSTable that is not in the
-// set older, which holds the SSTables from before the import. That also covers a new SSTable that a compaction has already replaced,
+// indexTables adds the rows of newly imported SSTables to the table's classic indexes. The last argument is the set of SSTables that were
+// live before the import, and every other live SSTable is indexed. That also covers a new SSTable that a compaction has already replaced,
 // because the compaction's output is not in the set either.
 func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()

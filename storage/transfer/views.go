@@ -18,7 +18,7 @@ type rewriter struct {
 	service *Service
 	table   *schema.Table
 	builder request.Builder
-	// size is roughly the number of bytes in builder.
+	// size is roughly the number of bytes that the builder holds.
 	size int
 }
 
@@ -28,7 +28,7 @@ func (tr *Service) needsRewrite(t *schema.Table) bool { return len(t.Views) > 0 
 // rewriteChunk is the size in bytes at which a rewriter ends a mutation.
 const rewriteChunk = 256 << 10
 
-// all writes the content of the listed SSTables in a folder through the write path, and makes the writes durable.
+// all reads the listed SSTables in a folder, and applies their content through the write path. It then makes these writes durable.
 func (w *rewriter) all(ctx context.Context, dir string, list []manifest.Written) error {
 	for _, x := range list {
 		r, err := sstable.Open(w.service.root.FS, dir, x.Descriptor, sstable.OpenOptions{Table: w.table})

@@ -24,9 +24,11 @@ func (s *Set) GraphBytes() int { return s.CodeSize() + 4*Degree*16/15 + 32 }
 // Such a graph is built by comparing the full vectors in random order, so the vectors must be in memory.
 var ErrNotInMemory = errors.New("the graph of these vectors needs them in memory")
 
-// Build builds the search graph of a set that is not empty. It returns nil if a graph would not speed up searches. The same set always
-// gives the same graph. Build calls the function step with the number of vectors done since the previous call, and stops if step returns
-// an error. If the set has a Source, the graph lacks the vectors, so it can only be stored and not searched.
+// Build builds the search graph for a set, which must not be empty. It returns nil if a graph would not speed up searches. The same set
+// always gives the same graph. If the set has a Source, the graph lacks the vectors, so it can only be stored and not searched.
+//
+// Build reports its progress to the given function, passing the number of vectors that it has processed since the previous call. It stops
+// if that function returns an error.
 func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
@@ -69,8 +71,8 @@ func (b *builder) levelOf(at uint32) int {
 	return min(bits.TrailingZeros32(at)/levelBits, len(b.starts)-2)
 }
 
-// chainTwins links equal vectors into chains in Twins, and returns the first vector of each chain. Only these get links in the graph,
-// because equal vectors would otherwise crowd out all other neighbors.
+// chainTwins links equal vectors into chains, which it stores in Graph.Twins, and returns the first vector of each chain. Only these first
+// vectors get links in the graph, because equal vectors would otherwise crowd out all other neighbors.
 func (b *builder) chainTwins() (firsts []uint32) {
 	bytesOf := func(at uint32) string {
 		p := b.pointOf(at)
@@ -149,8 +151,8 @@ func (b *builder) insert(at uint32) {
 	}
 }
 
-// choose selects up to limit neighbors for a vector from the sorted candidates, and appends them to dst. It skips a candidate that is
-// nearer to an already chosen neighbor than to the vector itself, so that the links lead in all directions.
+// choose selects at most the given number of neighbors for a vector from the sorted candidates, and appends them to dst. It skips a
+// candidate that is nearer to an already chosen neighbor than to the vector itself, so that the links lead in all directions.
 func (b *builder) choose(dst, candidates []near, limit int) []near {
 	for _, c := range candidates {
 		p := b.pointOf(c.at)

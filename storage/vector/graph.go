@@ -19,7 +19,8 @@ type Graph struct {
 	// Quantizer and Codes are nil if the graph compares the vectors themselves.
 	Quantizer *Quantizer
 	Codes     []int8
-	// Links has Degree neighbors for each vector, level by level. A shorter list ends with the constant none.
+	// Links holds the neighbor lists of all vectors, level by level. Each list has room for Degree neighbors. If a vector has fewer, the
+	// constant named none marks the end of its list.
 	Links []uint32
 	// Twins links the vectors that the graph cannot tell apart into chains. Twins[i] is the next vector in the chain of vector i, or 0 at
 	// its end. Only the first vector of a chain has links in the graph.
@@ -30,7 +31,7 @@ type Graph struct {
 }
 
 const (
-	// Degree is the most neighbors of a vector on one level.
+	// Degree is the maximum number of neighbors that a vector has on one level.
 	Degree    = 32
 	levelBits = 4
 	none      = math.MaxUint32
@@ -65,7 +66,8 @@ type walker struct {
 	starts   []int
 	codeSize int
 	source   Source // nil if the arrays are in memory
-	// asked is a buffer for the argument of a call to source. measured is a buffer for the result of walker.distances.
+	// asked is a reused buffer for the positions that are passed to the Source. The array after it is a reused buffer for the result of
+	// walker.distances.
 	asked    [1]uint32
 	measured [Batch]float32
 	// beam holds the nearest vectors so far, in order.
@@ -193,7 +195,8 @@ func (w *walker) between(a, b []float32) (d float32) {
 	return d
 }
 
-// enter puts the entry point into the beam, and moves it toward p on all levels above the given level.
+// enter begins a search. It starts the beam (the list of the nearest vectors so far) at the graph's entry point, and walks toward p on
+// each level above the given level.
 func (w *walker) enter(p *point, level int) {
 	w.asked[0] = 0
 	w.beam = append(w.beam[:0], near{distance: w.distances(p, w.asked[:])[0]})
@@ -202,8 +205,8 @@ func (w *walker) enter(p *point, level int) {
 	}
 }
 
-// walk searches one level, starting from the vectors in the beam. The beam keeps up to width vectors that are nearest to p. The search
-// ends when no link from the beam leads to a nearer vector.
+// walk searches one level of the graph, starting from the vectors in the beam. The beam is the list of the vectors nearest to p that were
+// found so far, and the last argument limits its length. The search ends when no link from the beam leads to a nearer vector.
 func (w *walker) walk(p *point, level, width int) {
 	for i := range w.beam {
 		w.beam[i].expanded = false
@@ -238,7 +241,7 @@ func (w *walker) walk(p *point, level, width int) {
 	w.visited = w.visited[:0]
 }
 
-// visit adds a vector to visited if it is new to this walk.
+// visit adds a vector to w.visited, unless this walk has already seen the vector.
 func (w *walker) visit(at uint32) {
 	if word, bit := &w.seen[at/64], uint64(1)<<(at%64); *word&bit == 0 {
 		*word |= bit
@@ -246,8 +249,8 @@ func (w *walker) visit(at uint32) {
 	}
 }
 
-// admit inserts x into the beam, the sorted list of the nearest vectors so far, and returns its index there. If the beam already has width
-// vectors, the farthest one is dropped.
+// admit inserts x into the beam, which is the sorted list of the nearest vectors so far, and returns the index of x there. If the beam
+// already has the given maximum length, the farthest vector is dropped.
 func (w *walker) admit(x near, width int) int {
 	low, high := 0, len(w.beam)
 	for low < high {
@@ -265,15 +268,16 @@ func (w *walker) admit(x near, width int) int {
 	return low
 }
 
-// reranked returns how many candidates, chosen by their quantized codes, are scored again by their full vectors to find the best limit
-// vectors.
+// reranked returns how many candidates a search must score again in order to return the given number of results. The candidates are chosen
+// by their quantized codes, and are then scored by their full vectors.
 func reranked(limit int) int { return limit + limit/2 + 8 }
 
-// walkCost is the cost of a graph search per unit of beam width. It is measured in vectors that Sift could compare in the same time.
+// walkCost is the cost of a graph search per unit of beam width. The cost is expressed as the number of vectors that Sift could compare in
+// the same time.
 const walkCost = 100
 
-// WidthFor returns the beam width for finding the best limit vectors among count consecutive vectors. It returns 0 if Sift would be faster
-// than Search.
+// WidthFor returns the beam width for a search. The first argument is the number of results wanted, and the second is the number of
+// consecutive vectors to search among. It returns 0 if Sift would be faster than Search.
 func (g *Graph) WidthFor(limit, count int) int {
 	width := max(g.Width*(limit+24)/48, g.Width, 2*limit) * (g.size() / max(count, 1))
 	if width >= count/walkCost {
@@ -282,7 +286,8 @@ func (g *Graph) WidthFor(limit, count int) int {
 	return width
 }
 
-// Search searches the graph with a beam of the given width. It offers the best vectors that it finds at the positions [first, end) to top.
+// Search searches the graph with a beam of the given width. It adds the best vectors that it finds to the given Top. Only vectors at the
+// positions [first, end) count as results.
 func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) {
 	w := g.walker()
 	p := w.query(query)
@@ -306,8 +311,8 @@ func (g *Graph) Search(query []float32, width int, first, end uint32, top *Top) 
 	w.release()
 }
 
-// Sift finds the best vectors of a subset at the positions [first, end) without using the links, and offers them to top. It compares their
-// quantized codes first, which touches less memory.
+// Sift finds the best vectors of a subset without using the graph's links, and adds them to the given Top. It considers only the positions
+// [first, end). It first compares the vectors' quantized codes, because that touches less memory.
 func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w := g.walker()
 	p, rough := w.query(query), Top{Limit: 2 * reranked(top.Limit)}
@@ -331,7 +336,8 @@ func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	w.release()
 }
 
-// codesFrom returns the quantized codes of one or more consecutive vectors. They start at the position first, and all lie in [first, end).
+// codesFrom returns the quantized codes of one or more consecutive vectors from the start of the range [first, end). It may return fewer
+// codes than the range has.
 func (w *walker) codesFrom(first, end uint32) []int8 {
 	if w.source != nil {
 		return as[int8](w.source.Run(CodeArray, first, end))

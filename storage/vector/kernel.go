@@ -1,11 +1,11 @@
-// Package vector finds the nearest vectors: kernels that compare two, a Set that is searched exactly, and a Graph over
-// quantized vectors for large sets. It knows nothing of rows or files.
+// Package vector finds the vectors that are nearest to a query. It has kernel functions that compare two vectors, a Set that is searched
+// exactly, and a Graph over quantized vectors for large sets. It knows nothing of rows or files.
 package vector
 
 import "slices"
 
-// kernels is a set of functions that compare the first n elements of two vectors. n must be a positive multiple of the constant lanes, or
-// of codeLanes for quantized vectors.
+// kernels is a set of functions that compare the first n elements of two vectors. n must be a positive multiple of kernels.lanes. For
+// quantized vectors, n must be a positive multiple of codeLanes instead.
 type kernels struct {
 	name     string
 	lanes    int

@@ -8,7 +8,8 @@ import (
 // Quantizer compresses a vector into a code with one byte for each element. For every metric, more similar vectors get codes with a
 // smaller Euclidean distance. The Quantizer's fields are stored together with the codes.
 type Quantizer struct {
-	// Center is subtracted from a vector, and the result is multiplied by Scale. Center has one element for each byte of a code.
+	// To quantize a vector, the Quantizer subtracts Center from it and multiplies the result by Scale. Center has one element for each
+	// byte of a code.
 	Center []float32
 	Scale  float32
 	// Longest is the length of the longest vector in the set. It is used only for the metric DotProduct.
@@ -23,7 +24,7 @@ const (
 	trainingSize = 1 << 18
 )
 
-// CodeSize returns the bytes of a code.
+// CodeSize returns the size in bytes of one vector's quantized code.
 func (s *Set) CodeSize() int {
 	n := (s.Dim + codeLanes - 1) &^ (codeLanes - 1)
 	if s.Metric == DotProduct {
@@ -57,8 +58,8 @@ func (z *Quantizer) lift(dst, v []float32, m Metric, query bool) {
 
 func isFinite(x float32) bool { return math.Abs(float64(x)) <= math.MaxFloat32 }
 
-// encode writes the quantized code of a vector that Quantizer.lift has transformed. It reports whether the code is close to the vector,
-// which is not so for an outlier.
+// encode writes the quantized code for a vector that Quantizer.lift has transformed. It reports whether the code approximates the vector
+// well. For an outlier it does not.
 func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
 	var lost, kept float32
 	for i, x := range lifted {

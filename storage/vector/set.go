@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
-// Metric is a similarity function of Cassandra, by its name.
+// Metric is the name of one of Cassandra's similarity functions.
 type Metric string
 
 // These are the similarity functions.
@@ -39,14 +39,14 @@ func AppendFloats(dst []float32, v []byte) []float32 {
 	return dst
 }
 
-// Set is a list of vectors. They lie in chunks, so that none moves when the list grows.
+// Set is a list of vectors. The vectors are stored in chunks, so that none of them moves when the list grows.
 type Set struct {
 	Metric Metric
 	Dim    int
 	// Chunks hold PerChunk vectors each, except that the last may hold fewer.
 	Chunks [][]float32
-	// Source, unless nil, provides the vectors instead of Chunks, and also the arrays of the set's Graph. The set is then for one
-	// goroutine, and cannot grow.
+	// Source, unless nil, provides the vectors instead of Chunks. It also provides the arrays of the set's Graph. A set with a Source
+	// cannot grow, and is not safe for concurrent use.
 	Source Source
 }
 
@@ -89,7 +89,7 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
-// run returns one or more consecutive vectors. They start at the position first, and all lie in [first, end).
+// run returns one or more consecutive vectors from the start of the range [first, end). It may return fewer vectors than the range has.
 func (s *Set) run(first, end uint32) []float32 {
 	if s.Source != nil {
 		return as[float32](s.Source.Run(VectorArray, first, end))
@@ -98,7 +98,7 @@ func (s *Set) run(first, end uint32) []float32 {
 	return chunk[:min(len(chunk)/s.Dim, int(end-first))*s.Dim]
 }
 
-// Scan scores each vector of a subset at the positions [first, end), and offers it to top.
+// Scan scores each vector of a subset, and offers the vector to the given Top. It considers only the positions [first, end).
 func (s *Set) Scan(query []float32, first, end uint32, of Subset, top *Top) {
 	if of != nil {
 		of(first, end, func(at []uint32) { s.score(query, at, top) })
@@ -111,7 +111,7 @@ func (s *Set) Scan(query []float32, first, end uint32, of Subset, top *Top) {
 	}
 }
 
-// score scores the vectors at the listed positions, which may be scattered, and offers them to top.
+// score scores the vectors at the listed positions, which may be scattered, and offers them to the given Top.
 func (s *Set) score(query []float32, list []uint32, top *Top) {
 	for at := range slices.Chunk(list, Batch) {
 		if s.Source != nil {
@@ -135,11 +135,11 @@ type Hit struct {
 	Score float32
 }
 
-// Top keeps the Limit hits with the highest scores. Of equal ones it keeps those that came first.
+// Top keeps the hits with the highest scores, up to the number in its field Limit. Among hits with equal scores, it keeps the earliest.
 type Top struct {
 	Limit int
 	hits  []Hit
-	// If the flag cut is set, a hit is kept only if its score exceeds the field floor.
+	// If t.cut is true, a hit is kept only if its score exceeds t.floor.
 	floor float32
 	cut   bool
 }

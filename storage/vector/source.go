@@ -21,8 +21,8 @@ const (
 // Batch is the largest number of items that a Source is asked for at once. One step of a graph search needs that many.
 const Batch = Degree
 
-// Source reads the arrays of a Set and its Graph when they are not in memory, for example from a file. It is for one goroutine. A result
-// is valid until the next call. If a read fails, the Source panics, and the code that created it must recover.
+// Source reads the arrays of a Set and its Graph when they are not in memory, for example from a file. It is not safe for concurrent use.
+// A result is valid until the next call. If a read fails, the Source panics, and the code that created it must recover.
 type Source interface {
 	// Len returns the number of vectors.
 	Len() int
@@ -31,11 +31,11 @@ type Source interface {
 	Has(a Array) bool
 	// Items returns up to Batch items. They are asked for together so that a disk can read them side by side.
 	Items(a Array, at []uint32) [][]byte
-	// Run returns one or more consecutive items. They start at the position first, and all lie in [first, end).
+	// Run returns one or more consecutive items from the start of the range [first, end). It may return fewer items than the range has.
 	Run(a Array, first, end uint32) []byte
 }
 
-// as returns the numbers that some bytes hold.
+// as reinterprets a byte slice as a slice of numbers, without copying.
 func as[T int8 | uint32 | float32](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))/unsafe.Sizeof(T(0)))
 }

@@ -11,8 +11,8 @@ import (
 // The copy is durable and appears whole or not at all, but it does not follow later writes to the original.
 type Copying struct{ FS }
 
-// copySuffix ends the name of a copy until it is complete. If a crash leaves such a file, it is deleted together with the SSTable or
-// snapshot whose name it has.
+// copySuffix is appended to the name of a copy until the copy is complete. If a crash leaves such a file behind, the file is later deleted
+// together with the SSTable or snapshot to which it belongs.
 const copySuffix = ".copy"
 
 // Link implements FS.
@@ -69,7 +69,8 @@ func CopyFile(ctx context.Context, fsys FS, from, to string) error {
 	return errors.Join(err, out.Close())
 }
 
-// probeName begins the names of the files that Probe makes. IsClutter is true for them, because a crash may leave them behind.
+// probeName is the prefix of the names of the files that Probe creates. IsClutter accepts these names, because a crash may leave such
+// files behind.
 const probeName = ".helenus-probe"
 
 // Probe tests a folder for operations that some file systems lack. It reports whether hard links work. It returns an error if an operation

@@ -29,7 +29,7 @@ const (
 // fails with it.
 type Faulty struct {
 	FS
-	// Hook must be safe for concurrent use. name is the file or folder.
+	// Hook is called with the operation, and with the name of the file or folder. It must be safe for concurrent use.
 	Hook func(op Op, name string) error
 }
 

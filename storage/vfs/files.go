@@ -32,7 +32,8 @@ func WriteFile(fsys FS, name string, b []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// ReplaceFile gives a file new content, atomically and durably. A crash may leave the file name.new.
+// ReplaceFile gives a file new content, atomically and durably. A crash may leave behind a temporary file, which has the same name with
+// the suffix ".new".
 func ReplaceFile(fsys FS, name string, b []byte) error {
 	if err := WriteFile(fsys, name+".new", b); err != nil {
 		// A failure is ignored, because a leftover file only wastes space.
@@ -42,7 +43,7 @@ func ReplaceFile(fsys FS, name string, b []byte) error {
 	return errors.Join(fsys.Rename(name+".new", name), fsys.SyncDir(path.Dir(name)))
 }
 
-// ReadFile reads a file of at most limit bytes.
+// ReadFile reads a whole file, whose size in bytes must not exceed the given limit.
 func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {

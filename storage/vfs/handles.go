@@ -24,7 +24,7 @@ type Handles struct {
 	hand  int        // the position in open at which the next search for an idle descriptor begins (CLOCK)
 }
 
-// NewHandles returns a Handles that keeps at most limit descriptors.
+// NewHandles returns a Handles that keeps at most the given number of descriptors open.
 func NewHandles(limit int) *Handles { return &Handles{limit: max(limit, 1)} }
 
 // ProcessHandles returns the Handles that all nodes of this process share. It takes half of the descriptors that the
@@ -70,7 +70,7 @@ type Handle struct {
 	modified int64 // the file's time in Unix nanoseconds
 	users    int32 // reads in progress, plus one after Pin
 	slot     int32 // the position in Handles.open while file is set
-	// used says that the file was read since the search for an idle descriptor last passed it.
+	// used is true if the file has been read since Handles.closeIdle last examined this Handle.
 	used   bool
 	closed bool
 }
@@ -114,8 +114,8 @@ func (at *Place) Name(name string) (*Handle, error) {
 	return &Handle{at: at, name: name, size: info.Size, modified: info.ModTime.UnixNano()}, nil
 }
 
-// open opens the file's descriptor. If the flag check is set, it makes sure that the name still refers to the same file. The caller holds
-// h.mu.
+// open opens the file's descriptor. If the argument is true, it also verifies that the name still refers to the same file. The caller must
+// hold h.mu.
 func (h *Handle) open(check bool) error {
 	name := path.Join(h.at.Dir, h.name)
 	f, err := h.at.FS.Open(name)
@@ -136,7 +136,7 @@ func (h *Handle) open(check bool) error {
 	return nil
 }
 
-// check returns an error if the file with a name is not the one for which the Handle was made.
+// check returns an error if the given name no longer refers to the file for which the Handle was made.
 func (h *Handle) check(name string) error {
 	info, err := h.at.FS.Stat(name)
 	if err != nil || info.Size == h.size && info.ModTime.UnixNano() == h.modified {
@@ -252,8 +252,8 @@ func (p *Handles) removeLocked(h *Handle) {
 	p.open[last], p.open = nil, p.open[:last]
 }
 
-// closeIdle closes one descriptor that is not in use, and reports whether it did. Unless needed is set, it does so only if the limit is
-// exceeded.
+// closeIdle closes one descriptor that is not in use, and reports whether it did. If the argument is false, it closes a descriptor only if
+// the limit is exceeded.
 func (p *Handles) closeIdle(needed bool) bool {
 	if p == nil {
 		return false

@@ -25,18 +25,18 @@ type Mem struct {
 	mu    sync.Mutex // guards the rest
 	dirs  map[string]bool
 	files map[string]*memNode
-	// durable holds the names that SyncDir has made durable. pending holds the later changes of names, in order.
+	// The field durable holds the file names that SyncDir has made durable. The field pending lists the later changes of names, in order.
 	durable map[string]*memNode
 	pending []nameChange
 	locks   map[string]bool
-	// capacity limits the bytes of all files; 0 means no limit.
+	// capacity limits the total size of all files, in bytes. 0 means no limit.
 	capacity int64
 }
 
 // memVolume is the size that Space reports without a capacity.
 const memVolume = 1 << 50
 
-// nameChange sets name to node, or removes it if node is nil.
+// nameChange is a change of a folder entry. It makes a name refer to a file's content, or removes the name if the field node is nil.
 type nameChange struct {
 	name string
 	node *memNode
@@ -52,7 +52,7 @@ type memNode struct {
 	dirty  []memMutation // writes since then, in order
 }
 
-// memMutation is a write of data at off or, if data is nil, a truncation to off.
+// memMutation is a write at the given offset of a file. If the field data is nil, it is a truncation to that offset instead.
 type memMutation struct {
 	off  int64
 	data []byte
@@ -63,14 +63,14 @@ func NewMem() *Mem {
 	return &Mem{dirs: map[string]bool{}, files: map[string]*memNode{}, durable: map[string]*memNode{}, locks: map[string]bool{}}
 }
 
-// SetCapacity limits the bytes of all files; writes beyond that fail with ENOSPC. 0 means no limit.
+// SetCapacity limits the total size of all files, in bytes. Writes beyond that limit fail with ENOSPC. 0 means no limit.
 func (m *Mem) SetCapacity(bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.capacity = bytes
 }
 
-// usedLocked returns the bytes of all files that have a name.
+// usedLocked returns the total size in bytes of all files that have a name.
 func (m *Mem) usedLocked() int64 {
 	var n int64
 	seen := make(map[*memNode]bool, len(m.files))
@@ -120,8 +120,8 @@ func (m *Mem) CrashClone(r *rand.Rand) *Mem {
 	return out
 }
 
-// KillClone returns a file system as a killed process leaves it. All writes are there, but a later power cut can still
-// lose the unsynced ones.
+// KillClone returns a copy of the file system in the state in which a killed process leaves it. The copy has all writes, but a later power
+// cut can still lose the unsynced ones.
 func (m *Mem) KillClone() *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -337,7 +337,7 @@ func (m *Mem) Space(string) (free, total int64, err error) {
 	return max(m.capacity-m.usedLocked(), 0), m.capacity, nil
 }
 
-// reserve returns an error if a file cannot grow to size.
+// reserve returns an error if a file cannot grow to the given size.
 func (m *Mem) reserve(f *memNode, size int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -46,7 +46,8 @@ func Native(name string) string {
 	return devicePrefix + name
 }
 
-// isDevice reports whether Windows takes an element of a path for a device, whatever its extension is.
+// isDevice reports whether Windows treats an element of a path as the name of a device. Windows ignores the file extension when it decides
+// that.
 func isDevice(name string) bool {
 	name, _, _ = strings.Cut(name, ".")
 	if len(name) == 4 && name[3] >= '0' && name[3] <= '9' {

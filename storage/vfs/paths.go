@@ -33,8 +33,8 @@ func (OS) Abs(name string) (string, error) {
 // Abs implements FS. A file system in memory has no working folder, so relative names stay relative.
 func (*Mem) Abs(name string) (string, error) { return path.Clean(name), nil }
 
-// Same reports whether two names lead to one file or folder. Unless the names are equal it asks the file system, because
-// symbolic links, mounts and ignored case give a file many names.
+// Same reports whether two names refer to the same file or folder. Unless the names are equal, it asks the file system, because a file can
+// have many names through symbolic links, mounts, or a file system that ignores case.
 func Same(fsys FS, a, b string) bool {
 	if path.Clean(a) == path.Clean(b) {
 		return true
@@ -43,7 +43,7 @@ func Same(fsys FS, a, b string) bool {
 	return err == nil && leadsTo(fsys, b, x)
 }
 
-// leadsTo reports whether a name leads to the file that info describes.
+// leadsTo reports whether a name refers to the file that the given Info describes.
 func leadsTo(fsys FS, name string, info Info) bool {
 	if info.identity == nil {
 		return false
@@ -52,7 +52,8 @@ func leadsTo(fsys FS, name string, info Info) bool {
 	return err == nil && os.SameFile(info.identity, other.identity)
 }
 
-// Contains reports whether name is the folder dir or lies below it, however the two are spelt. Neither has to exist yet.
+// Contains reports whether a path is the folder dir itself or lies below that folder, regardless of how the two paths are spelt. Neither
+// has to exist yet.
 func Contains(fsys FS, dir, name string) bool {
 	dir, name = path.Clean(dir), path.Clean(name)
 	if hasFolderPrefix(name, dir) {
@@ -78,8 +79,8 @@ func hasFolderPrefix(name, dir string) bool {
 	return strings.HasPrefix(name+"/", strings.TrimSuffix(dir, "/")+"/")
 }
 
-// Lineage returns the clean form of a name, followed by the folders above it, nearest first. A relative name ends
-// with its first element.
+// Lineage returns the clean form of a path, followed by the folders above it, nearest first. For a relative path, the list ends with the
+// path's first element.
 func Lineage(name string) []string {
 	all := []string{path.Clean(name)}
 	for {

@@ -7,9 +7,9 @@ import (
 	"hash/crc32"
 )
 
-// A seal is the checksum of a small text file. It is the file's last line, and spells the CRC-32C of all bytes before it in 32 blanks (0)
-// and tabs (1), highest bit first. It consists of white space because older versions and Cassandra's tools read the same files, and their
-// parsers ignore only white space.
+// A seal is the checksum of a small text file, stored as the file's last line. That line encodes the CRC-32C of all preceding bytes in 32
+// characters, highest bit first. A blank stands for 0, and a tab for 1. The seal consists of white space because older versions and
+// Cassandra's tools read the same files, and their parsers ignore only white space.
 const sealSize = 32 + 1
 
 // ErrDamaged is wrapped by the error for a file that does not match its seal.
@@ -17,7 +17,7 @@ var ErrDamaged = errors.New("the file is damaged: its checksum does not match")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Seal appends a seal to text: a last line that encodes the text's checksum in blanks and tabs.
+// Seal appends a seal to the given text. The seal is a last line that encodes the text's checksum in blanks and tabs.
 func Seal(text []byte) []byte {
 	sum := crc32.Checksum(text, castagnoli)
 	for bit := 31; bit >= 0; bit-- {
@@ -39,7 +39,8 @@ func Unseal(content []byte) ([]byte, error) {
 	return content[:n], nil
 }
 
-// ReadSealed reads a file of at most limit bytes, checks its seal (a trailing checksum), and returns the text before the seal.
+// ReadSealed reads a file, checks its seal (a trailing checksum), and returns the text before the seal. The file's size in bytes must not
+// exceed the given limit.
 func ReadSealed(fsys FS, name string, limit int64) ([]byte, error) {
 	b, err := ReadFile(fsys, name, limit)
 	if err != nil {

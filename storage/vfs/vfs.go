@@ -1,5 +1,5 @@
-// Package vfs abstracts the file system for package storage. It has the real one, one in memory that simulates power
-// cuts, and a wrapper that makes chosen operations fail. Main types: FS and File.
+// Package vfs abstracts the file system for package storage. It provides the real file system, a file system in memory that simulates
+// power cuts, and a wrapper that makes chosen operations fail. The main types are FS and File.
 package vfs
 
 import (
@@ -41,10 +41,10 @@ type FS interface {
 	List(dir string) ([]string, error)
 	// Stat describes a file or folder.
 	Stat(name string) (Info, error)
-	// Space returns the bytes available to this process, and the total bytes, of the volume with a folder. A volume
-	// without free inodes has no bytes available.
+	// Space describes the volume that holds the given folder. It returns the number of bytes that are available to this process, and the
+	// volume's total size. A volume without free inodes has no bytes available.
 	Space(dir string) (free, total int64, err error)
-	// SyncDir makes created, renamed and removed names in a folder durable.
+	// SyncDir makes the creations, renames and removals of files in a folder durable.
 	SyncDir(dir string) error
 	// Lock locks a file, which it creates if necessary, until the result is closed. It fails if another process holds
 	// the lock.
@@ -63,8 +63,8 @@ type File interface {
 	Size() (int64, error)
 	// Truncate sets the length.
 	Truncate(size int64) error
-	// Reserve allocates disk space for writes up to size, without changing the file's length. Truncate frees the space
-	// after the end. It does nothing if the file system does not support this.
+	// Reserve allocates disk space so that the file can grow to the given size. It does not change the file's length. Reserve does nothing
+	// if the file system cannot preallocate. A later call of Truncate frees the space after the file's end.
 	Reserve(size int64) error
 	// Sync makes the content durable. After an error, anything written since the last successful Sync may be lost for
 	// good.
@@ -141,8 +141,8 @@ const (
 	leastCalls  = 4
 )
 
-// Each calls work for each number below n, in parallel if the file system's Together is parallel. That pays off because a disk that takes
-// a millisecond for one read can serve dozens in the same time.
+// Each calls the given function for each number from 0 to n-1. The calls run in parallel if the file system's method Together runs calls
+// in parallel. That pays off because a disk that takes a millisecond for one read can serve dozens in the same time.
 func Each(fsys FS, n int, work func(i int)) {
 	var next atomic.Int64
 	worker := func() error {

@@ -48,7 +48,8 @@ func (s *shard) movePartition(l *row.Layout, old slab.Chunks, p *partition) {
 	s.pool.Refresh(&p.rows)
 }
 
-// moveVersion copies a row from old memory, with its versions merged.
+// moveVersion moves a row from the old arena to the shard's new arena, and returns the row's new address. If the row has several versions,
+// they are merged into one.
 func (s *shard) moveVersion(l *row.Layout, old view, ref slab.Ref, static bool) slab.Ref {
 	b := old.chunks.At(ref)
 	if versionPrev(b) != 0 {

@@ -31,13 +31,15 @@ func (v *view) cover(r *row.Row, static bool) row.Deletion {
 	return v.del.Max(v.ranges.Covering(r.Clustering))
 }
 
-// chain is a run of a row's versions. It starts at the newest version and stops just before the version at the address end.
+// chain is a sequence of versions of one row. It starts at the newest version, and stops just before the version whose address is in the
+// field end.
 type chain struct {
 	newest, end slab.Ref
 	static      bool
 }
 
-// fold charges the memory of a row and merges its versions. If the charge is refused, it returns nil and the read ends.
+// fold merges the versions of a row, after it has charged the read's memory account for them. If the account refuses the charge, fold
+// returns nil and the read ends.
 func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
 	if it.err == nil && it.meter != nil && !it.layout.Plain {
 		it.err = it.pay(ref, static)
@@ -78,8 +80,8 @@ type folder struct {
 	more *[2]row.Row
 }
 
-// fold returns the merged row. The clustering comes from the oldest version: if equal values differ in their bytes, the
-// first one written is kept. picker may be nil.
+// fold merges the given versions of a row and returns the result. The clustering comes from the oldest version, so that the row keeps the
+// bytes that were written first if equal values differ in their bytes. The picker may be nil.
 func (f *folder) fold(l *row.Layout, v *view, c chain, picker *row.Picker) *row.Row {
 	out := &f.row
 	b := v.chunks.At(c.newest)

@@ -5,10 +5,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A table that is used as a queue deletes the first rows of a partition again and again, and reads the rows that follow. To keep such
-// reads fast, a partition with range deletions records a head, which is a number as returned by clusteringPrefix. All rows whose prefix is
-// below the head are completely deleted, and readers skip them. The last deleted row is not skipped, so that the deletion still counts as
-// a tombstone.
+// When a table is used as a queue, clients delete the first rows of a partition again and again, and read the rows that follow. To keep
+// such reads fast, a partition with range deletions records a head, which is a number as returned by clusteringPrefix. All rows whose
+// prefix is below the head are completely deleted, and readers skip them. The last deleted row is not skipped, so that the deletion still
+// counts as a tombstone.
 
 // mostChecked limits the rows whose timestamps advanceHead checks for one deletion. The next deletion continues from there.
 const mostChecked = 1024
@@ -27,8 +27,9 @@ func (s *shard) seekPrefix(p *partition, prefix uint64) slab.Pos {
 	return pos
 }
 
-// advanceHead moves a partition's head past the leading rows that a new range deletion has deleted completely. newest says that the
-// deletion is newer than all data of the partition.
+// advanceHead lets readers skip the first rows of a partition if a new range deletion has deleted them completely. It does so by raising
+// the partition's head, the clustering prefix at which readers start. The parameter newest is true if the deletion is newer than all data
+// of the partition.
 func (s *shard) advanceHead(l *row.Layout, p *partition, rt *row.RangeTombstone, newest bool) {
 	first := s.pool.First(&p.rows)
 	if l.Counter || !first.Valid() { // deleted counters are still needed
@@ -58,7 +59,7 @@ func (s *shard) advanceHead(l *row.Layout, p *partition, rt *row.RangeTombstone,
 	}
 }
 
-// hidden reports whether a deletion leaves nothing of a row. It does not decode large rows.
+// hidden reports whether the given deletion deletes a row completely. For a large row it returns false, to avoid decoding the row.
 func (s *shard) hidden(l *row.Layout, v *view, ref slab.Ref, d row.Deletion) bool {
 	for at := ref; at != 0; at = versionPrev(v.chunks.At(at)) {
 		if versionLandmarks(v.chunks.At(at)) != nil {

@@ -19,9 +19,9 @@ const (
 	maxRows   = 512
 )
 
-// Iterator reads a table. It returns all stored data, including tombstones and expired data, but not what partition and
-// range deletions hide, nor cells of dropped columns. A range deletion appears as a deletion of each row that it
-// covers. Each page of a partition's rows is consistent as of one moment. The iterator holds no lock between calls.
+// Iterator reads a memtable. It returns all stored data, including tombstones and expired data. It leaves out only the cells of dropped
+// columns and the data that partition and range deletions hide. A range deletion appears as a deletion of each row that it covers. A
+// partition's rows are read in batches (pages), and each page is consistent as of one moment. The iterator holds no lock between calls.
 type Iterator struct {
 	ctx    context.Context
 	table  *Table
@@ -30,8 +30,9 @@ type Iterator struct {
 	tokens token.Partitioner
 	err    error
 
-	// These fields track the partitions that remain to be read. For a list of keys, next is the index of the next key. For a range, the
-	// field parts holds the position. passed says that the iterator is beyond the position at which the read resumes.
+	// These fields track the partitions that remain to be read. A read of a list of keys keeps the index of its next key in the field
+	// next. A range scan keeps its position in the field parts. The flag passed is true once the iterator has moved beyond the position at
+	// which the read resumes.
 	next   int
 	parts  partsPage
 	passed bool
@@ -47,7 +48,7 @@ type Iterator struct {
 	i    int
 	// limit is the number of rows that the page may have.
 	limit int
-	// more says that another page may follow.
+	// more is true if another page of rows may follow the current one.
 	more bool
 	// behind is the clustering of the last row before the current page, or nil if the page starts at the beginning of the partition.
 	behind [][]byte
@@ -65,8 +66,8 @@ type Iterator struct {
 
 var everything = []row.Slice{row.All}
 
-// Read returns an iterator over the rows that r asks for. It ignores limits, filters, the index and Distinct. p
-// computes the tokens of r's keys. r must not change until the iterator is closed.
+// Read returns an iterator over the rows that the request r asks for. It ignores the request's limits, filters, index and Distinct flag.
+// The partitioner computes the tokens of the requested keys. The request must not change until the iterator is closed.
 func (m *Table) Read(ctx context.Context, r *request.Read, p token.Partitioner) *Iterator {
 	it := row.New[Iterator](r.Scratch)
 	it.open(ctx, m, r)
@@ -87,7 +88,7 @@ func (it *Iterator) open(ctx context.Context, m *Table, r *request.Read) {
 	r.Scratch.Widen(&it.rows.row, len(it.layout.Table.Regular))
 }
 
-// Err returns why the iterator ended early: its context, or a lack of memory.
+// Err returns the error that ended the iterator early. Either the iterator's context was done, or the read was refused memory.
 func (it *Iterator) Err() error { return it.err }
 
 // Close implements row.Iterator.
@@ -152,8 +153,8 @@ func (it *Iterator) nextKey() bool {
 	return false
 }
 
-// resumeIn returns the clustering after which the read continues in a partition. It is nil except for the first
-// partition of a read that continues in the middle of it.
+// resumeIn returns the clustering after which the read continues in the given partition. The result is nil unless the read resumes in the
+// middle of a partition, and this is that partition.
 func (it *Iterator) resumeIn(key []byte) [][]byte {
 	if it.passed {
 		return nil
@@ -223,10 +224,10 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 	return it.noteLocked(p, pos, end, 1)
 }
 
-// noteLocked adds the addresses of rows to the page. It starts at pos, moves forward if direction is 1 or backward if it is -1, and stops
-// at the position until. It returns false if the page became full before that position.
+// noteLocked adds the addresses of rows to the current page. It starts at pos and stops at the position that the parameter until gives.
+// The direction is 1 to move forward and -1 to move backward. noteLocked returns false if the page became full before the end was reached.
 //
-// Rows are rarely in the processor's cache, so it reads a row only if the row's clustering prefix does not decide the comparison.
+// Rows are rarely in the processor's cache, so noteLocked reads a row only if the row's clustering prefix does not decide the comparison.
 func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direction int) bool {
 	pool, prefix, head := &it.shard.pool, prefixOf(it.layout, until.Values), it.shard.head(p)
 	for pos.Valid() && pool.Entry(pos).Prefix >= head {
@@ -269,7 +270,7 @@ func (it *Iterator) seekLocked(p *partition, c row.Cut) slab.Pos {
 	return pos
 }
 
-// compareLocked orders a row and a cut.
+// compareLocked compares the row at the address ref with the position c.
 func (it *Iterator) compareLocked(c row.Cut, ref uint32) int {
 	it.encoded.B = versionData(it.chunks.At(slab.Ref(ref)))
 	return c.CompareEncodedRow(it.layout.Table, &it.encoded)

@@ -15,9 +15,9 @@ type markers struct {
 	// under is the enclosing deletion. Range tombstones that do not supersede it are left out.
 	under  row.Deletion
 	ranges *row.Ranges
-	// These fields say where the search for markers continues. slice is the index of the current slice, in reading order. If inside is
-	// set, the search continues at the position in the field at, and otherwise at the start of the slice. open is the deletion that the
-	// last marker found has opened.
+	// These fields say where the search for markers continues. The field slice is the index of the current slice, in reading order. If the
+	// flag named inside is set, the search continues at the position in the field named at. Otherwise it continues at the start of the
+	// slice. The field open is the deletion that was opened by the most recently found marker.
 	slice  int
 	inside bool
 	at     row.Cut
@@ -65,7 +65,7 @@ func (m *markers) ends(i int) (from, to row.Cut) {
 	return row.StartCut(m.slices[i].Start), row.EndCut(m.slices[i].End)
 }
 
-// find appends a marker to found, and reports whether there was one.
+// find searches for the next marker and appends it to m.found. It reports whether there was such a marker.
 func (m *markers) find() bool {
 	for m.slice < len(m.slices) {
 		from, to := m.ends(m.slice)

@@ -87,7 +87,8 @@ func (it *Iterator) nextParts() bool {
 	return false
 }
 
-// partsLocked adds up to limit partitions of the shard s to the scan's batch, starting where the previous batch ended.
+// partsLocked adds partitions of the shard s to the scan's batch, starting where the previous batch ended. The parameter limit is the
+// maximum number to add.
 func (it *Iterator) partsLocked(s *shard, limit int) {
 	pg := &it.parts
 	pos := s.pool.First(&s.index)
@@ -141,8 +142,8 @@ func (s *shard) touchLocked(arena slab.Chunks, numbers []uint32) (sum byte) {
 // touchBytes is how much of a partition's first row touchLocked loads.
 const touchBytes = 256
 
-// compareBound orders a partition and the start or end of a range; their token prefixes are equal. An inclusive start
-// sorts before its partition, an inclusive end after it.
+// compareBound compares partition number n with the start or end bound of a range. The caller has already found that their token prefixes
+// are equal. An inclusive start sorts before the partition that it names, and an inclusive end sorts after that partition.
 func (s *shard) compareBound(n uint32, b request.KeyBound, end bool) int {
 	tok, key := readKey(s.arena.Chunks(), s.part(n).key)
 	c := tok.Compare(token.Token{Prefix: tok.Prefix, Rest: b.Token.Rest})

@@ -99,7 +99,8 @@ func readKey(v slab.Chunks, ref slab.Ref) (token.Token, []byte) {
 	return tok, b[keyHeader : keyHeader+n : keyHeader+n]
 }
 
-// compareKey orders a keyRecord and a token and key; their token prefixes are equal.
+// compareKey compares the stored partition key at the address ref with a given token and key. The caller has already found that the token
+// prefixes are equal, so it passes only the rest of the token.
 func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
 	b := s.arena.At(ref)
 	k, r := int(binary.LittleEndian.Uint32(b[8:])), int(binary.LittleEndian.Uint32(b[12:]))
@@ -152,7 +153,8 @@ func (s *shard) partition(tok token.Token, key []byte) *partition {
 	return p
 }
 
-// row returns the address of a row's newest version, or 0, and the view to read it with.
+// row returns the address of a row's newest version, and the view that is needed to decode the row. The address is 0 if the row does not
+// exist.
 func (s *shard) row(l *row.Layout, tok token.Token, key []byte, static bool, clustering [][]byte) (slab.Ref, view) {
 	p := s.find(tok, key)
 	if p == nil {
@@ -176,7 +178,8 @@ func prefixOf(l *row.Layout, clustering [][]byte) uint64 {
 	return clusteringPrefix(l.Table, clustering[0])
 }
 
-// compareRow orders a row and a complete clustering; their prefixes are equal.
+// compareRow compares the stored row at the address ref with a complete clustering. The caller has already found that their clustering
+// prefixes are equal.
 func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 	if prefixDecides(l.Table, clustering) {
 		return 0
@@ -188,7 +191,7 @@ func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 // apply writes a mutation.
 func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	p := s.partition(m.Token, m.Key)
-	// The variable earlier is at least as high as every timestamp that the partition had before the current change.
+	// No timestamp that the partition had before the current change exceeds the value of this variable.
 	earlier := p.latest
 	newest := m.Stats.MinTimestamp > earlier
 	p.latest = max(p.latest, m.Stats.MaxTimestamp)
@@ -225,7 +228,7 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	return c.Err()
 }
 
-// putRow writes an encoded row, whose clustering is in s.values. The flag newest says that the row is newer than all of its stored
+// putRow writes an encoded row, whose clustering is in s.values. The last argument is true if the row is newer than all of its stored
 // versions.
 func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byte, body row.Reader, newest bool) {
 	if prefix < s.head(p) {
@@ -273,7 +276,8 @@ func (s *shard) putDeletion(p *partition, d row.Deletion) {
 	binary.LittleEndian.PutUint64(b[8:], uint64(d.Local))
 }
 
-// dropRows forgets the rows of a partition that are all deleted, so that reads need not pass over them.
+// dropRows removes all rows of a partition from the partition's tree. It is called when they are all deleted, so that reads need not skip
+// over them.
 func (s *shard) dropRows(p *partition) {
 	for pos := s.pool.First(&p.rows); pos.Valid(); pos = s.pool.Next(pos) {
 		s.garbage += int64(versionHeader + len(versionData(s.arena.At(slab.Ref(s.pool.Entry(pos).Ref)))))

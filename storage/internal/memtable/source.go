@@ -17,8 +17,8 @@ import (
 // was written to it.
 func (m *Table) Source(r request.KeyRange) row.Source { return m.SourceIn(r, nil, nil) }
 
-// SourceIn returns the partitions of a range as Source does, but restricted to slices within each partition, as in Lookup. The memory of
-// its rows is charged to meter.
+// SourceIn returns the partitions of a range as Source does, but reads only the given slices of each partition, as Lookup does. The memory
+// of the rows is charged to the given meter.
 func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice, meter *row.Meter) row.Source {
 	s := &tableSource{}
 	s.read.Range, s.read.Slices = r, slices
@@ -28,15 +28,15 @@ func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice, meter *row.Mete
 	return s
 }
 
-// Lookup returns a partition as Source does, restricted to slices, which are disjoint and in stored order. Nil slices
-// mean the whole partition, an empty list no rows. It returns nil if the partition does not exist. A range deletion
-// that reaches into a slice is opened by a marker at the start of the slice, and closed at its end. With reversed set,
-// rows and markers come in reverse order.
+// Lookup returns one partition in the form in which Source returns partitions, or nil if the partition does not exist. It reads only the
+// given slices, which must be disjoint and in stored order. A nil list selects the whole partition, and an empty list selects no rows. If
+// a range deletion reaches into a slice, one marker opens it at the start of the slice and another closes it at the end. If the parameter
+// reversed is true, rows and markers come in reverse order.
 func (m *Table) Lookup(tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
 	return m.LookupIn(&request.Read{}, nil, tok, key, slices, reversed)
 }
 
-// LookupIn returns a partition as Lookup does, using the Scratch and the Picker of the read r. The memory of its rows is charged to meter.
+// LookupIn returns a partition as Lookup does, but uses r.Scratch and r.Picker. The memory of the rows is charged to the given meter.
 func (m *Table) LookupIn(r *request.Read, meter *row.Meter, tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
 	s := m.shard(tok)
 	s.mu.RLock()
@@ -104,7 +104,7 @@ func (s *tableSource) partition() *row.Partition {
 // partitionRows returns the rows and markers of the iterator's current partition.
 type partitionRows struct {
 	it Iterator
-	// del and ranges are the partition deletion and the range tombstones from which the current markers are derived.
+	// The fields del and ranges hold the partition deletion and the range tombstones. The current markers are derived from these two.
 	del     row.Deletion
 	ranges  *row.Ranges
 	markers markers
@@ -163,7 +163,8 @@ func (r *partitionRows) fetch() *row.Row {
 	}
 }
 
-// hide removes what enclosing deletions and dropped columns hide from a row. It does not add the deletions to the row.
+// hide removes the data of a row that enclosing deletions cover, and the cells of dropped columns. It does not add the enclosing deletions
+// to the row.
 func (r *partitionRows) hide(x *row.Row, d row.Deletion) {
 	it := &r.it
 	d = d.Max(it.del)

@@ -31,7 +31,7 @@ type Table struct {
 // as soon as it has a row, so the memory of many small tables would otherwise grow with the number of processors.
 const fewShards, bytesPerShard = 16, 256 << 10
 
-// New returns an empty table for little data.
+// New returns an empty memtable that is expected to stay small.
 func New(t *schema.Table) *Table { return NewFor(t, 0) }
 
 // NewFor returns an empty memtable that is expected to grow to the given number of bytes.
@@ -89,9 +89,9 @@ func (m *Table) MinTimestamp() int64 { return m.Stats().MinTimestamp }
 // org.apache.cassandra.db.partitions.BTreePartitionUpdate.operationCount.
 func (m *Table) Operations() int64 { return m.sum(func(s *shard) int64 { return s.operations }) }
 
-// Raw merges all versions of a row, or of the static row if static is set, into the row out. It reports whether there are any versions. It
-// keeps the data that partition and range deletions hide, and also deleted counter cells, because the leader of a counter continues from
-// its last count. The result shares the memtable's memory.
+// Raw merges all versions of a row and stores the result in *out. If the parameter static is true, it reads the static row. It reports
+// whether the row has any versions. The result includes the data that partition and range deletions hide. It also includes deleted counter
+// cells, because the leader of a counter continues from its last count. The result shares the memtable's memory.
 func (m *Table) Raw(tok token.Token, key []byte, static bool, clustering [][]byte, out *row.Row) bool {
 	l := m.layout.Load()
 	s := m.shard(tok)
@@ -106,8 +106,8 @@ func (m *Table) Raw(tok token.Token, key []byte, static bool, clustering [][]byt
 	return true
 }
 
-// Visit calls f with a row as a reader sees it, or with the static row if static is set; nil if there is none. Writers
-// of the partition wait until f returns. f must not use the table, nor keep the row.
+// Visit calls f with one row as a reader would see it, or with nil if the row does not exist. If the parameter static is true, it visits
+// the static row. Writers of the partition wait until f returns. f must neither use the memtable nor keep the row.
 func (m *Table) Visit(tok token.Token, key []byte, static bool, clustering [][]byte, f func(*row.Row)) {
 	l := m.layout.Load()
 	s := m.shard(tok)
@@ -124,7 +124,7 @@ func (m *Table) Visit(tok token.Token, key []byte, static bool, clustering [][]b
 	f(r)
 }
 
-// sum adds a figure of each shard, which is read under the shard's lock.
+// sum calls the given function for each shard, under that shard's lock, and returns the sum of the results.
 func (m *Table) sum(figure func(*shard) int64) (n int64) {
 	for i := range m.shards {
 		s := &m.shards[i]

@@ -21,11 +21,11 @@ const (
 // index of its cells (landmarks).
 const smallVersion = 512
 
-// putVersion writes a new version of a row, and links it to the previous version at the address prev, which is 0 for a new row. length is
-// the number of versions since the last merge, including the result of that merge. putVersion returns the address of the newest version
-// and the updated length.
+// putVersion writes a new version of a row, and links it to the previous version at the address prev, which is 0 for a new row. The
+// parameter length counts the row's versions since the last merge, including the result of that merge. putVersion returns the address of
+// the newest version and the updated count.
 //
-// It merges the versions only once length reaches maxChain, because older versions are rarely in the processor's cache.
+// It merges the versions only once the count reaches maxChain, because older versions are rarely in the processor's cache.
 func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length uint32, encoded []byte, static bool) (slab.Ref, uint32) {
 	ref := s.writeVersion(l, prev, encoded, static)
 	if length < maxChain {
@@ -61,7 +61,7 @@ func (s *shard) outdates(l *row.Layout, v *view, c chain) bool {
 		slices.ContainsFunc(newer.Complex, func(d row.ComplexDeletion) bool { return d.Column == middle.Column && d.Deletes(middle.Timestamp) }))
 }
 
-// mergeVersions writes one version in place of a chain.
+// mergeVersions merges a chain of versions of a row into one new version, and returns the address of that version.
 func (s *shard) mergeVersions(l *row.Layout, v view, c chain) slab.Ref {
 	merged := s.folder.fold(l, &v, c, nil)
 	s.buf = s.buf[:0]

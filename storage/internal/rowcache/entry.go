@@ -45,15 +45,15 @@ const (
 
 // Limits limit how much of a partition an entry holds.
 type Limits struct {
-	// Rows is the maximum number of rows that are live at Now, in Unix seconds.
+	// Rows is the maximum number of live rows in an entry. Now is the time, in Unix seconds, at which the rows must be live to count.
 	Rows  int
 	Now   int64
 	Bytes int
 }
 
-// Encode encodes a complete partition in forward order, up to the limits. The parameter set identifies the set of SSTables for which the
-// entry is valid, and tables lists the SSTables that were read for the partition. Encode returns nil if the partition has rows but not one
-// fits the limits.
+// Encode encodes a partition as a row cache entry, up to the given limits. The input must be a complete partition in forward order. The
+// parameter set is a number that identifies the SSTables for which the entry is valid. The parameter tables lists the SSTables that were
+// read for the partition. Encode returns nil if the partition has rows, but not even one of them fits the limits.
 func Encode(p *row.Partition, set uint64, tables []uint64, l Limits) (Entry, error) {
 	var head, rows, starts []byte
 	flags, count, live := byte(0), 0, 0
@@ -147,7 +147,7 @@ func (m *markers) add(x *row.Marker) {
 	m.count++
 }
 
-// end closes an open deletion at a position.
+// end adds a marker that closes the open range deletion at the given position. It does nothing if no range deletion is open.
 func (m *markers) end(at row.Cut) {
 	if m.open {
 		m.add(&row.Marker{Cut: at, Opened: row.Live})
@@ -233,7 +233,7 @@ func (h *head) row(i int) row.Reader {
 	return row.Reader{B: h.body[binary.LittleEndian.Uint32(h.starts[4*i:]):]}
 }
 
-// End returns the position after the last row. Unless the entry is complete, later rows are missing.
+// End returns the position after the entry's last row. If the entry is not complete, it lacks the partition's rows after that position.
 func (e Entry) End(t *schema.Table) row.Cut {
 	var h head
 	if !e.read(t, &h) || h.rows == 0 || h.flags&complete != 0 {

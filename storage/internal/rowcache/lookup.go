@@ -17,8 +17,8 @@ type Partition struct {
 	t        *schema.Table
 	h        head
 	reversed bool
-	// spans lists the ranges of selected rows that are left, in reading order. next is the number of the next row, which lies in the first
-	// of these ranges.
+	// The field spans lists the ranges of selected rows that have not been read yet, in reading order. The field next is the number of the
+	// next row, which lies in the first of these ranges.
 	spans   []span
 	next    int
 	marks   []row.Marker // in reading order
@@ -32,10 +32,12 @@ type Partition struct {
 // span is the range of row numbers [from, to).
 type span struct{ from, to int }
 
-// Open returns the part of an entry inside slices, which are disjoint and in stored order; nil slices mean everything.
-// A range deletion that reaches into a slice is opened by a marker at the start of the slice, and closed at its end.
-// With reversed set, rows and markers come in reverse order. If the entry is not complete, everything after its last
-// row is missing. The partition is valid until the next call, and shares the entry's memory.
+// Open returns the part of a cached partition that lies within the given slices. The slices must be disjoint and in stored order, and a
+// nil list selects everything. If a range deletion reaches into a slice, one marker opens it at the start of the slice and another closes
+// it at the end. If the parameter reversed is true, rows and markers come in reverse order.
+//
+// If the entry is not complete, everything after its last row is missing. The result is valid until the next call, and shares the entry's
+// memory.
 func (p *Partition) Open(t *schema.Table, e Entry, tok token.Token, slices []row.Slice, reversed bool) *row.Partition {
 	p.t, p.reversed, p.err, p.ahead = t, reversed, nil, false
 	if !e.read(t, &p.h) {

@@ -50,7 +50,8 @@ func (a *Arena) alone(n int) bool {
 	return n >= largeObject && len(a.chunks) > 0 && len(a.chunks) < maxChunks/2
 }
 
-// Adopt takes over an immutable object of n bytes from another arena without a copy. It returns 0 if it cannot.
+// Adopt takes over an immutable object of n bytes from another arena without copying it, and returns the object's new address. That is
+// possible only for a large object that has a chunk of its own. Otherwise Adopt returns 0.
 func (a *Arena) Adopt(from Chunks, ref Ref, n int) Ref {
 	if b := from.chunks[ref>>chunkBits]; a.alone(n) && ref&(1<<chunkBits-1) == 0 && len(b)-n < granule {
 		return a.add(b)
@@ -81,8 +82,8 @@ func (a *Arena) grow(n int) {
 // Bytes returns the size of all chunks.
 func (a *Arena) Bytes() int64 { return a.bytes }
 
-// Chunks returns the arena's current chunks. Everything allocated before can be read through them without a lock, as
-// long as nobody changes it.
+// Chunks returns the arena's current chunks. Through them, a reader needs no lock to read any object that was allocated before this call,
+// as long as nobody changes that object.
 func (a *Arena) Chunks() Chunks { return Chunks{a.chunks} }
 
 // Chunks gives access to the memory of an arena.

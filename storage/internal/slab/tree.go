@@ -106,7 +106,7 @@ func (p *Pool) fetch(leaf uint32) { prefetch.All(p.run(leaf, runSize)) }
 // change the tree.
 type Compare func(ref uint32) int
 
-// search returns the index of the first entry that is not below the search key, and whether it is equal.
+// search returns the index of the first entry that is not below the search key. It also reports whether that entry equals the key.
 func search(entries []Entry, prefix uint64, cmp Compare) (int, bool) {
 	lo, hi := 0, len(entries)
 	for lo < hi {
@@ -137,8 +137,8 @@ type Pos struct {
 // Valid reports whether p is at an entry.
 func (p Pos) Valid() bool { return p.i < p.n }
 
-// Seek returns the position of the first entry that is not below the search key (prefix, then cmp), and whether it is
-// equal. The position may be the end.
+// Seek returns the position of the first entry that is not below the search key, and reports whether that entry equals the key. Entries
+// are compared by their prefixes, and by the function cmp if the prefixes are equal. The position may be the end of the tree.
 func (p *Pool) Seek(t *Tree, prefix uint64, cmp Compare) (Pos, bool) {
 	if t.height == 0 {
 		if t.count == 0 {
@@ -221,7 +221,7 @@ func (p *Pool) nextLeaf(pos Pos) Pos {
 	return Pos{header.Mark, 0, uint32(len(entries)), false}
 }
 
-// Prev returns the position before pos, which may be the end. Before the first entry the result is not valid.
+// Prev returns the position before pos. The argument may be the end of the tree. If pos is at the first entry, the result is not valid.
 func (p *Pool) Prev(pos Pos) Pos {
 	if pos.i > 0 {
 		pos.i--
@@ -236,8 +236,9 @@ func (p *Pool) Prev(pos Pos) Pos {
 	return Pos{flat: true}
 }
 
-// Insert returns the entry that equals the search key (prefix, then cmp). If there is none, it inserts one and returns
-// it with found false; the caller must set its Ref at once. The pointer is valid until the pool changes.
+// Insert returns the entry that equals the search key, and true. Entries are compared by their prefixes, and by the function cmp if the
+// prefixes are equal. If there is no such entry, Insert adds one and returns it with false. The caller must then set the new entry's Ref
+// at once. The pointer is valid until the pool changes.
 func (p *Pool) Insert(t *Tree, prefix uint64, cmp Compare) (e *Entry, found bool) {
 	if t.height == 0 {
 		return p.insertFlat(t, prefix, cmp)
@@ -262,7 +263,7 @@ func (p *Pool) Insert(t *Tree, prefix uint64, cmp Compare) (e *Entry, found bool
 	}
 	t.count++
 	if len(entries) == fanout {
-		// Split the leaf and any full nodes above it, then insert the entry into the right half.
+		// Split the leaf and any full nodes above it. Then insert the entry into the half in which it belongs.
 		keep := half
 		if i == fanout && header.Mark == 0 {
 			keep = fanout - 1 // with ascending inserts, keep the old leaf full
@@ -310,7 +311,7 @@ func (p *Pool) Refresh(t *Tree) {
 	}
 }
 
-// refresh returns the lowest entry below a node.
+// refresh updates the copied entries in all inner nodes of a subtree, and returns the subtree's lowest entry.
 func (p *Pool) refresh(at uint32, height uint8) Entry {
 	_, entries := p.node(at)
 	for i := 0; height > 1 && i < len(entries); i++ {
@@ -326,7 +327,8 @@ type step struct {
 	i    int
 }
 
-// insertUp inserts the entry of a new right sibling into the inner nodes of path, and splits those that are full.
+// insertUp adds the entry for a new right sibling to its parent node. If the parent is full, it is split too, and so on upward along the
+// given path.
 func (p *Pool) insertUp(t *Tree, path []step, e Entry) {
 	for _, at := range slices.Backward(path) {
 		node, i := at.node, at.i+1

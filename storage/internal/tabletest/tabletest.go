@@ -26,7 +26,8 @@ type Table struct {
 	seq   uint64
 }
 
-// New returns an empty table that is closed with the test. With indexed, v has a storage-attached index "by_v".
+// New returns an empty table that is closed when the test ends. If the parameter indexed is true, the column v has a storage-attached
+// index named "by_v".
 func New(t testing.TB, indexed bool) *Table {
 	column := func(id schema.ColumnID, name string, kind schema.ColumnKind) []*schema.Column {
 		return []*schema.Column{{Keyspace: "ks", Table: "t", Name: name, ID: id, Kind: kind, Type: types.TInt, DroppedAt: row.NoTimestamp}}
@@ -56,14 +57,14 @@ func New(t testing.TB, indexed bool) *Table {
 	return x
 }
 
-// Must ends the test after an error.
+// Must fails and stops the test if err is not nil.
 func (x *Table) Must(err error) {
 	if x.t.Helper(); err != nil {
 		x.t.Fatal(err)
 	}
 }
 
-// Flushed writes a row into a new SSTable.
+// Flushed writes one row and flushes it to a new SSTable.
 func (x *Table) Flushed(k, v byte) {
 	x.seq++
 	var b request.Builder
