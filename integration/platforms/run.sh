@@ -22,10 +22,10 @@ if [ "$1" = windows ]; then
 	wineserver -p
 	trap 'wineserver -k' EXIT
 	wine wineboot
-	# Go deletes a test's folder by a call that Wine 8 lacks, and does not expect Wine's error for it. The tests are built with a copy
+	# Go deletes a test's folder by a call that Wine 8 lacks, and does not expect the answer "not implemented" (0xC0000002). The tests are built with a copy
 	# of Go's source that then uses the older call. The program itself is built without that copy.
 	source=$(go env GOROOT)/src/internal/syscall/windows/at_windows.go
-	sed 's|^\tcase STATUS_INVALID_INFO_CLASS, // the operating system doesn.t support FileDispositionInformationEx|\tcase STATUS_INVALID_INFO_CLASS, 0xC0000002,|' "$source" >"$work/at_windows.go"
+	sed 's|^\tcase STATUS_INVALID_INFO_CLASS, // the operating system doesn.t support FileDispositionInformationEx|\tcase STATUS_INVALID_INFO_CLASS, NTStatus(0xC0000002),|' "$source" >"$work/at_windows.go"
 	printf '{"Replace": {"%s": "%s"}}' "$source" "$work/at_windows.go" >"$work/overlay.json"
 else
 	system=linux processor=arm64 emulator=qemu-aarch64
