@@ -27,7 +27,7 @@ import (
 const (
 	// changeTimeout is how long a change may wait for the majority that decides on it.
 	changeTimeout = 10 * time.Second
-	// catchUpTimeout is how long a node that starts waits for changes that were made while it was away.
+	// catchUpTimeout is how long a starting node waits for changes that were made while it was away.
 	catchUpTimeout = 5 * time.Second
 	// changeAgain is the longest delay before retrying a change that lost a race.
 	changeAgain = 20 * time.Millisecond

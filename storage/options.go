@@ -88,7 +88,7 @@ type Options struct {
 	// Archive, unless nil, copies a commit log segment to the archive. It receives the segment's path and file name, and only one
 	// goroutine calls it. The log keeps the segment until Archive returns nil. Archive must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error
-	// CDC configures change data capture; nil turns it off. If its folder is empty, the folder cdc_raw within the engine's folder is used.
+	// CDC configures change data capture; nil turns it off. If CDC.Dir is "", the changes go to cdc_raw in the engine's folder.
 	CDC *cdc.Options
 	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. If the
 	// commit log has no room, these writes are durable only after Sync or a flush.
@@ -160,8 +160,8 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// TinyBudgetVariable is an environment variable for tests. With the value 1, a program that was built with the tag
-// invariants or faults gives its SSTables almost no memory and descriptors. Other programs ignore it.
+// TinyBudgetVariable is an environment variable for tests. If it is set to 1, SSTables get almost no memory and descriptors. Only a
+// program with the build tag "invariants" or "faults" reads it.
 const TinyBudgetVariable = "HELENUS_TINY_BUDGET"
 
 // These are the sizes that withTinyBudget sets for tests. An eighth of tinySSTableMemory is left for filters, summaries, offsets and

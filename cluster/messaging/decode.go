@@ -22,8 +22,7 @@ type message struct {
 // received large message. The buffer for the large message grows beyond 1 MiB only as bytes arrive, to at most four times the amount
 // received.
 type decoder struct {
-	// The callback room is optional, and is called before a large message is assembled. It may block. If it returns an error, the
-	// connection ends.
+	// This optional callback is called before a large message is assembled. It may block. If it returns an error, the connection ends.
 	room func(h *header) error
 	// maxMessage bounds the body of a message, in bytes.
 	maxMessage int

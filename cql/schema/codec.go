@@ -109,7 +109,7 @@ func AppendChange(dst []byte, c Change) []byte {
 	return dst
 }
 
-// DecodeChange decodes one change, which must fill b. The result does not refer to b. The error wraps ErrBadChange.
+// DecodeChange decodes one change from b, and fails if bytes are left over. The result does not refer to b. The error wraps ErrBadChange.
 func DecodeChange(b []byte) (Change, error) { return decodeChange(b, maxTypeDepth) }
 
 // DecodeStored decodes one of the Changes of a stored snapshot. Unlike DecodeChange, it accepts types that are nested deeper than

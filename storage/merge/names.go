@@ -266,8 +266,8 @@ func (n *Names) join(bufs *[2]row.Row, r, other *row.Row) *row.Row {
 	return dst
 }
 
-// Partition returns the merged partition, or nil if no source has it. The result is the same as if the package-level function Partitions
-// had merged all lookups, except that it may lack data that are older than a complete row. If the parameter reversed is true, rows and
+// Partition returns the merged partition, or nil if no source has it. Unlike the package-level function Partitions, it may leave out old
+// data that cannot change the answer, because newer sources already give the complete row. If the parameter reversed is true, rows and
 // markers come in reverse order.
 func (n *Names) Partition(reversed bool) *row.Partition {
 	if !n.found {

@@ -68,7 +68,7 @@ func Metered(src row.Source, m *row.Meter) row.Source {
 	return src
 }
 
-// Sparing keeps a source that Scan or ScanParts has returned from adding pages to the cache. It does nothing for any other source.
+// Sparing stops a scan from adding pages to the cache. It has an effect only on the results of Scan and ScanParts.
 func Sparing(src row.Source) {
 	switch s := src.(type) {
 	case *scan:
@@ -110,7 +110,7 @@ type scan struct {
 	spare     []byte // memory for the next key
 }
 
-// scan returns a scan of the range that does not hold its own reference to the Reader.
+// scan returns a scan of the given range. The scan holds no reference of its own to the Reader.
 func (v *Projection) scan(rg Range) *scan {
 	s := &scan{v: v, end: v.r.data.length, rg: rg}
 	s.w.stream(v.r.data.pages, scanAhead)
