@@ -18,7 +18,7 @@ KUBE      ?= .cache/kube/bin
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
 	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
-	TestRoundTripsOfMoves/48 TestCostsOfLargeTables TestLargeRing/200
+	TestRoundTripsOfMoves/48 TestCostsOfLargeTables
 LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-storage restart wide model indexes powercuts sweep simulate badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -58,7 +58,7 @@ test-integration:
 
 # The package ring takes longest, so it starts first.
 test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, and the tests that take long
-	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m -skip TestLargeRing $(SIMULATED) || code=1; \
+	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m $(SIMULATED) || code=1; \
 	$(GO) test -tags invariants -timeout 25m -run $(call any-of,$(LONG)) ./... || code=1; \
 	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./ring ./...) || code=1; \
 	exit $$code
@@ -77,8 +77,8 @@ golden: ## the tests of Cassandra's files on the large set in ../shared/golden-s
 sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
 	./integration/sstables/sample.sh
 
-race: ## the tests under the race detector, with three seeds of the simulator and without the rings of 48 and 200 nodes (needs a C compiler)
-	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip 'TestRoundTripsOfMoves/48|TestLargeRing/200' ./...
+race: ## the tests under the race detector, with three seeds of the simulator and without the moves on 48 nodes (needs a C compiler)
+	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip TestRoundTripsOfMoves/48 ./...
 
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
@@ -135,6 +135,9 @@ simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
 		echo "seeds from $$first"; SIMULATOR_SEED=$$first SIMULATOR_SEEDS=$$(($(SEEDS) - first < 50 ? $(SEEDS) - first + 1 : 50)) \
 		$(GO) test -tags invariants ./cluster/internal/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
 	done
+
+simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a join and a schema change; make test has 40 nodes (about 20 minutes)
+	SIMULATOR_NODES=200 $(GO) test -tags invariants ./cluster/metadata -run TestLargeRing -count=1 -timeout 0 -v
 
 badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
 	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
@@ -271,7 +274,7 @@ docs: build ## write the pages that the program knows itself
 ci: ## what CI runs
 	.ci/run
 
-nightly: test-long planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
+nightly: test-long planted badweek fuzz simulate simulate-large model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
 
 clean: ## remove what was built
 	rm -rf bin .cache integration/.cache

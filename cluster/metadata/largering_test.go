@@ -1,10 +1,12 @@
 package metadata
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"os"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -90,43 +92,43 @@ func (r *largeRing) bound(phase string, limit traffic, run func()) {
 	}
 }
 
-// TestLargeRing takes a ring through idle time, an absence, a rolling restart, a join and a schema change. The limits on each node's
-// messages and look-ups are the same for both sizes of the ring.
+// TestLargeRing takes a ring through idle time, an absence, a rolling restart, a join and a schema change. The variable SIMULATOR_NODES
+// gives the size of the ring. The limits on each node's messages and look-ups are the same for all sizes.
 func TestLargeRing(t *testing.T) {
-	for _, size := range []int{40, 200} {
-		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			r := &largeRing{testRing: newRing(t, 2, size), lookups: make([]atomic.Int64, size), detectors: make([]*gossip.Detector, size)}
-			last := size - 1
-			for i := range last {
-				r.names = append(r.names, strconv.Itoa(i))
-				r.start(i)
-			}
-			for i := range last {
-				r.addWatchers(i)
-			}
-			r.world.Run(5 * time.Second)
-			r.bound("idle", traffic{450, 0}, func() { r.world.Run(5 * time.Second) })
-			r.bound("one node is down", traffic{450, 4}, func() {
-				r.nodes[1].host.Crash()
-				r.world.Run(10 * time.Second)
-			})
-			r.bound("rolling restart", traffic{600, 8}, func() {
-				for i := 1; i <= last; i++ {
-					r.start(i % last)
-					r.addWatchers(i % last)
-					r.world.Run(500 * time.Millisecond)
-				}
-			})
-			r.bound("join and schema change", traffic{900, 50}, func() {
-				r.start(last)
-				r.addWatchers(last)
-				r.create(r.nodes[7], "k")
-				r.world.Run(5 * time.Second)
-			})
-			r.await("all nodes agree", 10*time.Second, r.whole)
-			if slices.ContainsFunc(r.nodes, func(n *node) bool { return n.machine.State().Schema.Keyspaces.At("k") == nil }) {
-				t.Error("a node lacks the keyspace")
-			}
-		})
+	size, err := strconv.Atoi(cmp.Or(os.Getenv("SIMULATOR_NODES"), "40"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &largeRing{testRing: newRing(t, 2, size), lookups: make([]atomic.Int64, size), detectors: make([]*gossip.Detector, size)}
+	last := size - 1
+	for i := range last {
+		r.names = append(r.names, strconv.Itoa(i))
+		r.start(i)
+	}
+	for i := range last {
+		r.addWatchers(i)
+	}
+	r.world.Run(5 * time.Second)
+	r.bound("idle", traffic{450, 0}, func() { r.world.Run(5 * time.Second) })
+	r.bound("one node is down", traffic{450, 4}, func() {
+		r.nodes[1].host.Crash()
+		r.world.Run(10 * time.Second)
+	})
+	r.bound("rolling restart", traffic{600, 8}, func() {
+		for i := 1; i <= last; i++ {
+			r.start(i % last)
+			r.addWatchers(i % last)
+			r.world.Run(500 * time.Millisecond)
+		}
+	})
+	r.bound("join and schema change", traffic{900, 50}, func() {
+		r.start(last)
+		r.addWatchers(last)
+		r.create(r.nodes[7], "k")
+		r.world.Run(5 * time.Second)
+	})
+	r.await("all nodes agree", 10*time.Second, r.whole)
+	if slices.ContainsFunc(r.nodes, func(n *node) bool { return n.machine.State().Schema.Keyspaces.At("k") == nil }) {
+		t.Error("a node lacks the keyspace")
 	}
 }
