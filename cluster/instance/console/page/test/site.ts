@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -27,10 +27,22 @@ export async function eventually(check: () => unknown): Promise<void> {
   }
 }
 
+/** Each process of the tests takes its ports from a block of its own. */
+let nextPort = 10_000 + (process.pid % 200) * 100;
+
+/**
+ * freePort returns a port that this process has not had before. The port lies below the range from which the system gives ports to
+ * outgoing connections, because such a connection could take the port before the node starts.
+ */
 export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.28.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
+  const port = nextPort++;
+  const server = createServer().listen(port, "127.0.28.1");
+  try {
+    await once(server, "listening");
+  } catch (e) {
+    if ((e as NodeJS.ErrnoException).code === "EADDRINUSE") return freePort();
+    throw e;
+  }
   await once(server.close(), "close");
   return port;
 }
@@ -48,10 +60,8 @@ export class Site {
 
   static async open(): Promise<Site> {
     const executablePath = process.env.CHROMIUM ?? execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
-    const ports = new Set<number>();
-    while (ports.size < 3) ports.add(await freePort());
-    const [cql = 0, peers = 0, admin = 0] = ports;
-    return new Site(await chromium.launch({ executablePath }), { cql, peers, admin });
+    const ports = { cql: await freePort(), peers: await freePort(), admin: await freePort() };
+    return new Site(await chromium.launch({ executablePath }), ports);
   }
 
   async close(): Promise<void> {
