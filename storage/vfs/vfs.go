@@ -118,7 +118,7 @@ func removeEmptied(fsys FS, dir string) error {
 	err := fsys.RemoveDir(dir)
 	for try := 0; try < retries && errors.Is(err, fs.ErrExist); try++ {
 		// A descriptor cannot be closed during a read, so later attempts give the reads some time.
-		time.Sleep(time.Duration(try) * pause)
+		time.Sleep(time.Duration(try) * pause) //nolint:forbidigo // the pauses add up to 60 ms, and nothing tells when a read ends
 		ProcessHandles().restAll()
 		err = fsys.RemoveDir(dir)
 	}
