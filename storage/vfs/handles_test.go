@@ -121,3 +121,18 @@ func TestRemoveLinkOfOpenFile(t *testing.T) {
 		t.Error("the open file cannot be read afterwards:", err)
 	}
 }
+
+// TestRemoveAllBesideWriter lets a file arrive between the deletion of a folder's files and the removal of the folder, as a second restore does.
+func TestRemoveAllBesideWriter(t *testing.T) {
+	mem := NewMem()
+	arrive := sync.OnceValue(func() error { return WriteFile(mem, "/staging/late", nil) })
+	fsys := &Faulty{FS: mem, Hook: func(op Op, _ string) error {
+		if op == OpRmdir {
+			return arrive()
+		}
+		return nil
+	}}
+	if err := errors.Join(mem.MkdirAll("/staging"), RemoveAll(fsys, "/staging")); err != nil {
+		t.Error(err)
+	}
+}

@@ -82,7 +82,23 @@ type Info struct {
 }
 
 // RemoveAll removes a folder with its content. A missing folder is not an error.
+//
+// It tries again if a folder is not empty after its files were deleted. Another goroutine may have added a file meanwhile. Or the system
+// may keep the name of a deleted file while the file is open, even under another hard link, as Wine and some Windows volumes do.
 func RemoveAll(fsys FS, dir string) error {
+	const retries, pause = 3, 20 * time.Millisecond
+	err := removeTree(fsys, dir)
+	for try := 0; try < retries && errors.Is(err, fs.ErrExist); try++ {
+		// A descriptor cannot be closed during a read, so later attempts give the reads some time.
+		time.Sleep(time.Duration(try) * pause) //nolint:forbidigo // the pauses add up to 60 ms, and nothing tells when a read ends
+		ProcessHandles().restAll()
+		err = removeTree(fsys, dir)
+	}
+	return err
+}
+
+// removeTree makes one attempt for RemoveAll.
+func removeTree(fsys FS, dir string) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -99,7 +115,7 @@ func RemoveAll(fsys FS, dir string) error {
 		case err != nil:
 			return err
 		case info.Dir:
-			err = RemoveAll(fsys, name)
+			err = removeTree(fsys, name)
 		default:
 			err = fsys.Remove(name)
 		}
@@ -107,22 +123,7 @@ func RemoveAll(fsys FS, dir string) error {
 			return err
 		}
 	}
-	return removeEmptied(fsys, dir)
-}
-
-// removeEmptied removes a folder whose files were just deleted. Some systems keep the name of a deleted file while the file is open, even
-// if it is open under another hard link. Wine does so, and so does Windows on a volume without POSIX deletion. So if the folder is not empty,
-// removeEmptied closes the descriptors that the process can open again, and retries.
-func removeEmptied(fsys FS, dir string) error {
-	const retries, pause = 3, 20 * time.Millisecond
-	err := fsys.RemoveDir(dir)
-	for try := 0; try < retries && errors.Is(err, fs.ErrExist); try++ {
-		// A descriptor cannot be closed during a read, so later attempts give the reads some time.
-		time.Sleep(time.Duration(try) * pause) //nolint:forbidigo // the pauses add up to 60 ms, and nothing tells when a read ends
-		ProcessHandles().restAll()
-		err = fsys.RemoveDir(dir)
-	}
-	return err
+	return fsys.RemoveDir(dir)
 }
 
 // InOrder implements FS.Together by making one call after the other. It stops at the first error.

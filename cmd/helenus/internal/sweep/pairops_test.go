@@ -260,8 +260,8 @@ func checkSnapshot(x, other *attempt) error {
 				return err
 			}
 		}
-		// A cleanup can leave this node without any row of a table.
-		if len(m.Files) > 0 || other.effect != nil || other.prepared != nil || other.name == "cleanup" {
+		// If each row has only one replica, as before a stream and after a cleanup, this node may have no row of a table.
+		if len(m.Files) > 0 || other.effect != nil || other.prepared != nil || other.name == "cleanup" || other.name == "stream" {
 			have = append(have, table)
 		}
 	}
