@@ -29,10 +29,11 @@ var safeguards = []safeguard{
 		{"storage/engine.go", "\t\tdir = path.Clean(dir)\n", "\t\t_ = dir\n"},
 		{"storage/folder/folder.go", "\tif f.OfIndex {\n\t\tabove =", "\tfor d := f.Dir; d != f.root.Dir; {\n\t\td = path.Dir(d)\n\t}\n\tif f.OfIndex {\n\t\tabove ="},
 	}},
-	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "", []edit{
+	{"week: DROP deletes the files although its snapshot has failed", "flush,noinodes", "alone:19 flush:19 noinodes:19", []edit{
 		{"storage/hooks.go", "\t\t\t\tf.Keep()", "\t\t\t\t_ = f"},
 	}},
-	{"week: a backup takes a keyspace's name from its folder", "restore", "", []edit{
+	{"week: a backup takes a keyspace's name from its folder", "restore", "alone:3 restore:3", []edit{
+		{snapshots + "list.go", "s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name", "s.Table = st.Schema().Name"},
 		{"cmd/helenus/internal/backup/inventory.go", "t := byID[x.TableID]; t != nil {", "t := byID[x.TableID]; t != nil && t.Keyspace == x.Keyspace {"},
 		{"cmd/helenus/internal/backup/inventory.go", "if m.Inventory == nil {", "if m != nil {"},
 	}},
