@@ -4,14 +4,12 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
 )
@@ -26,10 +24,7 @@ func (n *Node) newPeers() *peers {
 	})}
 	p.gossip = gossip.New(p.Messenger, gossip.Options{
 		Self: n.opts.Internode, Peers: n.directory, Started: n.clock.Wall(), Hidden: true, PhiConvictThreshold: o.PhiConvictThreshold, Log: n.opts.Log,
-		Distant: func() bool {
-			nodes := n.nodes()
-			return slices.ContainsFunc(nodes, func(x *ring.Node) bool { return x.DC != nodes[0].DC })
-		},
+		Distant: func() bool { return len(n.Datacenters()) > 1 },
 		Changed: func(e gossip.Event) {
 			n.Gossiper.gossipSchema()
 			if n.Clients.peerChanged(e); e.Up {
