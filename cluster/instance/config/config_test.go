@@ -95,7 +95,7 @@ func TestExpiryDates(t *testing.T) {
 func TestWithoutEffect(t *testing.T) {
 	for text, want := range map[string]string{
 		"uuid_sstable_identifiers_enabled: true":                                "uuid_sstable_identifiers_enabled is not supported: SSTables are",
-		"sstable: {selected_format: bti}":                                       "their file names have sequence numbers",
+		"sstable: {selected_format: bti}":                                       `SSTables are written in the "big" format`,
 		"sstable: {selected_format: big}":                                       "",
 		"memtable: {configurations: {trie: {class_name: TrieMemtable}}}":        "",
 		"memtable: {configurations: {default: {class_name: SkipListMemtable}}}": "",
