@@ -58,6 +58,8 @@ type Options struct {
 	Timeouts  Timeouts
 	// Tuning holds the initial values of the settings that nodetool can change.
 	Tuning tuning.Values
+	// ChecksLogins is set if clients must log in, so that the rows of system_auth decide who gets access.
+	ChecksLogins bool
 	// MaterializedViews allows clients to create materialized views.
 	MaterializedViews bool
 	// DefaultIndex is the class of an index created without USING. Empty means a regular index.

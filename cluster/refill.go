@@ -41,8 +41,14 @@ func (rf *refillService) newFiller() *refill.Filler {
 		Placement: rf.placementOf,
 		Lost:      func(x *ring.Node) bool { return rf.metadata().IsLost(x.ID) },
 		Others:    func() refill.Others { return &peerEvents{core: rf.core} },
-		Pruning:   rf.beforePruning,
+		Pruning:   rf.beforePruning, NeedsConsent: rf.needsConsent,
 	})
+}
+
+// needsConsent implements refill.Options.NeedsConsent. An older copy would bring back deleted rows and dropped roles. But an operator who
+// restores the node from a snapshot has already asked for the old state.
+func (rf *refillService) needsConsent(t *schema.Table) bool {
+	return !rf.opts.Storage.Restored && (!schema.IsSystem(t.Keyspace) || t.Keyspace == "system_auth" && rf.opts.ChecksLogins)
 }
 
 // awaitRefill waits up to refillWait for lost rows to be fetched, so that a node with small losses starts with all its data.
@@ -69,7 +75,9 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 func (rf *refillService) rejoin(ctx context.Context) error {
 	// A node without peers has nothing to catch up with. But old metadata cannot prove that the node has no peers, because the folder may
 	// have been copied while the node was still alone. So the node must fetch the current metadata first.
-	if relearning := rf.meta.Relearning(); len(rf.meta.State().Topology.Nodes()) <= 1 {
+	relearning := rf.meta.Relearning()
+	// The node applies fetched metadata in the background. Until it has done so, it would still take itself for the only replica.
+	if rf.meta.Reapply(); len(rf.nodes()) <= 1 {
 		if relearning {
 			return errors.New("it has yet to learn which other nodes there are")
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/wake"
@@ -91,13 +92,16 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
 }
 
-// alone returns the ranges of a table that no other node has.
+// alone returns the ranges of a table that no other node has. A node that an operator has declared dead does not count.
 func (s *salvager) alone(t *schema.Table) token.Ranges {
 	p := s.placementOf(t)
 	if p == nil {
 		return nil
 	}
-	return p.Ranges(s.opts.Partitioner, func(replicas []*ring.Node) bool { return len(replicas) == 1 && replicas[0].ID == s.self.ID })
+	state := s.metadata()
+	return p.Ranges(s.opts.Partitioner, func(replicas []*ring.Node) bool {
+		return ring.Has(replicas, s.self.ID) && lists.All(replicas, func(n *ring.Node) bool { return n.ID == s.self.ID || state.IsLost(n.ID) })
+	})
 }
 
 // replicated implements storage.Hooks.Replicated. Tables of the keyspace system count as replicated, because a node with peers can learn

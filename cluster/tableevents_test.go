@@ -357,7 +357,8 @@ func TestOldCopyStaysDeleted(t *testing.T) {
 	}
 }
 
-// TestCopyFromTimeAlone puts back a copy that knows no other node. On a slow network its data are open before it has the ring.
+// TestCopyFromTimeAlone puts back a copy that knows no other node. On a slow network its data are open before it has the ring. The node
+// is also slow to apply the ring, and must not take itself for the only replica meanwhile.
 func TestCopyFromTimeAlone(t *testing.T) {
 	t.Parallel()
 	d := &diverging{growing: &growing{t: t}, t: t}
@@ -369,12 +370,62 @@ func TestCopyFromTimeAlone(t *testing.T) {
 	d.awaitUp()
 	d.put(0, fewKeys, 1, d.nodes...)
 	d.stop(n)
-	d.adjust = func(o *Options) { d.machines[o.Internode].faultnet.Slow(20 * time.Millisecond) }
+	d.adjust = func(o *Options) {
+		d.machines[o.Internode].faultnet.Slow(20 * time.Millisecond)
+		o.Peers.Seeds = []netip.AddrPort{o.Internode}
+	}
 	n = d.resume(n, old)
+	await(t, "the node knows that its folder is old", func() bool { return n.gaps.Any() || len(n.nodes()) > 1 })
+	n.following.Lock()
 	d.machines[n.self.Internode].faultnet.Slow(0)
+	await(t, "the node has the metadata log", func() bool { return !n.meta.Relearning() })
+	time.Sleep(1200 * time.Millisecond) // longer than the pause between two attempts to fetch lost rows
+	if len(n.nodes()) == 1 && !n.gaps.Outdated() {
+		t.Error("the node looks for its lost rows before it knows the other replicas")
+	}
+	n.following.Unlock()
 	d.awaitUp()
 	d.awaitWhole(n)
 	d.expect(0, fewKeys, 1, n)
+}
+
+// TestOldCopyOfOnlyReplica checks that an older copy serves no deleted row or dropped role before the operator accepts its state.
+func TestOldCopyOfOnlyReplica(t *testing.T) {
+	t.Parallel()
+	d := &diverging{growing: &growing{t: t, adjust: func(o *Options) { o.ChecksLogins = true }}, t: t}
+	a, b := d.add(), d.add()
+	d.awaitUp()
+	d.table = testKeyspace(t, a, 1)
+	for k := range fewKeys {
+		d.must(write(t.Context(), a, d.table, keyOf(k), []byte{7: 1}, cql.One))
+	}
+	old := d.stop(b)
+	d.lose(old, "older copy")
+	refused := func() (count int) {
+		d.awaitUp()
+		for k := range fewKeys {
+			if _, err := d.read(a, k, cql.One); err != nil {
+				count++
+			}
+		}
+		return count
+	}
+	// The second round shows that a restart does not end the refusal.
+	for range 2 {
+		b = d.resume(b, old)
+		await(t, "the node names the commands", func() bool {
+			waits := strings.Join(b.Refills.filler.Waits(), "")
+			return strings.Contains(waits, "nodetool scrub k,") && strings.Contains(waits, "nodetool scrub system_auth,")
+		})
+		if got := refused(); got == 0 || got == fewKeys {
+			t.Errorf("%d of %d reads fail, want those of one node", got, fewKeys)
+		}
+		old = d.stop(b)
+	}
+	b = d.resume(b, old)
+	d.must(b.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, append(tablesOf(b.Schema(), "system_auth"), d.table)))
+	d.awaitWhole(b)
+	await(t, "all reads work", func() bool { return refused() == 0 })
 }
 
 // TestReplaceBesideDead replaces a node while a second one is down, which has the only other copy of some rows.

@@ -123,6 +123,14 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 			return err
 		}
 	}
+	if r.Kind == "scrub" {
+		// A scrub can take hours. So it first accepts the losses that are already known, and reads work again at once.
+		for _, t := range tables {
+			if err := ops.refills.salvager.giveUp(t); err != nil {
+				return err
+			}
+		}
+	}
 	for _, t := range tables {
 		switch r.Kind {
 		case "upgradesstables":

@@ -74,6 +74,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 		},
 	}
 	o.KeepTokens, o.FailWrites = f.KeepTokens, f.FailWrites
+	o.ChecksLogins = cfg.Authenticator != "AllowAllAuthenticator"
 	o.Tables, o.TraceTTL = cfg.Tables, cfg.Clients.TraceTTL
 	o.Storage.Guardrails = guardrail.New(cfg.Guardrails, log)
 	if o.Tuning = maps.Clone(cfg.Tuning); cfg.ColumnIndexBytes > 0 {

@@ -160,6 +160,12 @@ func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 			m.roll.call(from)
 			return true
 		}
+	case raftpb.MsgApp, raftpb.MsgSnap:
+		// A copy from the time when this node was alone would otherwise learn the ring, and serve it, before it learns that it lacks rows.
+		if m.life.Unwitnessed && !m.roll.met[msg.GetFrom()] {
+			m.roll.call(from)
+			return true
+		}
 	case raftpb.MsgHeartbeat:
 		if msg.GetCommit() > m.disk.last() && msg.GetTerm() >= m.disk.hard.GetTerm() {
 			m.older(0)

@@ -167,6 +167,11 @@ func (m *Machine) relearn(round int) {
 		if left--; left > 0 {
 			return
 		}
+		// An old log may name this node as the only voter. That proves nothing while another node, which has answered before, is silent.
+		if len(heard) == 1 && m.decides() && len(m.roll.met) > 0 {
+			m.conclude(round, nil, false)
+			return
+		}
 		if m.life.Unwitnessed && slices.MaxFunc(heard, (*position).compare).Generation == m.state.Generation {
 			m.endFork(round, heard[1:])
 			return

@@ -182,6 +182,14 @@ func (w *week) latecomer() {
 	w.folders[n] = w.copyOf(n)
 	time.Sleep(noticedAge)
 	w.putBackOn(n)
+	// No other replica can confirm the rows of the copy, so the node refuses them until the operator accepts them.
+	await("the rows of the copy are accepted", func() error {
+		if err := n.call("scrub", admin.Names{Keyspace: "single"}, nil); err != nil {
+			return err
+		}
+		_, err := scan(w.session, n.address, cql.One, h.name, h, h.acknowledged())
+		return err
+	})
 	w.mustShow(n, cql.One, h.name, h)
 	w.define("DROP KEYSPACE IF EXISTS single")
 }

@@ -45,6 +45,9 @@ type Options struct {
 	Alive, Lost func(*ring.Node) bool
 	// Rejoin brings a node that runs from an older copy of its folder up to date with the schema, the ring and the truncations.
 	Rejoin func(context.Context) error
+	// NeedsConsent is asked for each table when the folder is an older copy. If it returns true, the node refuses to read the table's rows
+	// that have no other replica, until an operator accepts their old state.
+	NeedsConsent func(*schema.Table) bool
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
@@ -192,7 +195,8 @@ func (f *Filler) spell(ctx context.Context) error {
 		}
 		for _, t := range f.opts.Engine.Tables() {
 			if hasCopies(t) {
-				r.Gaps = append(r.Gaps, Gap{Table: t.ID, Ranges: g.Everything(), Since: r.Since})
+				held := r.All == OldCopy && f.opts.NeedsConsent(t)
+				r.Gaps = append(r.Gaps, Gap{Table: t.ID, Ranges: g.Everything(), Since: r.Since, Held: held, OldCopy: held})
 			}
 		}
 		r.All, r.Since = "", 0
@@ -232,8 +236,7 @@ func (w *filling) run(ctx context.Context) error {
 	var unfinished []doubtful
 	err := w.each(p, func(r token.Range, sources []*ring.Node) error {
 		if len(sources) == 0 && w.gap.Held {
-			w.waits = append(w.waits, fmt.Sprintf("This node has lost rows of %[1]s.%[2]s that no other node has, and reads of them fail: "+
-				"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name))
+			w.waits = append(w.waits, w.heldAdvice())
 			return nil
 		}
 		finish, err := w.fetch(ctx, r, sources)
@@ -253,6 +256,17 @@ func (w *filling) run(ctx context.Context) error {
 		err = fmt.Errorf("%s.%s: %w", w.table.Keyspace, w.table.Name, err)
 	}
 	return errors.Join(err, w.save())
+}
+
+// heldAdvice tells the operator how to end the refusal of reads in a range that has no other replica.
+func (w *filling) heldAdvice() string {
+	if w.gap.OldCopy {
+		return fmt.Sprintf("This node has lost rows of keyspace %[1]s, because its folder is an older copy. No other node has them, so reads "+
+			"of them fail. If a newer folder exists, start the node from that folder. Then run nodetool scrub %[1]s, which accepts the "+
+			"folder's rows, even those that were deleted after it was copied.", w.table.Keyspace)
+	}
+	return fmt.Sprintf("This node has lost rows of %[1]s.%[2]s that no other node has, and reads of them fail: "+
+		"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name)
 }
 
 // doubtful is a range with rows that only this node has, and whose timestamps do not show whether they are old or new. Calling the field

@@ -54,6 +54,8 @@ type Gap struct {
 	Since int64 `json:"since"`
 	// Held is a flag. If it is set, the rows stay marked as lost until GiveUp is called, even in ranges that have no other replica.
 	Held bool `json:"held,omitempty"`
+	// OldCopy is set if the gap is held because the node's folder is an older copy. The node may then have rows that were deleted since.
+	OldCopy bool `json:"old_copy,omitempty"`
 
 	id int
 }
