@@ -19,13 +19,13 @@ var errForeign = errors.New("other clients may have written to rows of the origi
 // ignoresAll reports whether the operator has confirmed, with --ignore-client all, that no other client writes to the migrating keyspaces.
 func ignoresAll(m *metadata.Migration) bool { return slices.Contains(m.Ignored, "all") }
 
-// reliesOnComparison reports whether entering the given phase would lose a write that only the origin has. Every phase except Verifying
-// would. Going back to Verifying is safe, because the origin then serves the reads again.
+// reliesOnComparison reports whether a write that only the origin has would be lost by entering the given phase. That is true of every
+// phase except Verifying. Going back to Verifying is safe, because the origin then serves the reads again.
 func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata.Verifying }
 
-// awaitCensus waits until the origin's writes have been counted for the current comparison of all rows, or until no count is needed. That
-// count is called the census, and is stored in the migration record. The first node of the ring takes it, and the other nodes wait. The
-// result is false if ctx ends first.
+// awaitCensus waits for the census, which is a count of the origin's writes. Each comparison of all rows needs a new census, unless the
+// operator has given --ignore-client all. The first node of the ring takes the census and stores it in the migration record, while the
+// other nodes wait. The result is false if ctx ends first.
 func (r *run) awaitCensus(ctx context.Context, state *metadata.State) bool {
 	pass := state.Migration.Pass
 	taken := func(m *metadata.Migration) bool { return ignoresAll(m) || m.Census != nil && m.Census.Pass == pass }
@@ -91,11 +91,11 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	return c, nil
 }
 
-// noteTruncation reports whether the origin has truncated a table since m.Census was taken. It finds out by comparing m.Census with the
-// given newer census. If the truncation came after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied.
+// noteTruncation reports whether the origin has truncated a table between two counts of its writes: m.Census and the given newer count. If
+// the truncation came after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied.
 //
-// This is a fallback. Migration.Truncations usually reveals a truncation first, but a node that runs an older version drops that field
-// from the record.
+// This check is a fallback. Migration.Truncations usually reveals a truncation first, but a node that runs an older version drops that
+// field from the record.
 func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	truncated := m.Census != nil && m.Census.Truncated != now.Truncated
 	if truncated && m.Phase == metadata.Deciding {
@@ -104,9 +104,9 @@ func noteTruncation(m *metadata.Migration, now *metadata.Census) bool {
 	return truncated
 }
 
-// checkCensus checks, before a change of phase, what other clients have done at the origin since the current comparison of all rows began.
-// It returns an error if they have truncated a table, or if they may have made writes that the given phase would lose. If comparing all
-// rows again can help, checkCensus increments m.Pass. Clients' writes must be paused.
+// checkCensus runs before a change of phase, while clients' writes are paused. It checks what other clients have done at the origin since
+// the current comparison of all rows began. It returns an error if they have truncated a table, or if they may have made writes that the
+// new phase would lose. If comparing all rows again can help, checkCensus requests that by incrementing m.Pass.
 func (r *run) checkCensus(ctx context.Context, m *metadata.Migration, to metadata.MigrationPhase) error {
 	if ignoresAll(m) {
 		return nil

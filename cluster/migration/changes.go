@@ -14,7 +14,7 @@ type changes struct {
 	request.Builder
 	done []request.Mutation
 	at   scope
-	// The field size counts the bytes of the mutation that is being built. Between two mutations, the field at.table is nil.
+	// size is the current size in bytes of the mutation that is being built. While no mutation is being built, the field at.table is nil.
 	size int
 	by   token.Partitioner
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// check examines the origin, creates its schema in this cluster, and returns notes on what cannot be migrated exactly. It changes nothing
-// if something forbids the migration. The first result holds the initial values for the migration record.
+// check examines the origin and creates the origin's schema in this cluster. It returns the initial migration record, and notes on what
+// cannot be migrated exactly. If the migration is not possible, check changes nothing.
 func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *metadata.Migration, notes []string, err error) {
 	if s.Active() {
 		return nil, nil, errors.New("a migration is under way: see helenus migrate status")
@@ -87,8 +87,8 @@ func isView(c schema.Change) bool {
 	return ok && put.Table.View != nil
 }
 
-// checkUnsupported returns an error if the origin has unsupported objects that forbid a migration. The first parameter describes those
-// objects. The parameter skip is true if the operator has agreed to leave them out, which is not enough for triggers.
+// checkUnsupported returns an error if the origin has schema objects that Helenus does not support. The list describes those objects. If
+// the operator has agreed to skip them, only a trigger causes an error.
 func checkUnsupported(left []string, skip bool) error {
 	if len(left) > 0 && (!skip || slices.ContainsFunc(left, isTrigger)) {
 		return fmt.Errorf("the origin has unsupported objects: %s. --skip-unsupported leaves them out, "+

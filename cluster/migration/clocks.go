@@ -13,8 +13,8 @@ const (
 	// maxSkew is the largest allowed difference between this node's clock and any clock of the origin. This node's clock decides which
 	// rows have expired, so a node whose clock is ahead would leave live rows out of the copy.
 	maxSkew = 2 * time.Second
-	// maxClockLead is checked when one cluster hands the conditional writes over to the other. The clock of the first cluster may then be
-	// ahead of the second cluster's clock by at most this much.
+	// maxClockLead is how far the clock of the cluster that decides conditional writes may be ahead of the other cluster's clock. It is
+	// checked when the other cluster takes over those writes.
 	maxClockLead = 500 * time.Millisecond
 	// driftPart bounds clock drift: two clocks are assumed to differ in speed by at most one part in driftPart.
 	driftPart = 1000
@@ -46,9 +46,9 @@ func (c *originClock) earliestLocked() time.Time {
 	return c.floor.Add(passed - passed/driftPart)
 }
 
-// note records the time of the origin's slowest clock, as reported by a request that has just ended. The parameter took is how long that
-// request took. The new reading replaces the stored one only if it is a tighter lower bound, or if it shows that the origin's clock has
-// been set back.
+// note records the time of the origin's slowest clock. The caller has just asked the origin for that time, and passes the duration of the
+// request. The new reading replaces the stored one in two cases: it is a tighter lower bound, or it shows that the origin's clock has been
+// set back.
 func (c *originClock) note(slowest time.Time, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

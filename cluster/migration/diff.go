@@ -74,9 +74,10 @@ func (j judge) differences(c *schema.Column, ours, theirs *row.Row, f func(ours,
 const lookAhead = 64
 
 // editList returns the elements to delete and the elements to add, so that this cluster's list (ours) becomes equal to the origin's list
-// (theirs). It keeps the common elements where it can, because replacing the whole list after each append would fill it with tombstones.
+// (theirs). It keeps the common elements where it can, because replacing the whole list after each append would fill the list with
+// tombstones.
 //
-// New elements get fresh ids. An id that was once deleted cannot be reused, because its tombstone would hide an element with an old
+// New elements get fresh ids. The id of a deleted element cannot be reused, because its tombstone would hide an element with an old
 // timestamp.
 func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) (gone, added []row.Cell) {
 	add := func(list []row.Cell, place int64) {

@@ -16,9 +16,9 @@ import (
 // failed in this cluster, or from an acknowledged write that only the origin has. The row does not show which of the two happened. Such a
 // row is called disputed: it stays unchanged in both clusters until the operator chooses which cluster's version to keep.
 
-// disputedAfter is how many times a node must see an unchanged difference in a list or a counter again. The node then asks the operator
-// which cluster's version to keep. Until then, the difference may just be a slow write. While clients' writes are paused, seeing the
-// difference once is enough.
+// disputedAfter is how many times a node must find the same difference in a list or a counter again before it reports a dispute. The
+// operator must then choose which cluster's version to keep. Until then, the difference may just be a slow write. While clients' writes
+// are paused, finding the difference once is enough.
 const disputedAfter = 2
 
 var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +

@@ -62,8 +62,8 @@ func (g *gate) awaitRequests(ctx context.Context) bool {
 	}
 }
 
-// longestWait is the longest time that a request waits while the migration has paused clients' writes, or while this node is not ready
-// after its start.
+// longestWait limits how long a request waits for the migration. A request waits while clients' writes are paused, and while a node that
+// has just started is not ready yet.
 const longestWait = 3 * time.Second
 
 // purpose says why a request enters the gate.
@@ -78,7 +78,7 @@ const (
 
 // waits reports whether a request must wait while the migration has paused clients' writes. Writes and SERIAL reads always wait. A plain
 // read waits only after this node has agreed to switch back to the origin. Other nodes may complete that switch earlier, and then
-// acknowledge writes that only the origin has, which a read from this cluster would miss.
+// acknowledge writes that only the origin has. A read from this cluster would miss those writes.
 func (r *run) waits(m *metadata.Migration, why purpose) bool {
 	return m.Held && (why == toChange || why == toRead && r.leaving.Load() == m.Version)
 }

@@ -168,8 +168,8 @@ func (p *passage) answerInHold(ctx context.Context, q *question) error {
 }
 
 // isVerified reports whether this node has finished comparing its primary ranges, and nothing has called for a new comparison since. If
-// so, the node knows every row that may still differ (see openKeys). Those are the rows that the comparison left different, and the rows
-// that the node's own writes may have made different since.
+// so, the node knows every row that may still differ (see openKeys). Such a row either still differed after the comparison, or has since
+// been written through this node.
 func (r *run) isVerified() bool {
 	sure := r.doubts.Load() == r.announced.Load()
 	state, _ := r.port.State()

@@ -80,7 +80,7 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 }
 
 // DeleteLogin removes the origin's credentials from a node's folder, including a half-written file that a crash has left. It is exported
-// for the case of a node that cannot start because its cluster has removed it.
+// so that a node which was removed from its cluster, and so cannot start, can still delete the credentials.
 func DeleteLogin(fsys vfs.FS, dir string) (failed error) {
 	for _, name := range []string{loginName, loginName + ".new"} {
 		if err := fsys.Remove(path.Join(dir, name)); err == nil {

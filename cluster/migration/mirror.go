@@ -71,8 +71,8 @@ func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 	return serialRows{it, end}, nil
 }
 
-// serialRows is the result of a SERIAL read. Such a read may complete an unfinished conditional write at any time until it is closed, so
-// it counts as a running request until Close.
+// serialRows is the result of a SERIAL read. Until the result is closed, the read may still complete an unfinished conditional write. So
+// the read counts as a running request until Close.
 type serialRows struct {
 	row.Iterator
 	end func()
@@ -109,8 +109,8 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 		first, second = second, first
 	}
 	// Before the switch, a counter increment goes only to the origin. This cluster later copies the counter's total from the origin, so
-	// applying the increment here too could count it twice. A deletion of counters does go to both clusters, because a copy by CQL would
-	// not bring its tombstone.
+	// applying the increment here too could count it twice. A deletion of counters does go to both clusters, because CQL does not show
+	// tombstones and so could not copy the deletion later.
 	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
@@ -182,9 +182,9 @@ func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	}
 }
 
-// notePaxos marks a whole partition for another comparison after a Paxos round on the partition. The round may have completed an earlier
-// proposal that no node of this cluster knows of. Only the first round that this node sees during each comparison of all rows needs this
-// mark.
+// notePaxos is called after a Paxos round on a partition, and marks the whole partition for another comparison. The round may have
+// completed an earlier proposal that no node of this cluster knows of. During one comparison of all rows, this node marks each partition
+// only once.
 func (p *passage) notePaxos(t *schema.Table, key []byte, serial cql.Consistency) {
 	if m := p.record(); compares(m) {
 		if sc := partitionScope(t, bytes.Clone(key)); p.open.isFirst(sc, m.Pass) {

@@ -18,8 +18,8 @@ const (
 	// obstaclePause is the time between two attempts after an obstacle, which is an error that only the operator can remove. Each attempt
 	// may be a heavy read for the origin.
 	obstaclePause = 30 * time.Second
-	// hopelessAfter is how long a node may fail to copy or compare a range of a table, without making any progress. The node then reports
-	// the error as an obstacle, which means that the operator must act.
+	// hopelessAfter is how long a node may keep failing to copy or compare a range of a table without any progress. After that time, the
+	// node reports that the operator must remove the cause.
 	hopelessAfter = 10 * time.Minute
 )
 

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// inFlightTime is how long a write whose outcome is unknown may still be on its way.
+	// inFlightTime is how long a write may still be on its way to a replica after its request has ended with an unknown outcome.
 	inFlightTime = 2 * time.Second
 	// replayTime is how often each of the two clusters checks its batch log. A batch in the log is replayed once it is older than twice
 	// the write timeout.
@@ -58,8 +58,8 @@ type openKey struct {
 	busy, again bool
 	// The field rested is the earliest time for the row's next reconciliation. It is ignored while clients' writes are paused.
 	rested time.Time
-	// The field "last" is a hash of both versions of the row, taken by the latest reconciliation. The field "same" counts how many times
-	// in a row that hash has been found again.
+	// The field "last" is a hash of both clusters' versions of the row, taken by the latest reconciliation. The field "same" counts the
+	// consecutive reconciliations that have found the same hash again.
 	last uint64
 	same int
 	err  error
@@ -141,9 +141,9 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 
 // due returns the rows that can be reconciled now, oldest first, and marks them as busy.
 //
-// Normally a row is left alone for a while after each reconciliation. The parameter held is true while clients' writes are paused, and
-// then no row is left alone. The parameter chosen is true if the operator has chosen a cluster's version. The rows that were waiting for
-// that choice are then returned without the pause.
+// Normally a row must rest for a while after each reconciliation. The two flags are exceptions. The first is true while clients' writes
+// are paused, and then no row rests. The second is true if the operator has chosen which cluster's version to keep, and then the rows that
+// wait for that choice do not rest.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -190,8 +190,9 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	}
 }
 
-// state returns the number of rows or row ranges that may still differ, and the time from which all of them can be compared. It also
-// returns an error if one of them cannot be reconciled, because its comparison fails or because the operator must first choose a version.
+// state returns how many rows or row ranges may still differ, and the earliest time at which all of them can be compared. It also returns
+// an error if one of them cannot be reconciled. That happens if its comparison fails, or if the operator must first choose which cluster's
+// version to keep.
 func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

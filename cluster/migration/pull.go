@@ -19,8 +19,8 @@ import (
 // errLookAgain makes the caller compare a row once more before a guessed tombstone or row marker is written.
 var errLookAgain = errors.New("the row must be compared again before it is reconciled")
 
-// pull writes to this cluster the changes that make our row equal to the origin's row. After the switch it adds no elements to lists, and
-// it is not called for counters.
+// pull changes a row in this cluster so that it equals the origin's row. After the switch, pull adds no elements to lists, and is not
+// called for counters.
 func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 	if theirs != nil {
 		if err := m.checkExpiry(m.sc, theirs); err != nil {
@@ -88,8 +88,7 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 }
 
 // marker returns the row marker to write, so that the row lives as long in this cluster as at the origin. It returns NoLiveness if this
-// cluster's marker can stay. The last parameter is the number of our cells that the reconciliation deletes or overwrites with another
-// value.
+// cluster's marker can stay. The last parameter counts the cells in this cluster that the reconciliation deletes or overwrites.
 func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	marked, stored := ours != nil && ours.Liveness.IsLive(m.now), m.stored.Liveness
 	switch {
@@ -103,7 +102,7 @@ func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	// A client's INSERT has stored the real marker here since the row was read, so no marker needs to be guessed.
 	case !marked && stored.IsLive(m.now) && !m.cover.Deletes(stored.Timestamp):
 	case len(theirs.Cells) == 0 && !marked,
-		len(theirs.Cells) > 0 && m.originDecides && ours == nil, // the row is new; in the next case it may have been deleted and inserted again
+		len(theirs.Cells) > 0 && m.originDecides && ours == nil, // a new row; the next line is for a row that may have been deleted and reinserted
 		len(theirs.Cells) > 0 && m.originDecides && marked && replaced > 0 && replaced == len(ours.Cells) && ours.Liveness.Expiry != theirs.Liveness.Expiry:
 		l := theirs.Liveness
 		l.Timestamp = max(l.Timestamp, m.cover.Timestamp+1, stored.Timestamp+1)
@@ -129,9 +128,9 @@ func (m *reconciler) isBuried(col *schema.Column) bool {
 	return c != nil && c.IsTombstone() && !m.cover.Deletes(c.Timestamp)
 }
 
-// pullCounters adds to b the changes that make our counters equal to the origin's counters. A tombstone on a single counter would hide its
-// increments forever. So, to remove a counter or to get rid of such a tombstone, pullCounters deletes the whole row and writes the other
-// counters again.
+// pullCounters adds to b the changes that make this cluster's counters equal to the origin's counters. A tombstone on a single counter
+// would hide all its later increments. So pullCounters deletes the whole row if it must remove a counter or such a tombstone, and then
+// writes the other counters again.
 func (m *reconciler) pullCounters(b *changes, ours, theirs *row.Row) {
 	deleted, anew := m.cover.Timestamp, false
 	for _, col := range m.sc.columns() {

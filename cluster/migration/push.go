@@ -80,8 +80,8 @@ func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 	if !m.sc.static && !m.cover.IsLive() {
 		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))
 	}
-	// A row marker that this cluster has only guessed is not sent, because it could create a row that the origin has deleted. The
-	// exception is an origin that has lost the real marker in a truncation.
+	// If this cluster has only guessed the row marker, the marker is not sent, because it could create a row that the origin has deleted.
+	// It is sent anyway if a truncation has removed the real marker at the origin.
 	if ours != nil && ours.Liveness.IsLive(m.now) && (ours.Liveness.Timestamp > origin.Unstamped || m.record().Emptied) {
 		out = append(out, m.statement(planner.Insert, ours.Liveness.Timestamp, ours.Liveness.Expiry))
 	}

@@ -88,9 +88,9 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 			return found, nil
 		}
 		if err = m.readTombstones(ctx); err == nil && m.originDecides {
-			// A write that is still on its way to this cluster also looks like a difference, and reconciling it could need a guess, which
-			// makes the row inexact. If the copy came from snapshots, and so was exact, the row is therefore compared once more before any
-			// guess.
+			// A write that is still on its way to this cluster also looks like a difference. To reconcile that difference, the node might
+			// have to guess a tombstone or a row marker, which makes the row inexact. A copy from snapshots is exact and should stay so.
+			// After such a copy, the row is therefore compared once more before any guess.
 			m.patient = record.Snapshots != nil && found != k.last && r.open.draining.Load() == 0 && !r.guesses.areMany()
 			err = m.pull(ctx, ours, theirs)
 		} else if err == nil {

@@ -15,8 +15,8 @@ import (
 )
 
 // copyRoles updates this cluster's copies of the origin's roles, and returns a summary of what it has copied. The last parameter is the
-// summary from an earlier call, or nil. Roles that were created in this cluster are kept. Changes that were made in this cluster are kept
-// too, if they are newer than everything that was copied before.
+// summary from an earlier call, or nil. Roles that were created in this cluster are kept. A change that was made to a role in this cluster
+// is kept too, if the change is newer than all data that earlier calls have copied.
 func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedRoles) (*metadata.CopiedRoles, error) {
 	tables, err := c.Records(ctx, "SELECT table_name FROM system_schema.tables WHERE keyspace_name = 'system_auth'")
 	if err != nil {

@@ -67,9 +67,9 @@ type run struct {
 	retry chan struct{}
 	// The field "verified" is the number (Migration.Pass) of the latest comparison of all rows in which this node has finished its ranges.
 	verified atomic.Uint64
-	// The field "doubts" counts the events on this node that make a new comparison of all rows necessary. The field "announced" counts the
-	// events for which the metadata log has since started such a comparison. While the two numbers differ, the node does not report its
-	// ranges as verified.
+	// The field "doubts" counts the events on this node that make a new comparison of all rows necessary. The field "announced" says how
+	// many of those events have already led to a new comparison in the metadata log. While the two numbers differ, the node does not
+	// report its ranges as verified.
 	doubts, announced atomic.Uint64
 	reconciled        atomic.Int64
 	progress          progress
@@ -114,8 +114,8 @@ func (s *Service) await(ctx context.Context, holds func(*metadata.State) bool) e
 	return ctx.Err()
 }
 
-// while starts the tasks, and waits until the metadata no longer satisfy a condition. It then cancels the tasks and waits for them to end.
-// It keeps waiting for the metadata even if all tasks have finished by themselves.
+// while runs the tasks for as long as the cluster's metadata satisfy a condition. When the condition stops holding, it cancels the tasks
+// and waits for them to end. It does not return earlier, even if all tasks have finished.
 func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, tasks ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -205,8 +205,8 @@ func (s *Service) takePart(ctx context.Context, m *metadata.Migration) {
 		return
 	}
 	defer r.origin.Close()
-	// After a restart the node has forgotten which rows may differ, so all rows must be compared again. Committing the log entry for that
-	// also proves that the node knows the newest phase.
+	// After a restart the node has forgotten which rows may differ, so it requests a new comparison of all rows in the metadata log. A
+	// successful commit also proves that the node knows the newest phase.
 	if !persist(ctx, &s.starting, func() error { return r.newPass(ctx, m.ID) }) {
 		return
 	}

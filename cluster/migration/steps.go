@@ -146,7 +146,7 @@ func configure(m *metadata.Migration, a *admin.MigrationStep) {
 
 var errNone = errors.New("nothing is being migrated: begin with helenus migrate mirror")
 
-// moves is a map that holds two phases for each step of the operator: the phase that the step leaves, and the phase that it enters.
+// The map moves gives two phases for each step that the operator can run: the phase before the step, and the phase after it.
 var moves = map[string][2]metadata.MigrationPhase{
 	"copy":   {metadata.Mirroring, metadata.Copying},
 	"verify": {metadata.Copying, metadata.Verifying},

@@ -117,8 +117,8 @@ func (s *Service) beginCopying() bool {
 	}) == nil
 }
 
-// awaitIdle waits until this node has stopped copying rows from the origin, and fails if SSTables are still being imported. It runs after
-// tables were marked as Emptying, so that no row which was read earlier can be written after the truncation.
+// awaitIdle waits until this node has stopped copying rows from the origin, and fails if SSTables are still being imported. It runs before
+// the tables in Migration.Emptying are truncated. Otherwise a row that was read before the truncation could be written after it.
 func (s *Service) awaitIdle(ctx context.Context) error {
 	if !s.copiers.awaitRequests(ctx) {
 		return errors.New("it is still copying rows")

@@ -33,13 +33,15 @@ type Node struct {
 type Topology struct {
 	nodes []*Node
 	ring  []owner // sorted by token
-	// These maps count the racks and the nodes (sizes) of each data center. Only nodes with tokens count.
+	// These two maps are keyed by data center. The first holds the number of racks, and the second holds the number of nodes. Only nodes
+	// with tokens count.
 	racks, sizes map[string]int
 	dcs          []string // sorted
 	size         int      // how many nodes own tokens
 
 	mu sync.Mutex // guards placed
-	// The map placed caches the latest results of NewPlacement, keyed by strategy. Each step of a move asks for the same placements again.
+	// This map caches the latest results of NewPlacement, keyed by strategy. While data move between nodes, each step asks for the same
+	// placements again.
 	placed map[string]*Placement
 }
 

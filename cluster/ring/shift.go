@@ -23,8 +23,9 @@ func sameNodes(a, b []*Node) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *Node) bool { return !Has(b, n.ID) })
 }
 
-// Beside returns a copy of p for the time in which data move between p and a second placement, the first argument. Reads use p. A write
-// must meet its consistency level in both placements, so that a read from either placement finds the write.
+// Beside returns a copy of p that is linked to a second placement, the first argument. The copy is used while data move between the two
+// placements. Reads use p. A write must meet its consistency level in both placements, so that a read from either placement finds the
+// write.
 //
 // The last argument lists dead nodes. They will never answer again, so the second placement does not require their answers.
 func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
@@ -68,8 +69,9 @@ type Quota struct {
 	Among []*Node
 }
 
-// OtherQuotas returns the acknowledgements that a write of tok needs from the second placement of a move (see Other). For a serial level,
-// it returns the votes that a Paxos step needs from that placement. The result is empty unless the replicas of tok are changing.
+// OtherQuotas returns the extra acknowledgements that a write of tok needs while data move between nodes. They must come from the
+// placement that Other returns. For a serial level, the result is the votes that a Paxos step needs from that placement. The result is
+// empty unless the replicas of tok are changing.
 func (p *Placement) OtherQuotas(c cql.Consistency, dc string, tok token.Token) (out []Quota) {
 	o := p.other
 	if o == nil || c == cql.Any || sameNodes(o.Replicas(tok), p.Replicas(tok)) {
@@ -121,7 +123,8 @@ func (p *Placement) Ranges(by token.Partitioner, where func(replicas []*Node) bo
 		list = p.other.Ranges(by, where)
 	}
 	for i := range p.spans {
-		// A token at either end of the ring leaves an empty span, which as a Range would be the whole ring.
+		// Skip empty spans, which arise if a node has the lowest or the highest possible token. A Range whose ends are equal would mean
+		// the whole ring.
 		if r := p.spans[i].Range(by); r.Start != r.End && where(p.spans[i].Replicas) {
 			list = append(list, r)
 		}
@@ -177,8 +180,8 @@ func (s *Shift) Gainers() []*Node { return without(s.New, s.Old) }
 // Losers returns the nodes that stop being replicas.
 func (s *Shift) Losers() []*Node { return without(s.Old, s.New) }
 
-// Swap reports whether exactly one node replaces another node of the same data center. Copying the data of the replaced node alone then
-// keeps every quorum intact.
+// Swap reports whether exactly one node replaces another node of the same data center. The new replica then needs to copy only the data of
+// the replaced node, and every quorum stays intact.
 func (s *Shift) Swap() bool {
 	gainers, losers := s.Gainers(), s.Losers()
 	return len(gainers) == 1 && len(losers) == 1 && gainers[0].DC == losers[0].DC

@@ -111,7 +111,7 @@ type Placement struct {
 	// The field "lost" lists dead nodes. During a move, a write must also meet its consistency level in a second placement. That placement
 	// does not require answers from these nodes (see Beside).
 	lost []*Node
-	// This field caches the latest result of the function Shifts that had this placement as the old one. Copies of the placement share the
+	// This field caches the result of the latest call of Shifts in which this placement was the old one. Copies of the placement share the
 	// cache.
 	shifted *atomic.Pointer[shifted]
 	// Switched lists the ranges that are moving and whose reads already use the new replicas.
@@ -231,8 +231,8 @@ func simple(t *Topology, i, n int) []*Node {
 	return out
 }
 
-// dcPick tracks the choice of replicas in one data center. Racks are repeated only if there are more replicas than racks, and only for the
-// surplus replicas. Source: NetworkTopologyStrategy.DatacenterEndpoints.
+// dcPick tracks the choice of replicas in one data center. A rack gets a second replica only if there are more replicas than racks. Only
+// the surplus replicas may share a rack. Source: NetworkTopologyStrategy.DatacenterEndpoints.
 type dcPick struct {
 	left       int // copies still to place
 	repeatable int // how many may share a rack with another

@@ -15,8 +15,7 @@ const (
 	writeRead
 	// readWrite means that the first transaction reads a list without an append of the second.
 	readWrite
-	// unseenWrite means that the first transaction reads a list without an append of the second, and no other read shows that append
-	// either.
+	// unseenWrite means that the second transaction appends a value that no read shows, and the first transaction reads that list.
 	unseenWrite
 	// realTime means that the second transaction starts after the first has ended.
 	realTime

@@ -6,8 +6,8 @@ import (
 )
 
 // orderByTime adds the edges that put each committed transaction before all transactions that start after it ends. To keep the number of
-// edges linear, it builds a chain of junctions, with one junction for each end time. Each committed transaction has an edge to the
-// junction of its own end. Each transaction has an edge from the junction of the last end before its start.
+// edges linear, it builds a chain of helper nodes (junctions), one for each end time. Each committed transaction has an edge to the
+// junction for its own end time. Each transaction gets an edge from the latest junction that lies before its start time.
 func (c *checker) orderByTime() {
 	var ended []int
 	for i, t := range c.history {

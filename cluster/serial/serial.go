@@ -189,8 +189,8 @@ func (c *checker) orderReads() error {
 }
 
 // orderUnseen handles the appends that no read shows. If the appending transaction has committed, the append was lost, which is an error.
-// If its outcome is Unknown but one of its other appends was read, the transaction was applied, possibly after the last read of this key.
-// It is then ordered after all readers of the key.
+// A transaction with the outcome Unknown was applied if a read shows one of its other appends. That may have happened after the last read
+// of this key, so the transaction is ordered after all readers of the key.
 func (c *checker) orderUnseen() error {
 	for _, l := range c.lists {
 		hub := -1

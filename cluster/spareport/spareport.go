@@ -51,7 +51,8 @@ func HasAddresses() bool {
 	return err == nil && l.Close() == nil
 }
 
-// NeedAddresses skips a test that tells nodes or clients apart by their addresses, if the machine has only one.
+// NeedAddresses skips the test if the machine has only one loopback address. It is for tests that give each node or client its own
+// address.
 func NeedAddresses(t testing.TB) {
 	t.Helper()
 	if !HasAddresses() {

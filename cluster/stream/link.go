@@ -20,7 +20,7 @@ import (
 const (
 	frameKeepAlive byte = iota
 	frameMessage        // a message in JSON
-	framePiece          // offset (8 bytes), length of the component's name (1 byte), that name, bytes of the file
+	framePiece          // an 8-byte offset, a 1-byte name length, the SSTable component's name, and then the file's bytes
 
 	frameHeader = 9
 	maxPiece    = 256 << 10
@@ -50,8 +50,9 @@ type message struct {
 	Wants   []Want      `json:"wants,omitempty"`
 	// Parts lists the files for each entry of Wants.
 	Parts [][]transfer.Part `json:"parts,omitempty"`
-	Table int               `json:"table,omitempty"` // Table and File are indexes of Parts
-	File  int               `json:"file,omitempty"`
+	// Table and File identify the file Parts[Table][File].
+	Table int `json:"table,omitempty"`
+	File  int `json:"file,omitempty"`
 	// Indexes is set if the receiver accepts an SSTable's index file too.
 	Indexes bool    `json:"indexes,omitempty"`
 	Failure Failure `json:"failure,omitzero"`

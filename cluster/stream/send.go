@@ -30,7 +30,7 @@ type sending struct {
 	plan Plan
 	ctx  context.Context //nolint:containedctx // it ends with the session
 	stop context.CancelFunc
-	// This lock guards the field below. It is read-locked while a file is being sent, and write-locked while that field is changed.
+	// This lock guards the field "tables". It is read-locked while a file is being sent, and write-locked while that field is changed.
 	files sync.RWMutex
 	// tables holds the files of each wanted table, or nil for a table that was dropped. The slice is non-nil exactly while the session
 	// counts towards the limit maxSending.
@@ -178,8 +178,8 @@ func (c *Conn) prepare(wants []Want) ([][]transfer.Part, error) {
 			return nil, err
 		}
 		x.tables[i], parts[i] = out, out.Parts
-		// Check for lost rows only now, when the session holds the files. The check then also covers a loss that happened just before the
-		// files were listed.
+		// Check whether this node has lost any of the wanted rows. The check comes after the files were listed, so that it also finds a
+		// loss that happened just before.
 		if o.Whole != nil {
 			if err := o.Whole(w); err != nil {
 				return nil, err

@@ -44,7 +44,7 @@ const (
 
 // Settings are what an operator can set. The zero value has no throttles.
 type Settings struct {
-	// Throughput is in bytes per second, by Throttle; 0 means no limit.
+	// Throughput holds the limit of each Throttle, in bytes per second. 0 means no limit.
 	Throughput [throttles]int64
 	// Connections is the number of data connections of a session; 0 means 1.
 	Connections int

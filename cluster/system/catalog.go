@@ -27,7 +27,7 @@ type catalogIterator struct {
 	partition
 	keyspace *schema.Keyspace
 	position [][]byte // the row after which the partition is continued, or nil
-	// This field holds those slices of the read that are still to come in the current partition, in stored order.
+	// This field holds the read's clustering ranges that the iterator has not yet reached in the current partition, in stored order.
 	slices []row.Slice
 	slice  row.Slice
 	// The iterator "groups" yields the remaining rows of the current slice. Each group holds the rows that describe one table or type.

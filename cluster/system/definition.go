@@ -232,9 +232,9 @@ func Stored(t *schema.Table) bool {
 	return !t.Virtual && t.Keyspace != "system" && t.Keyspace != "system_schema"
 }
 
-// Generated reports whether the type Tables answers the reads of a table, instead of the storage engine. That is so whenever the function
-// Stored returns false, except for system.batches. The engine answers reads of system.batches, although clients cannot write to that
-// table.
+// Generated reports whether a table's rows are computed by the type Tables, and not read from the storage engine. It is the opposite of
+// Stored, except for system.batches. That table does not count as stored, and clients cannot write to it, but the engine answers its
+// reads.
 func Generated(t *schema.Table) bool {
 	return !Stored(t) && (t.Keyspace != "system" || t.Name != "batches")
 }

@@ -66,9 +66,9 @@ type Peer struct {
 type Client struct {
 	Address                netip.AddrPort
 	Hostname, Username     string
-	Stage                  string // "ready" past STARTUP
+	Stage                  string // "ready" once STARTUP has completed
 	ProtocolVersion        int32
-	Options                map[string]string // of STARTUP
+	Options                map[string]string // the options of the client's STARTUP message
 	DriverName             string
 	DriverVersion          string
 	Requests               int64
