@@ -52,8 +52,8 @@ func (v *variables) official() {
 	known := cmp.Or(given["broadcast_address"], given["listen_address"])
 	if given["seeds"] == "" {
 		given["seeds"] = known
-		// Override the broadcast address of the configuration file, because the file may have been copied from another container. With
-		// that container's address, this node would not recognize itself as its seed.
+		// Override the broadcast address in the configuration file, because the file may have been copied from another container. If the
+		// node kept that container's address, it would not recognize that the seed is itself.
 		if v.cfg.BroadcastAddress != "" {
 			given["broadcast_address"] = known
 		}
@@ -75,8 +75,8 @@ func (v *variables) official() {
 	}
 }
 
-// place determines the node's data center or rack, and stores the value through the pointer. The command-line flag --NAME wins if its
-// value, the parameter flag, is not empty. Otherwise the value comes from the first of the listed environment variables that is set.
+// place determines the node's data center or rack, and stores the value through the pointer. The command-line flag (--dc or --rack) wins
+// if it was given. Otherwise the value comes from the first of the listed environment variables that is set.
 //
 // As in Cassandra's images, these variables work only with a snitch that reads cassandra-rackdc.properties. The parameter dir is that
 // file's folder, or "".

@@ -166,8 +166,8 @@ func (d *demo) flush(ctx context.Context) (err error) {
 	return err
 }
 
-// sampleData returns the statements that create the sample data. They also create the keyspace of helenus bench. The benchmark would
-// create it with one replica, and would then fail as soon as any node is down.
+// sampleData returns the statements that create the sample data. They also create the keyspace that helenus bench uses. Otherwise the
+// benchmark would create that keyspace with one replica, and would fail as soon as any node is down.
 func sampleData(nodes int) []string {
 	replication := " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " + strconv.Itoa(min(nodes, demoReplicas)) + "}"
 	text := []string{

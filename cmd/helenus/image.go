@@ -88,9 +88,9 @@ func imageEnvironment(root string, log *slog.Logger) map[string]string {
 	return set
 }
 
-// imageDefaults returns the defaults of Cassandra's official image, where anybody who can reach the container is served without a login.
-// If a volume is mounted where Bitnami's image or Kubernetes' tutorial keeps its data, the defaults of that image apply too. Source:
-// docker-library/cassandra, docker-entrypoint.sh.
+// imageDefaults returns default environment variables that match Cassandra's official image. With them, anybody who can reach the
+// container is served without a login. Bitnami's image and Kubernetes' tutorial keep their data in other folders. If a volume is mounted
+// at one of those folders, the matching defaults apply too. Source: docker-library/cassandra, docker-entrypoint.sh.
 func imageDefaults(root string) map[string]string {
 	d := map[string]string{
 		"CASSANDRA_RPC_ADDRESS": "0.0.0.0", "CASSANDRA_LISTEN_ADDRESS": ownHost(), "CASSANDRA_LOG_DIR": cassandraLogs,

@@ -119,7 +119,8 @@ func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func()
 			i.log.Info("The files for the first start are not run: the cluster already exists")
 			return i.finish()
 		}
-		// Record that the files have begun, because other nodes may join from now on.
+		// Record that this node has begun to run the init files. Other nodes may join from now on, and a restart must not skip the files
+		// because of them.
 		if err := i.note(done); err != nil {
 			return err
 		}

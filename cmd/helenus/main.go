@@ -39,7 +39,7 @@ func run(args []string) int {
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err), cmd} })
 	root.AddCommand(startCommand(), cassandraCommand())
-	if len(args) == 0 || args[0] != "start" && args[0] != "cassandra" { // the flags of the other verbs would add a millisecond to a start
+	if len(args) == 0 || args[0] != "start" && args[0] != "cassandra" { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
 	}

@@ -34,7 +34,7 @@ func answerProbes(ready func() error) (io.Closer, error) {
 	return l, nil
 }
 
-// acceptAgain is the delay after a failed Accept, as when the process has too many open files.
+// acceptAgain is the delay before Accept is tried again. Accept fails, for example, if the process has too many open files.
 const acceptAgain = 100 * time.Millisecond
 
 func serveProbes(l net.Listener, ready func() error) {

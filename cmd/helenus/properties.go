@@ -58,7 +58,8 @@ var jvmFiles = []string{"jvm-server.options", "jvm11-server.options", "jvm17-ser
 // shellSyntax matches a shell comment, or the left side of a shell assignment.
 var shellSyntax = regexp.MustCompile(`(^|\s)(#.*|\w+\+?=)`)
 
-// propertiesOfFile returns the system properties in a file of options or in a shell script, which it does not run.
+// propertiesOfFile returns the system properties in a file of JVM options or in a shell script. It only searches the script's text, and
+// does not run the script.
 func propertiesOfFile(dir, file string) []string {
 	// A missing file simply has no options.
 	text, _ := os.ReadFile(filepath.Join(dir, file))

@@ -60,8 +60,7 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	return nil
 }
 
-// restartPatience limits how long awaitCalm waits for pods that are down. It is a factor, which is multiplied by the duration in the field
-// numbered.calm.
+// restartPatience limits how long awaitCalm waits for pods that are down. The limit is restartPatience times the duration numbered.calm.
 const restartPatience = 6
 
 // awaitCalm waits until a rolling restart can begin without having two replicas down at once.

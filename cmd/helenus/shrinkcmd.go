@@ -95,10 +95,11 @@ func (n *numbered) call(ctx context.Context, i int, verb *admin.Spec, arguments,
 func (n *numbered) shrink(ctx context.Context, out io.Writer) error {
 	for {
 		v, err := n.look(ctx)
-		// Stop once none of the pods to be removed is a member of the ring. If the ring cannot be read, stop only if this upgrade removes
-		// no pods, because such an upgrade may be what fixes the ring. Two facts together prove that no pods are removed: the former size
-		// was at most n.keep, and the host name of pod n.keep does not resolve. The host name alone proves nothing, because a member whose
-		// pod is missing has no address either.
+		// Stop once none of the pods to be removed is a member of the ring.
+		//
+		// If the ring cannot be read, stop only if the change to the StatefulSet removes no pods. Such a change should go ahead, because
+		// it may be what fixes the ring. It removes no pods if the former size was at most n.keep and the host name of pod n.keep does not
+		// resolve. The host name alone proves nothing, because a member whose pod is missing has no address either.
 		if v.last < n.keep && (err == nil || n.from > 0 && n.from <= n.keep && n.isUnknown(ctx, n.name(n.keep))) {
 			fmt.Fprintf(out, "No pod from %s on is in the ring\n", n.name(n.keep))
 			return nil

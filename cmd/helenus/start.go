@@ -133,8 +133,8 @@ func nodeCommand(f *startFlags) *cobra.Command {
 }
 
 // openLog returns a logger that writes to stderr. Unless dir is "", the logger also writes to system.log in that folder. The second result
-// is a function that closes the file. The caller passes it the error that stopped the node, if any, and the function logs that error to
-// the file first.
+// is a function that closes the file. If an error has stopped the node, the caller passes that error to the function, which first logs it
+// to the file.
 func openLog(dir string) (log *slog.Logger, end func(error)) {
 	log = slog.New(instance.NewLogHandler(os.Stderr))
 	if dir == "" {

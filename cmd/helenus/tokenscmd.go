@@ -56,8 +56,8 @@ func tokensCommand() *cobra.Command {
 }
 
 // printTokens prints evenly spaced tokens for each node. If the number of racks equals the replication factor rf, each rack holds one
-// replica of every row, so the tokens are spaced evenly within each rack. The tokens begin at a random point, so that two data centers do
-// not get the same tokens.
+// replica of every row. The tokens are then spaced evenly within each rack. The tokens begin at a random point, so that two data centers
+// do not get the same tokens.
 func printTokens(out io.Writer, p token.Partitioner, racks []int, nodes, tokens, rf int) {
 	start, node := p.Random(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))), 0
 	for round := range slices.Max(racks) {

@@ -37,7 +37,7 @@ type Options struct {
 }
 
 // skips reports whether a log entry is left out of the replay. Requests for later pages are skipped, because a paging state is valid only
-// on the cluster that issued it; the request for the first page replays the whole SELECT. Statements about roles are skipped, because the
+// on the cluster that issued it. Instead, the replay of the first page fetches all pages. Statements about roles are skipped, because the
 // log omits their passwords.
 func (o *Options) skips(e *audit.Entry) bool {
 	wanted := e.Category == audit.Query || e.Category == audit.DML || e.Category == audit.Transaction || e.Category == audit.DDL && o.DDL

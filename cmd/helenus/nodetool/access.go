@@ -42,8 +42,8 @@ func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 	return err
 }
 
-// tlsConfig returns a configuration that verifies the node's certificate. On loopback it skips the verification unless a.TLS is set:
-// certificates seldom name a loopback address, and a plain connection would be accepted there too.
+// tlsConfig returns a configuration that verifies the node's certificate. On loopback it skips the verification unless a.TLS is set.
+// Certificates seldom name a loopback address, and without a.TLS the client would accept a plain connection anyway.
 func (a *Access) tlsConfig(address string) *tls.Config {
 	// An error is ignored here, because the call to a malformed address fails later.
 	host, _, _ := net.SplitHostPort(address)

@@ -56,7 +56,8 @@ func newClient(p *parsed) (*Client, error) {
 	}
 	a := Access{User: p.value("-u"), Password: p.value("-pw"), TLS: p.has("--ssl")}
 	passwords := p.value("-pwf")
-	// Without a host or a user, assume that the node is local and takes its token file from the same environment, as in a Kubernetes pod.
+	// If neither a host nor a user is given, assume that the node is local and has the same environment, as in a Kubernetes pod. The
+	// node's token file is then named by the same variable.
 	if p.value("-h") == "" && a.User == "" {
 		passwords = cmp.Or(passwords, os.Getenv("HELENUS_ADMIN_TOKEN_FILE"))
 	}

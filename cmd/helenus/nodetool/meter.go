@@ -41,7 +41,7 @@ func poolStats(ctx context.Context, c *call) error {
 	}
 	pools.print(c)
 	c.printf("\nLatencies waiting in queue (micros) per dropped message types\n")
-	verbs.add("Message type", "Dropped    ", "50%     ", "95%     ", "99%     ", "Max") // as wide as Cassandra has them
+	verbs.add("Message type", "Dropped    ", "50%     ", "95%     ", "99%     ", "Max") // the blanks make the columns as wide as in Cassandra
 	for _, v := range r.Verbs {
 		verbs.add(v.Verb, count(v.Dropped), double(v.Waited[0]), double(v.Waited[2]), double(v.Waited[4]), double(v.Waited[6]))
 	}

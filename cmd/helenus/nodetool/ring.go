@@ -23,8 +23,8 @@ func (c *call) address(host string, port int) string {
 	return host
 }
 
-// load formats a node's load in KiB or a larger unit. A Cassandra node never has less than a KiB, so monitoring tools that parse this
-// output do not know the unit "bytes".
+// load formats a node's load in KiB or a larger unit, but never in bytes. Monitoring tools that parse this output do not know the unit
+// "bytes", because a Cassandra node's load is never that small.
 func load(bytes int64) string {
 	if bytes == admin.UnknownLoad {
 		return "?"

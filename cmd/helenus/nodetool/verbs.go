@@ -231,7 +231,7 @@ func (c *call) names() admin.Names {
 	return n
 }
 
-// number returns the value of an option that is an integer, 0 when it was not given.
+// number returns the value of an integer option, or 0 if the option was not given. The second argument names the option in error messages.
 func (c *call) number(name, called string) (int64, error) {
 	if !c.has(name) {
 		return 0, nil

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// compareAhead shifts the comparison into the future: data that expire within this time are left out. A node whose clock is ahead may
-	// already have turned such data into tombstones.
+	// compareAhead leaves data out of the comparison if they expire within this time. A node whose clock is ahead may already have turned
+	// such data into tombstones.
 	compareAhead = time.Minute
 	readAhead    = 64 << 10 // bytes for each SSTable
 )
@@ -79,8 +79,8 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 	return total, differences, nil
 }
 
-// tally merges the SSTables of table t, and returns the row count of the whole table. It also counts the rows in each of the given sets of
-// token ranges, and adds the count for shares[i] to of[i].
+// tally merges the SSTables of table t, and returns the row count of the whole table. The last two parameters are slices of equal length.
+// For each set of token ranges in the first slice, tally adds the rows in those ranges to the matching count in the second slice.
 func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
 	var sources []row.Source
 	for i := range r.manifest.SSTables {

@@ -224,8 +224,8 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	return putJSON(ctx, s, m.key(manifestFile), m)
 }
 
-// listSSTables returns the size of each SSTable file in the store. The map's keys are the object keys in lower case. That is needed on a
-// file system that ignores case, where a folder keeps the spelling with which it was created.
+// listSSTables returns the size of each SSTable file in the store, keyed by the object's key in lower case. Lower case is needed for file
+// systems that ignore case. On those, a folder keeps its original spelling, which may differ from the key.
 func listSSTables(ctx context.Context, s Store) (map[string]int64, error) {
 	objects, err := s.List(ctx, sstablesFolder)
 	folded := make(map[string]int64, len(objects))

@@ -29,8 +29,8 @@ type delivery struct {
 	number string
 	moved  transfer
 
-	// dir is a temporary folder. It holds the new SSTables into which each receiver's partitions are cut. It also holds the original
-	// SSTable, if the original was downloaded from a backup store.
+	// dir is a temporary folder. For each receiving node, it holds a new SSTable with only that node's partitions. It also holds the
+	// original SSTable, if the original was downloaded from a backup store.
 	dir    string
 	reader *sstable.Reader
 	// The field "owned" holds the token ranges of the node that wrote the SSTable.

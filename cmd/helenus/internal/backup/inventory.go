@@ -24,8 +24,9 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	if err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &list); err != nil || list.Tables != nil {
 		return list, err
 	}
-	// A node that runs an older version lists only the files that it finds. But such a node removes the manifest of a table's snapshot
-	// before the files. So if it still lists the snapshot now, the snapshot was complete when the files were listed.
+	// A node that runs an older version reports no inventory, but only the files that it finds. So check that the snapshot was not being
+	// cleared. Such a node deletes a snapshot's manifest before its other files. If the node still lists the snapshot now, no file was
+	// missing from its earlier answer.
 	var all admin.Snapshots
 	if err := n.Call(ctx, admin.ListSnapshotsVerb.Name, admin.Nothing{}, &all); err != nil {
 		return list, err

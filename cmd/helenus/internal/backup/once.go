@@ -70,9 +70,9 @@ func RestoreOnce(ctx context.Context, c *Cluster, s Store, name string, o Restor
 // isOneHistory reports whether the given backups, which must be sorted oldest first, form a single line of descent. If they do, the last
 // backup is the newest state of the data.
 //
-// Each backup must come from the same cluster as the backup before it, with one exception. It may come from a new cluster that was
-// restored from a backup of one of the earlier clusters. If a cluster goes on making backups beside its restored copy, there are two
-// histories.
+// Each backup must come either from the same cluster as the previous backup, or from a new cluster. A new cluster must have been restored
+// from one of the clusters that made the earlier backups. If a cluster still makes backups after its restored copy has begun to make them,
+// there are two histories.
 func isOneHistory(ctx context.Context, s Store, all []*Manifest) (bool, error) {
 	var seen []schema.UUID
 	for _, m := range all {

@@ -20,7 +20,8 @@ type RestoreOptions struct {
 	Keyspaces []string
 	// NoRoles leaves out roles and permissions.
 	NoRoles bool
-	// Replication, unless empty, is the number of replicas by data center for the keyspaces that are created.
+	// Replication overrides the replication of the keyspaces that the restore creates. It maps each data center to its number of replicas,
+	// and may be empty.
 	Replication map[string]int
 	// Merge allows restoring into tables that already have data. Where cells conflict, the newer timestamp wins.
 	Merge bool

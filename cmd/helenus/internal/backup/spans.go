@@ -49,8 +49,8 @@ func (s spans) overlap(first, last token.Token) bool {
 	return x != nil && (x.start == nil || x.start.Less(last))
 }
 
-// coverRing reports whether the given token ranges together cover the whole ring. A gap would have to end where one of the ranges starts,
-// or at the end of the ring. So only those tokens are checked.
+// coverRing reports whether the given token ranges together cover the whole ring. A gap can end only at the start of a range or at the end
+// of the ring, so coverRing checks only those tokens.
 func coverRing(lists []spans) bool {
 	reachesEnd := false
 	for _, x := range slices.Concat(lists...) {

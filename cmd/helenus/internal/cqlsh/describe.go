@@ -22,7 +22,7 @@ func describedKind(c call) (kind string, ok bool) {
 	case kind != "", c.Accept("SCHEMA"), c.Accept("FULL", "SCHEMA"):
 	case c.Accept("KEYSPACE"), c.Accept("ONLY", "KEYSPACE"):
 		c.Name()
-	// Without a following name, these words are themselves the name of the object to describe.
+	// If no name follows TYPE, FUNCTION or AGGREGATE, that word is itself the name of the object to describe.
 	case c.OneOf("TYPE", "FUNCTION", "AGGREGATE") != "":
 		c.Qualified()
 	default:

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/script"
 )
 
-// helpText has a topic after each line that begins with "# ". That line lists the topic's names.
+// helpText holds the help topics. Each topic starts with a line that begins with "# " and lists the topic's names.
 //
 //go:embed help.txt
 var helpText string

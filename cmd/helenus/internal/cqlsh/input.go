@@ -36,7 +36,7 @@ func (in *input) next(ctx context.Context, prompt string) (string, error) {
 	return line, err
 }
 
-// askPassword reads a password from the terminal. Without one it takes the next line of the input, as cqlsh does.
+// askPassword reads a password from the terminal. If there is no terminal, it takes the next line of the input, as cqlsh does.
 func askPassword(in *input, stderr io.Writer) (string, error) {
 	const prompt = "Password: "
 	if in.editor != nil {

@@ -24,7 +24,7 @@ const version = "6.2.2"
 // cqlsh's exit codes.
 const (
 	exitNoStart = 1
-	exitFailed  = 2 // a statement or the command line
+	exitFailed  = 2 // a statement has failed, or the command line is invalid
 )
 
 // Run carries out one call of cqlsh and returns its exit code.

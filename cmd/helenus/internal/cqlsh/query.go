@@ -113,7 +113,7 @@ func (sh *shell) columnNames(ctx context.Context, res client.Result) []display.C
 	}
 	colors := map[string]display.Color{}
 	if format.Color && res.Metadata != nil {
-		columns, _ := sh.session.Columns(ctx, res.Metadata.Keyspace, res.Metadata.Table) // not every result is of a table
+		columns, _ := sh.session.Columns(ctx, res.Metadata.Keyspace, res.Metadata.Table) // an error only means that the result does not come from a table
 		for _, c := range columns {
 			colors[c.Name] = map[string]display.Color{remote.PartitionKey: display.Red, remote.Clustering: display.Cyan, remote.Static: display.White}[c.Kind]
 		}

@@ -58,9 +58,8 @@ func (t *target) update(w, set clause, s stamp, idempotent bool) step {
 	return write(text, slices.Concat(s.values(), set.values, w.values), s.at, idempotent)
 }
 
-// row returns the steps that write a row: an INSERT for its marker, and one UPDATE per stamp for the other cells. The
-// row may be nil. An
-// expired cell becomes a tombstone.
+// row returns the steps that write a row. An INSERT writes the row marker. The other cells are grouped by timestamp and TTL, and one
+// UPDATE writes each group. The row may be nil. An expired cell becomes a tombstone.
 func (t *target) row(key []byte, r *row.Row) []step {
 	if r == nil {
 		return nil

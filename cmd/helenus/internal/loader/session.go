@@ -39,8 +39,7 @@ func (s *session) work(jobs <-chan []step) error {
 	return nil
 }
 
-// run executes a statement, and tries again while the cluster is busy. After a timeout it only does so if the statement
-// is idempotent.
+// run executes a statement, and retries it while the cluster is busy. After a timeout, run retries only an idempotent statement.
 func (s *session) run(text string, values [][]byte, timestamp int64, idempotent bool) (client.Result, error) {
 	again := []cql.ErrorCode{cql.CodeUnprepared, cql.CodeOverloaded, cql.CodeUnavailable}
 	if idempotent {

@@ -15,7 +15,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// maxJobs bounds the jobs that run or are remembered. If the operator does not find a job any more, it starts the job again.
+// maxJobs limits how many jobs the server remembers, including the running ones. If cass-operator no longer finds a job, it starts the job
+// again.
 const maxJobs = 256
 
 // job is an operation that keeps running after the HTTP request that started it has been answered.

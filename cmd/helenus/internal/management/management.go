@@ -116,8 +116,8 @@ func New(o Options) (*Server, error) {
 	if s.leaving = err == nil; !s.leaving && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	// Start without a new order if the pod was ordered to start before, or if the node is leaving. The operator might never start a pod
-	// that it wants to remove, but the node has to run to finish leaving the ring.
+	// Start the node without a new order if the operator has already ordered this pod to start, or if the node is leaving the ring. A
+	// leaving node must run to finish leaving, but the operator might never start a pod that it wants to remove.
 	if replace, err := os.ReadFile(o.StartMark); err == nil || s.leaving {
 		s.Order(string(replace))
 	}

@@ -56,7 +56,7 @@ func (s *Server) probeCluster(_ http.ResponseWriter, r *http.Request) error {
 	if level := q.Get("consistency_level"); err != nil || copies < 1 || level != "LOCAL_QUORUM" {
 		return admin.Argument("expected consistency_level=LOCAL_QUORUM, and a positive rf_per_dc")
 	}
-	if s.departure() == left { // the other pods answer for the ring
+	if s.departure() == left { // this node has left, so the other pods' probes decide whether the ring is healthy
 		return nil
 	}
 	n, err := s.running()

@@ -21,8 +21,8 @@ func (c converter) compound(t *types.Type, s string) (v []byte, err error) {
 	if c.DecimalSep != "," && c.ThousandsSep != "," || !slices.ContainsFunc(t.Elems, (*types.Type).IsNumeric) {
 		return c.items(t, body, false)
 	}
-	// As in cqlsh, a comma between two digits normally separates elements. It is read as part of a number in two cases: if the elements
-	// are separated by a comma and a space, as COPY TO writes them, or if the text cannot be parsed otherwise.
+	// As in cqlsh, a comma between two digits normally separates elements. The comma is read as part of a number if the elements are
+	// separated by ", ", which is how COPY TO writes them. It is also read that way if the text cannot be parsed otherwise.
 	spaced, _ := c.split(body, ", ", false)
 	if v, err = c.items(t, body, len(spaced) > 1); err != nil {
 		if other, wrong := c.items(t, body, len(spaced) <= 1); wrong == nil {

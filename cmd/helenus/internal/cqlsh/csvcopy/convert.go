@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// converter parses values from the text that COPY TO would print for them with the same display.Format. It returns an error for ambiguous
-// text.
+// converter parses CSV fields into CQL values. It accepts the text that COPY TO prints with the same display.Format, and returns an error
+// for ambiguous text.
 type converter struct {
 	*display.Format
 	// inCompound says that the value is an element of a collection, vector, tuple or UDT. A point is then always accepted as the decimal

@@ -56,7 +56,7 @@ func (d *dialect) appendRow(dst []byte, n int, field func(dst []byte, i int) []b
 		}
 		dst = d.protect(field(dst, i), len(dst))
 	}
-	if len(dst) == start { // an empty line would be no row
+	if len(dst) == start { // write an empty quoted field, because a reader would skip an empty line
 		dst = append(dst, d.quote+d.quote...)
 	}
 	return append(dst, "\r\n"...)

@@ -35,7 +35,7 @@ func (c converter) number(dst []byte, t *types.Type, s string) (_ []byte, err er
 	case types.Bigint, types.Counter:
 		n, err = strconv.ParseInt(s, 10, 64)
 		dst = types.AppendInt64(dst, n)
-	case types.Float: // rounded twice, as in cqlsh
+	case types.Float: // rounded to 64 bits and then to 32 bits, as in cqlsh
 		if x, err = parseFloat(s); math.IsInf(float64(float32(x)), 0) && !math.IsInf(x, 0) {
 			err = strconv.ErrRange
 		}
@@ -81,7 +81,7 @@ func asciiDigits(s string) string {
 		switch {
 		case r == '_' && i > 0 && i+1 < len(in) && unicode.IsDigit(in[i-1]) && unicode.IsDigit(in[i+1]):
 			continue
-		case unicode.IsDigit(r): // Unicode has digits in runs from 0 to 9
+		case unicode.IsDigit(r): // Unicode stores each script's digits 0 to 9 consecutively
 			zero := r
 			for unicode.IsDigit(zero - 1) {
 				zero--

@@ -113,7 +113,8 @@ func (w *writer) send(c *chunk, batches [][]row, attempt int, last bool) (again 
 	w.bodies = w.bodies[:0]
 	for i, rows := range batches {
 		timestamp := c.timestamp + int64(rows[0].index)
-		// Each retry gets a later timestamp. Otherwise the list elements that an earlier attempt wrote would stay in the list.
+		// If the statement sets a list, each retry gets a later timestamp. Otherwise the elements that an earlier attempt wrote would stay
+		// in the list.
 		if w.appends {
 			timestamp += int64(attempt - 1)
 		}
