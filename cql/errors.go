@@ -108,8 +108,11 @@ type Unavailable struct {
 type WriteTimeout struct {
 	Consistency        Consistency
 	Received, BlockFor int
-	Type               WriteType // WriteCAS for a conditional write, but WriteSimple if it was decided and too few replicas have stored it yet
-	// Conditional marks a conditional write, and Contentions is how often it was retried. Only v5 clients receive them.
+	// Type is WriteCAS for a conditional write. It is WriteSimple if Paxos has already decided that write, but too few replicas have
+	// stored it yet.
+	Type WriteType
+	// Conditional is true for a conditional write, and Contentions is how often that write was retried. Only clients of protocol v5
+	// receive this information.
 	Conditional bool
 	Contentions int
 }

@@ -2,7 +2,7 @@ package cql
 
 import "strings"
 
-// reserved holds the words that must be quoted as names, in lower case. Source:
+// reserved holds CQL's reserved words in lower case. Such a word must be quoted if it is used as a name. Source:
 // org.apache.cassandra.cql3.reserved_keywords.txt.
 var reserved = wordSet(`add allow alter and apply asc authorize batch begin by columnfamily create delete desc describe
 	drop entries execute from full grant if in index infinity insert into is keyspace limit materialized modify nan

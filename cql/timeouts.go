@@ -25,8 +25,8 @@ func (t Timeouts) WithDefaults() Timeouts {
 	return t
 }
 
-// timed is the context of a statement with USING TIMEOUT. Its Err method always calls Err on the parent context, because a long scan
-// yields to other reads inside that call. A context from context.WithDeadline would not call the parent.
+// timed is the context of a statement with USING TIMEOUT. Its Err method always calls the parent context's Err, because a long scan relies
+// on that call to give other reads a turn. A context from context.WithDeadline would not make that call.
 type timed struct {
 	context.Context
 	end  time.Time

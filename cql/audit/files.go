@@ -48,8 +48,8 @@ type files struct {
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
 
-	// mu guards the pointer to the open file. It is held while the pointer is replaced, and while the goroutine that archives old files
-	// reads the pointer.
+	// mu guards the pointer to the open file. It is needed because the goroutine that archives old files reads the pointer, while the
+	// writer may replace it.
 	mu   sync.Mutex
 	file *os.File
 }

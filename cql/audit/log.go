@@ -87,7 +87,8 @@ func Open(o Options, env Env) (l *Log, err error) {
 // Covers reports whether the log's keyspace filter admits the events of the given keyspace.
 func (l *Log) Covers(keyspace string) bool { return l.keyspaces.passes(keyspace) }
 
-// Part is one encoded half of an audit record: either the client or the event. It can be cached and used again with the same Log.
+// Part is one half of an encoded audit record: it describes either the client or the event. A Part can be cached and used again with the
+// same Log.
 type Part struct {
 	log  *Log
 	text []byte // nil if a filter excludes it

@@ -96,7 +96,7 @@ func (p bean) covers(b bean) bool {
 
 // matches compares a text with a pattern that can contain * and ?.
 func matches(pattern, text string) bool {
-	plain := strings.NewReplacer("/", "|", "[", "(", `\`, "|").Replace // replace characters with a special meaning in paths
+	plain := strings.NewReplacer("/", "|", "[", "(", `\`, "|").Replace // replace the other characters that are special to path.Match
 	ok, err := path.Match(plain(pattern), plain(text))
 	return ok && err == nil
 }

@@ -37,8 +37,8 @@ type Password struct {
 	verified map[[sha256.Size]byte]bool
 }
 
-// slots limits how many new password hashes are computed at once, because each deliberately takes tens of milliseconds of processor time.
-// With a limit of two, most processors remain free for requests even if somebody changes a password repeatedly (CVE-2026-32588).
+// slots limits how many new password hashes are computed at once. Each hash deliberately takes tens of milliseconds of processor time. The
+// limit of two keeps most processors free for requests, even if somebody changes a password again and again (CVE-2026-32588).
 var slots = make(chan struct{}, 2)
 
 // maxPasswordBytes is the number of bytes that bcrypt uses. It would silently ignore the rest of a longer password.

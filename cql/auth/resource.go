@@ -54,7 +54,8 @@ func (r Resource) Function() (name string, args []*types.Type, ok bool) {
 	return name, args, ok && kind == AllFunctions
 }
 
-// split splits a resource into its kind and the rest. The name of a role can contain any character.
+// split splits a resource into its kind, its keyspace and its name. The name of a role or a bean is not split further, because it may
+// contain a slash.
 func (r Resource) split() (kind Resource, keyspace, name string) {
 	root, rest, ok := strings.Cut(string(r), "/")
 	kind = Resource(root)

@@ -9,9 +9,9 @@ import (
 // maxVerified limits the passwords that are remembered.
 const maxVerified = 10_000
 
-// matches reports whether the password fits the given bcrypt hash. It remembers a keyed digest of each matching pair, so only the first
-// login pays for bcrypt. A wrong password always pays for bcrypt. A remembered pair is useless after a change of the password, because the
-// stored hash changes too.
+// matches reports whether the password fits the given bcrypt hash. After a match it remembers a keyed digest of the password and the hash,
+// so that later logins skip the slow bcrypt check. A wrong password always goes through bcrypt. An old password stops working when it is
+// changed, because the stored hash changes too.
 func (p *Password) matches(hash []byte, password string) bool {
 	mac := hmac.New(sha256.New, p.key)
 	_, _ = mac.Write(slices.Concat(hash, []byte{0}, []byte(password))) // a hash cannot fail

@@ -41,8 +41,8 @@ type stream struct {
 	body []byte // reused for replies
 }
 
-// conn is one connection with a fixed number of streams. The requests of all streams are coalesced: a worker that finds the writer
-// goroutine idle wakes it, and that goroutine writes all queued requests at once.
+// conn is one connection with a fixed number of streams. One writer goroutine sends the requests of all streams, and writes all queued
+// requests at once. A worker that queues a request wakes that goroutine if it is idle.
 type conn struct {
 	addr    string
 	net     net.Conn

@@ -13,8 +13,8 @@ import (
 )
 
 // ServeFloor serves this package's workloads with the least work that any server could do. It stores nothing, answers every EXECUTE with
-// fixed bytes (VOID for a write, one row for a read), and batches its replies. So it measures the limit that the client, the loopback
-// interface and Go's network stack set. It returns when the listener is closed.
+// fixed bytes (VOID for a write, one row for a read), and batches its replies. A benchmark against it therefore shows the overhead of the
+// client, the loopback interface and Go's network stack. It returns when the listener is closed.
 func ServeFloor(l net.Listener, valueBytes int) error {
 	row := floorRow(valueBytes)
 	for {

@@ -20,21 +20,32 @@ import (
 
 // Options describe a benchmark run. A field that is zero takes the default that its comment gives.
 type Options struct {
-	Addr        string        // 127.0.0.1:9042
-	Workload    string        // write, read, mixed, fill or query
-	Workers     int           // 64: requests in flight
-	Connections int           // 4
-	Duration    time.Duration // 10 s, after Warmup
-	Warmup      time.Duration // 0: none
-	Rows        int           // 100000: rows written and read
-	ValueBytes  int           // 100
-	Rate        float64       // 0: closed loop; else operations per second, open loop
+	// Addr is the server's address. The default is 127.0.0.1:9042.
+	Addr     string
+	Workload string // write, read, mixed, fill or query
+	// Workers is the number of requests in flight. The default is 64.
+	Workers int
+	// Connections is the number of connections to the server. The default is 4.
+	Connections int
+	// Duration is how long the measurement lasts, not counting Warmup. The default is 10 s.
+	Duration time.Duration
+	// Warmup is how long the workload runs before the measurement. By default there is no warmup.
+	Warmup time.Duration
+	// Rows is the number of distinct rows that are written and read. The default is 100000.
+	Rows int
+	// ValueBytes is the size of each row's value. The default is 100.
+	ValueBytes int
+	// Rate is the number of operations to start per second (an open loop). If it is 0, each worker sends its next request as soon as it
+	// has an answer (a closed loop).
+	Rate        float64
 	Consistency cql.Consistency
-	Keyspace    string // bench
-	Fill        bool   // write all rows before a read or mixed load
-	From        int    // the first row that a fill writes
-	Width       int    // 1: rows per partition
-	Unprepared  bool   // send each statement as text with literals
+	// Keyspace is the benchmark's keyspace. The default is "bench".
+	Keyspace string
+	Fill     bool // write all rows before a read or mixed load
+	From     int  // the first row that a fill writes
+	// Width is the number of rows in each partition. The default is 1.
+	Width      int
+	Unprepared bool // send each statement as text with literals
 	// Statement is the statement that the workload "query" runs.
 	Statement string
 	// Seed seeds the random choice of keys.
@@ -65,8 +76,8 @@ func (o Options) check() error {
 	return nil
 }
 
-// Report holds the measurements of a run. Latencies are in microseconds. In a closed loop they are corrected for coordinated omission, so
-// a stall also counts for the requests that it kept from being sent.
+// Report holds the measurements of a run. Latencies are in microseconds. In a closed loop they are corrected for coordinated omission: a
+// stall also counts against the requests that would have been sent during the stall.
 type Report struct {
 	Workload    string  `json:"workload"`
 	Workers     int     `json:"workers"`
@@ -74,7 +85,7 @@ type Report struct {
 	Seconds     float64 `json:"seconds"`
 	Filled      int64   `json:"filled"` // rows written before the measurement
 	Operations  int64   `json:"operations"`
-	Rows        int64   `json:"rows,omitempty"` // returned to the workload query
+	Rows        int64   `json:"rows,omitempty"` // rows that the workload "query" has received
 	Errors      int64   `json:"errors"`
 	Failovers   int64   `json:"failovers,omitempty"` // connections that were lost, and opened to another node
 	FirstError  string  `json:"first_error,omitempty"`
@@ -200,7 +211,7 @@ func (l *load) prepare(s *stream) (write, read []byte, err error) {
 	return write, read, err
 }
 
-// fillBatch returns how many rows fit into a batch that Cassandra does not warn about.
+// fillBatch returns how many rows to put into one batch, so that the batch stays below Cassandra's warning threshold for its size.
 func fillBatch(valueBytes int) int64 { return int64(min(max(4096/(valueBytes+64), 1), 10)) }
 
 // fill writes every row once. The last argument is the number of rows in each request.

@@ -32,7 +32,7 @@ type Options struct {
 	// ClientAuth is "true" if connecting clients need a certificate, "optional" if they can have one, and "false" if
 	// none is requested.
 	ClientAuth string
-	// Dials says that the node also opens connections, which always needs a Truststore.
+	// Dials is true if the node also opens outgoing connections with these options. A Truststore is then always required.
 	Dials bool
 	// AcceptedProtocols can contain TLSv1.2 and TLSv1.3. CipherSuites lists the cipher suites for TLSv1.2. An empty list means the
 	// defaults.

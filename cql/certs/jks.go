@@ -63,8 +63,8 @@ func (p jksPassword) key(store []byte, alias string) ([]byte, error) {
 	return key, nil
 }
 
-// fromJKS converts a JKS store to PEM. With withKey, it returns the key entry with the first alias, and its chain. Otherwise it returns
-// the trusted certificates. As in Java, these include the certificate of a key entry, but not its issuers.
+// fromJKS converts a JKS store to PEM. If withKey is set, it returns a private key and its chain, and takes the key whose alias sorts
+// first. Otherwise it returns the trusted certificates. As in Java, a key's own certificate counts as trusted, but its issuers do not.
 func fromJKS(data []byte, password string, withKey bool) (text []byte, err error) {
 	store, secret := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases()), newJKSPassword(password)
 	if err := store.Load(bytes.NewReader(data), nil); err != nil && !strings.Contains(err.Error(), "invalid digest") {

@@ -15,7 +15,7 @@ const (
 	warn level = iota
 	fail
 	ignore
-	// capacity is not a real level. It is the index under which data_disk_usage_max_disk_size is stored.
+	// capacity is not a real level. It is only the array index at which a Config stores the setting data_disk_usage_max_disk_size.
 	capacity
 )
 

@@ -28,7 +28,7 @@ func (d Disk) String() string { return diskNames[d] }
 // ParseDisk is the reverse of String. Other texts are DiskUnknown.
 func ParseDisk(name string) Disk { return Disk(max(slices.Index(diskNames, name), 0)) }
 
-// Disks returns the state of the fullest replica of a partition.
+// Disks is a function that looks at the replicas of a partition, and returns the state of the fullest disk among them.
 type Disks func(keyspace string, key []byte) Disk
 
 // diskNotice is the time between two warnings about disk usage.

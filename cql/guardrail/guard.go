@@ -26,7 +26,7 @@ type Guard struct {
 	warnings []string
 }
 
-// CellBytes is what each cell adds to the size of a collection, besides its path and value.
+// CellBytes is the overhead in bytes that each cell adds to the size of a collection. The cell's path and value are counted separately.
 const CellBytes = 20
 
 // maxWarnings limits the warnings about one request. Each element of a collection can cause one.
@@ -153,7 +153,7 @@ func (g *Guard) Levels(r Rule, levels ...cql.Consistency) error {
 	return err
 }
 
-// Properties checks the names of table properties, and returns those that must be ignored.
+// Properties checks the names of table properties against the guardrails. It returns the properties that must be ignored.
 func (g *Guard) Properties(names []string) (ignored []string, err error) {
 	if g == nil {
 		return nil, nil

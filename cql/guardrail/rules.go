@@ -71,8 +71,8 @@ const (
 // rule describes a guardrail.
 type rule struct {
 	kind kind
-	// The names of all of the rule's settings begin with the stem. The second field is what messages call the rule, and is set only if
-	// that differs from the stem.
+	// The field stem is the common prefix of the names of the rule's settings. The field "name" is what messages call the rule, and is set
+	// only if that differs from the stem.
 	stem, name string
 	// The help text describes what the rule applies to. It is printed in the manual.
 	help string

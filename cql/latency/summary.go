@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// windowStep is the minimum time between two marks. A mark is a saved copy of a histogram's counts. The "recent" values of a Summary are
-// the values added since the older of the last two marks. Once two marks exist, the recent values therefore cover at least windowStep.
+// windowStep is the minimum time between two marks. A mark is a saved copy of a histogram's counts, and a histogram keeps its last two
+// marks. A Summary counts a value as recent if it was added after the older mark. Once two marks exist, the recent values therefore cover
+// at least windowStep.
 const windowStep = time.Minute
 
 // Summary is a histogram as a monitoring system wants it: totals since the start, and the distribution of recent values.
@@ -58,9 +59,13 @@ func (h *Histogram) mark() mark {
 	return m
 }
 
-// Summary summarises the histogram. If the histogram holds only a sample of the events, the last argument must be the total number of
-// events, and Sum is then an estimate for all of them. Otherwise that argument must be 0. Count and Sum never decrease between calls. If
-// Summary is called at least once a minute, the recent values cover the last one to three minutes.
+// Summary summarises the histogram.
+//
+// The last argument is normally 0. If the histogram holds only a sample of the events, the argument must be the total number of events,
+// and Sum is then an estimate for all events.
+//
+// Count and Sum never decrease between calls. If Summary is called at least once a minute, the recent values cover the last one to three
+// minutes.
 func (h *Histogram) Summary(now time.Time, events int64) Summary {
 	if h.min.Load() == 0 {
 		return Summary{Count: events}

@@ -15,11 +15,11 @@ const (
 	// allowance is the number of bytes that a request may use without taking them from the pool, so that small requests work when the pool
 	// is empty.
 	allowance = 32 << 10
-	// These two sizes, in bytes, keep a Tab from charging its account too often. A Tab charges nothing until its use exceeds its earlier
-	// charges by the slack. It then charges a multiple of the step.
+	// These two sizes, in bytes, keep a Tab from charging its account too often. A Tab may use up to slack bytes more than it has charged.
+	// Beyond that, it charges a multiple of step bytes.
 	step, slack = 8 << 10, 4 << 10
-	// largeShare says which requests are large: a request that usually needs more than 1/largeShare of the pool reserves its memory before
-	// it begins.
+	// largeShare defines which requests count as large. A request is large if it usually needs more than 1/largeShare of the pool. Such a
+	// request reserves its memory before it begins.
 	largeShare = 16
 )
 
@@ -179,9 +179,9 @@ func (a Account) Peak() int {
 // Await drops all charges, and waits until the pool has enough free memory for the request to start again. At the deadline it returns
 // Overloaded.
 //
-// Await tries to get all the memory that the request is likely to need. Requests that start again with too little memory would make each
-// other fail once more, and possibly none would ever finish. The parameter "usual" gives that estimate, which is the Peak of a similar
-// request. If this request was refused at a higher total, Await instead asks for four times that total, but at most half of the pool.
+// Await tries to get all the memory that the request is likely to need. Otherwise restarted requests could make each other fail again and
+// again. The parameter "usual" estimates that amount, and is the Peak of a similar request. If this request had already asked for more
+// when it was refused, Await wants four times the refused total, but at most half of the pool.
 //
 // If the queue of waiting requests makes no progress, Await accepts a smaller amount. That amount is the parameter "least", or one and a
 // half times the refused total, whichever is more.
@@ -230,8 +230,8 @@ func (a Account) hold(n int64) {
 	a.l.held += n
 }
 
-// Tab tracks the memory of one part of a request, and charges the account only for the most that this part has needed at a time. So a
-// buffer that is reused for each row is charged once. A Tab is not safe for concurrent use. The zero value and nil have no limit.
+// Tab tracks the memory of one part of a request. It charges the account only for that part's peak use, so a buffer that is reused for
+// each row is charged once. A Tab is not safe for concurrent use. The zero value and nil have no limit.
 type Tab struct {
 	account    Account
 	used, paid int

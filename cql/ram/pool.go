@@ -31,8 +31,8 @@ type Pool struct {
 	grants uint64
 }
 
-// stallTime is how long the queue may make no progress before its waiters accept less memory. The full amount might never become free,
-// because clients can leave answers unread for ever.
+// stallTime is how long the waiting requests go on asking for their full amounts while none of them gets any memory. After that they
+// accept less. The full amount might never become free, because clients can leave answers unread for ever.
 const stallTime = time.Second
 
 type waiter struct {
@@ -68,8 +68,8 @@ func (p *Pool) take(n int64) bool {
 	}
 }
 
-// serve gives memory to each waiter whose amount is free, oldest first. A waiter for a large amount does not hold up waiters for smaller
-// amounts, because the large amount may never become free while clients leave their answers unread.
+// serve goes through the waiters, oldest first, and gives memory to each one whose request fits. A large request does not hold up the
+// smaller ones behind it. It might never fit while clients leave their answers unread.
 func (p *Pool) serve() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,9 +83,9 @@ func (p *Pool) serve() {
 	})
 }
 
-// await waits for memory and takes it. At first it asks for the larger amount, the parameter "ample". It falls back to the smaller amount
-// if no waiter gets any memory for stallTime, or for half of the time until the deadline. It returns the number of bytes taken, or 0 if
-// ctx ended or the deadline passed first.
+// await waits for memory and takes it. It first asks for the larger of the two given amounts. If no waiter gets any memory for a while, it
+// asks for the smaller amount. That while is stallTime or half of the time until the deadline, whichever is shorter. await returns the
+// number of bytes taken, or 0 if ctx ended or the deadline passed first.
 func (p *Pool) await(ctx context.Context, least, ample int64, deadline time.Time) int64 {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

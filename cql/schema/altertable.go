@@ -89,7 +89,7 @@ func (a *alteration) replace(c *Column) {
 
 func (a *alteration) add() error {
 	taken := make(map[string]bool)
-	var wrong error // an error that Cassandra only finds when it validates the whole table
+	var wrong error // reported last, because Cassandra finds this error only when it validates the whole table
 	for _, c := range a.d.Add {
 		if a.old.ByName[c.Name] != nil || taken[c.Name] {
 			if a.d.ColumnIf {

@@ -154,8 +154,8 @@ func attach(t *Table, x *Index, d *IndexDef, e *Env) error {
 // Options of DataStax's products, which frameworks send.
 const indexAnalyzer, sourceModel = "index_analyzer", "source_model"
 
-// checkAdded checks the options index_analyzer and source_model, which come from DataStax's products. source_model has no effect: it only
-// says how to quantize vectors, and the vector graph of Helenus finds that out from the vectors themselves.
+// checkAdded checks the options index_analyzer and source_model, which come from DataStax's products. The option source_model has no
+// effect. It only says how to quantize vectors, and the vector index of Helenus works that out from the vectors themselves.
 func checkAdded(x *Index, analyzed bool) error {
 	t := x.Column.Type
 	if _, ok := x.Options[sourceModel]; ok && t.Kind != types.Vector {

@@ -18,7 +18,7 @@ import (
 // encoded change.
 //
 // When you add a kind of schema object, return its format version here. A data folder is then upgraded to that version when the object is
-// first used. A cluster refuses the change as long as one of its nodes is too old for that version.
+// first used. A cluster refuses the change while any of its nodes runs a release that does not know this format version.
 func FormatOf(c Change) byte {
 	switch c := c.(type) {
 	case *PutFunction, *RemoveFunction:
@@ -66,8 +66,8 @@ const (
 	opPutTransactional
 )
 
-// maxTypeDepth is how deep the types of a change may be nested. All versions must agree on it, or they would differ in
-// which entries of the metadata log they refuse.
+// maxTypeDepth is how deeply the types in a change may be nested. It must be the same in all releases. Otherwise one node could accept an
+// entry of the metadata log that another node refuses.
 const maxTypeDepth = 64
 
 // ErrBadChange is returned for an invalid encoding.
@@ -113,7 +113,8 @@ func AppendChange(dst []byte, c Change) []byte {
 func DecodeChange(b []byte) (Change, error) { return decodeChange(b, maxTypeDepth) }
 
 // DecodeStored decodes one of the Changes of a stored snapshot. Unlike DecodeChange, it accepts types that are nested deeper than
-// maxTypeDepth. Such types can exist because, up to format 2, ALTER TYPE did not check the types that contain the altered type.
+// maxTypeDepth. Such types can exist in old data. Up to storage format 2, ALTER TYPE did not check the depth of the types that contain the
+// altered type.
 func DecodeStored(b []byte) (Change, error) { return decodeChange(b, maxTypeDepth+maxTypeNodes) }
 
 func decodeChange(b []byte, maxDepth int) (Change, error) {

@@ -119,8 +119,8 @@ func (b *tableBuilder) makeCompact() {
 	}
 }
 
-// hiddenColumn returns a new column. Its name is the given stem followed by a number, except that the number 0 is left out. Starting at n,
-// hiddenColumn takes the first number that gives a name which the statement has not declared.
+// hiddenColumn returns a new hidden column of a compact table. Its name is the given stem followed by a number, such as value1, or just
+// the stem for the number 0. hiddenColumn counts up from n until the name differs from all columns that the statement declares.
 func (b *tableBuilder) hiddenColumn(stem string, n int, kind ColumnKind, typ *types.Type) *Column {
 	c := &Column{Keyspace: b.t.Keyspace, Table: b.t.Name, Name: stem, ID: b.t.NextColumn, Kind: kind, Position: -1, Type: typ, DroppedAt: math.MinInt64}
 	if b.t.NextColumn++; kind == Clustering {

@@ -65,8 +65,8 @@ func checkUnfrozen(what, keyspace string, refs ...*TypeRef) error {
 	for _, r := range refs {
 		if r.Frozen && !r.isTuple() && !r.isVector() {
 			name := r.String()
-			// Imitate Cassandra's message: it prints the keyspaces of user types for the state type of an aggregate, but not for other
-			// types.
+			// Imitate Cassandra's message. For the state type of an aggregate, it qualifies user types with their keyspace. For other
+			// types, it does not.
 			if what == "State type" {
 				name = r.written(keyspace)
 			}

@@ -64,7 +64,8 @@ func CreateTable(s *Snapshot, env *Env, d TableDef) (Result, error) {
 	return done(&PutTable{t}, event("CREATED", "TABLE", d.Keyspace, d.Name))
 }
 
-// primaryKey makes the checks that do not depend on the schema, and returns the primary key.
+// primaryKey returns the primary key that a CREATE TABLE statement declares. It also makes those checks of the statement that do not need
+// the schema.
 func primaryKey(d TableDef) (KeyDef, error) {
 	seen := map[string]bool{}
 	keys := d.Keys

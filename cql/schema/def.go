@@ -100,8 +100,8 @@ const (
 // Rename is one entry of a RENAME clause. It holds the old name (From) and the new name (To).
 type Rename struct{ From, To string }
 
-// TableAlter is ALTER TABLE. IfExists is the IF EXISTS before the table's name. ColumnIf is the IF [NOT] EXISTS after ADD, DROP or another
-// such keyword.
+// TableAlter is an ALTER TABLE statement. The field IfExists is true if IF EXISTS precedes the table's name. The field ColumnIf is true if
+// IF EXISTS or IF NOT EXISTS follows ADD, DROP or a similar keyword.
 type TableAlter struct {
 	Keyspace, Name string
 	IfExists       bool
@@ -126,7 +126,8 @@ type TypeDef struct {
 	Types          []*TypeRef
 }
 
-// TypeAlterDef is ALTER TYPE. IfExists is the IF EXISTS before the type's name. FieldIf is the IF [NOT] EXISTS after ADD or RENAME.
+// TypeAlterDef is an ALTER TYPE statement. The field IfExists is true if IF EXISTS precedes the type's name. The field FieldIf is true if
+// IF EXISTS or IF NOT EXISTS follows ADD or RENAME.
 type TypeAlterDef struct {
 	Keyspace, Name string
 	IfExists       bool

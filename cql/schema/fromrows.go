@@ -254,7 +254,7 @@ func (f *fromRecords) view(r Record) (string, error) {
 	}
 	t.Finish()
 	text := strings.Replace(createView(t, nil, false), "CREATE MATERIALIZED VIEW ", "CREATE MATERIALIZED VIEW IF NOT EXISTS ", 1)
-	return strings.Replace(text, "WHERE  ", "WHERE ", 1), nil // the whole clause is passed as one term, which therefore has no columns
+	return strings.Replace(text, "WHERE  ", "WHERE ", 1), nil // the clause is one term without columns, which prints with an extra blank
 }
 
 // of returns the rows of a system_schema table that belong to t.

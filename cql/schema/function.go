@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Function is a user function or a user aggregate. It is immutable. Its collections and user types are not frozen.
+// Function is a user function or a user aggregate. It is immutable. The collections and user types in its signature are not frozen.
 type Function struct {
 	Keyspace, Name string
 	Args           []*types.Type

@@ -62,7 +62,7 @@ func (t *functionText) statement(condition string) string {
 	for i, n := range t.argNames[:min(len(args), len(t.argNames))] {
 		args[i] = types.QuoteIdent(n) + " " + args[i]
 	}
-	if strings.Contains(t.body+"$", "$$") { // Cassandra prints a statement that ends too early
+	if strings.Contains(t.body+"$", "$$") { // quote the body as a string, because a $$ literal, which Cassandra prints, would end too early
 		body = string(types.TText.AppendCQL(nil, []byte(t.body)))
 	}
 	return fmt.Sprintf("CREATE FUNCTION %s(%s)\n    %s\n    RETURNS %s\n    LANGUAGE %s\n    AS %s;", name, join(args), t.onNull, t.returns, t.language, body)

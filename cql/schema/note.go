@@ -30,8 +30,8 @@ var (
 // Note holds the comment and the security label of one schema element, indexed by NoteKind.
 type Note [2]string
 
-// Subject says what a note in a keyspace is about. The zero Subject means the keyspace itself. Otherwise Type names a user type, and Field
-// is 0 for the whole type or the position of a field, counted from 1.
+// Subject identifies the schema element that a note (a comment or security label) belongs to. The zero Subject means the keyspace itself.
+// Otherwise Type names a user type. Field is then the position of one of its fields, counted from 1, or 0 for the whole type.
 type Subject struct {
 	Type  string
 	Field uint32

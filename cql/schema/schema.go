@@ -104,8 +104,8 @@ type Index struct {
 	Analysis *Analysis
 }
 
-// SameEntries reports whether x and other, two classic indexes of the same table, have the same entries, so that one can use the stored
-// entries of the other.
+// SameEntries reports whether two classic indexes of the same table have the same entries. If so, one index can use the other's stored
+// entries.
 func (x *Index) SameEntries(other *Index) bool {
 	return x.Name == other.Name && x.Kind == other.Kind && x.Target == other.Target && x.Column.ID == other.Column.ID
 }
@@ -204,7 +204,8 @@ type Keyspace struct {
 	Virtual bool
 
 	// Apply sets these two fields. The first caches the tables in the order of their names, and is replaced when Tables changes. The
-	// second (rest) is a new pointer whenever anything other than the tables changes, so that comparing pointers detects such a change.
+	// second is only a marker: it gets a new pointer whenever anything other than the tables changes. Comparing the pointers of two
+	// versions thus detects such a change.
 	sorted *lazy[[]*Table]
 	rest   *byte
 }

@@ -20,7 +20,7 @@ type traitKind uint8
 
 const (
 	isView traitKind = iota
-	// For isViewOf, the trait's name is the id of the view's base table.
+	// isViewOf means that the table is a view of a certain base table. The trait's name holds the id of that base table.
 	isViewOf
 	hasMasks // some column is masked
 	hasIndex // the table has an index with the trait's name

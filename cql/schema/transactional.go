@@ -14,7 +14,7 @@ type TransactionalMode uint8
 const (
 	TransactionsOff  TransactionalMode = iota
 	MixedReads                         // all writes are transactions, and so are reads at SERIAL
-	FullTransactions                   // all reads of named partitions are transactions too
+	FullTransactions                   // in addition, all reads that name their partition keys are transactions
 )
 
 // ModeOption is the name of the table option.

@@ -18,9 +18,9 @@ type View struct {
 	BaseName string
 	// The flag All is set if the view selects all columns of its base table, including columns that are added later.
 	All bool
-	// Strict is true if the view's primary key has a column that is not in the base table's primary key. A view row then exists only as
-	// long as the base row has the matching value in that column. The view row's marker is live exactly while the values match. So a view
-	// row without a live marker is dead, even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
+	// Strict is true if the view's primary key has a column that is not in the base table's primary key. A view row then exists only while
+	// that column has the same value in the base row. The view row's marker is live exactly during that time. So a view row without a live
+	// marker is dead, even if it has live cells. Source: TableMetadata.enforceStrictLiveness.
 	Strict bool
 	Where  []ViewTerm
 }

@@ -11,9 +11,9 @@ import (
 )
 
 // These constants control how a connection refuses requests during a burst. Short requests run one after another on their connection's
-// goroutine, so a burst of them waits in the socket's buffer, where the server's limits cannot count them. If the client has set
-// THROW_ON_OVERLOAD, the connection therefore reads all requests that have arrived. These requests are called a backlog. The connection
-// serves the backlog for a limited time, and refuses the requests that are left.
+// goroutine. A burst of them therefore waits in the socket's buffer, where the server's limits cannot count them. If the client has set
+// THROW_ON_OVERLOAD, the connection reads all requests that have arrived, which are called a backlog. It serves the backlog for a limited
+// time, and refuses the requests that are left.
 const (
 	// backlogBytes is the threshold for a backlog: one read from the socket must return at least this many bytes. A client with few
 	// requests in flight stays below the threshold, and so is never refused.

@@ -10,7 +10,8 @@ type budget struct {
 	limit   int64
 	used    atomic.Int64
 	waiting atomic.Int32
-	parked  atomic.Int64 // the part of used that belongs to requests in Request.AwaitRoom
+	// This field counts the used bytes that belong to requests which are waiting in Request.AwaitRoom.
+	parked atomic.Int64
 
 	mu sync.Mutex    // guards ch
 	ch chan struct{} // closed when bytes are returned; nil while nobody waits
@@ -36,15 +37,15 @@ func (d draft) take() bool {
 	}
 }
 
-// give hands back the permission to exceed the budget. Call it before handing back the bytes, because handing back the bytes wakes the
-// goroutines that wait for this permission.
+// give returns the permission to exceed the budget. Call it before you return the bytes to the budget. Returning the bytes wakes the
+// waiting goroutines, and they must then find the permission free.
 func (d draft) give() { d <- struct{}{} }
 
 // take counts n bytes, even beyond the limit.
 func (b *budget) take(n int64) { b.used.Add(n) }
 
 // tryTake counts n bytes unless that would exceed the limit, and reports whether it did. A failed call does not wake the goroutines that
-// wait for the budget. They call tryTake themselves, and so would wake each other forever.
+// wait for the budget. Those goroutines call tryTake too, so their failed calls would wake each other forever.
 func (b *budget) tryTake(n int64) bool {
 	for used := b.used.Load(); used+n <= b.limit; used = b.used.Load() {
 		if b.used.CompareAndSwap(used, used+n) {

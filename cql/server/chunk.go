@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// chunk is a reference-counted buffer that a connection reads into. The connection holds one reference. A request that moves to another
-// goroutine holds a further reference, if the request's body is in the chunk. While there are such requests, the connection does not
-// overwrite what it has read, and takes a new chunk when this one is full.
+// chunk is a reference-counted buffer that a connection reads into. The connection holds one reference. A request takes a further
+// reference if its body is in the chunk and it moves to another goroutine. While there are such requests, the connection does not
+// overwrite what it has read. It takes a new chunk when this one is full.
 type chunk struct {
 	b     []byte
 	refs  atomic.Int32

@@ -50,11 +50,12 @@ type Conn struct {
 	keyspace atomic.Pointer[string]
 	events   atomic.Uint32 // a wire.EventType
 	served   atomic.Uint64 // number of requests
-	ending   atomic.Bool   // close when the client is idle, or already closed
+	// This flag is true if the connection is to be closed as soon as the client is idle, or is already closed.
+	ending atomic.Bool
 
-	// These coarse times are for the janitor, the goroutine that checks the timeouts of all connections. The first (inFrame) is when an
-	// incomplete message began to arrive. The second (inWrite) is when a blocked write began. The third (parked) is when a read began to
-	// wait while the connection held large buffers. Each is 0 if there is nothing to check.
+	// These three times are read by the goroutine that checks the timeouts of all connections. They come from the coarse clock Server.now,
+	// and are 0 if there is nothing to check. The first is when an incomplete message began to arrive. The second is when a blocked write
+	// began. The third is when a read began to wait while the connection held large buffers.
 	inFrame, inWrite, parked atomic.Int64
 	// Only the janitor, the goroutine that checks the timeouts, uses these two fields. They hold the time at which it last saw activity on
 	// the connection, and the number of requests that had been served by then.
@@ -64,11 +65,11 @@ type Conn struct {
 	// These two fields count the connection's requests that other goroutines are handling, and the total size of those requests. When the
 	// connection ends, it waits for the requests on the WaitGroup c.async.
 	flying, flyingBytes atomic.Int64
-	queued              atomic.Int64 // bytes in queue or being written from it
+	queued              atomic.Int64 // bytes of answers that are queued or being written
 	waiting             atomic.Bool
-	gated               atomic.Bool // requests are waiting at gate
-	// The channel "room" wakes the connection's goroutine when that goroutine is blocked by a limit, which c.waiting indicates. The
-	// channel receives a value when the running requests or the queued answers have become fewer.
+	gated               atomic.Bool // requests are waiting on the channel c.gate
+	// The channel "room" wakes the connection's goroutine while a limit blocks it. The flag c.waiting is true during such a wait. The
+	// channel receives a value when the number of running requests or queued answers drops.
 	room    chan struct{}
 	async   sync.WaitGroup
 	watches watches
@@ -88,7 +89,7 @@ type Conn struct {
 	previous  int
 	backlog   backlog
 	mark      int64
-	got       int // bytes since mark
+	got       int // bytes received since the time c.mark
 	held      holding
 	out       *wire.Output // answers of this goroutine; nil if there are none
 	req       *Request
@@ -98,14 +99,14 @@ type Conn struct {
 	faults    int  // consecutive protocol errors
 	authFails int
 	parting   time.Time // start of the graceful end of the connection
-	// The flag "last" is used during a shutdown. It becomes true when the only connections that are still open are registered for events.
-	// Those connections are closed last.
+	// The flag "last" is used during a shutdown, which closes the connections that are registered for events after all others. It becomes
+	// true when only such connections are still open.
 	last bool
 
 	wmu   sync.Mutex // held while writing to the socket; taken before mu
 	iov   net.Buffers
 	spare []*wire.Output // guarded by wmu
-	// This field is the part of the write in progress that counts against Limits.Memory, in bytes. It is guarded by wmu.
+	// This field is how many bytes of the current socket write count against Limits.Memory. It is guarded by wmu.
 	writing int64
 
 	mu          sync.Mutex // guards the fields below
@@ -114,7 +115,7 @@ type Conn struct {
 	queue       []*wire.Output // data to be written
 	open        bool           // the last element of queue accepts more data
 	queueBytes  int            // size of queue
-	// This field is the part of the queued data that counts against Limits.Memory, in bytes.
+	// This field is how many bytes of the queued data count against Limits.Memory.
 	unread     int64
 	eventBytes int           // size of the events in queue
 	flushing   bool          // a goroutine is writing the queue

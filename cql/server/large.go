@@ -62,10 +62,10 @@ func (c *Conn) hold(chunk, decoder int64) bool {
 }
 
 // awaitMemory takes n bytes from the budget for large messages. It waits until the bytes are free, or until this connection gets the
-// permission to exceed the budget, which one connection at a time can have.
+// permission to exceed the budget. Only one connection at a time can have that permission.
 //
-// The wait is not the client's fault, so the timeout for receiving its message restarts whenever any other large message is complete. A
-// waiting connection is therefore closed only if all connections that hold memory stall for FrameTimeout.
+// The wait is not the client's fault. So the timeout for receiving the client's message restarts whenever any other large message is
+// complete. A waiting connection is therefore closed only if all connections that hold memory stall for FrameTimeout.
 func (c *Conn) awaitMemory(n int64) bool {
 	if !c.flush() {
 		return false

@@ -23,8 +23,8 @@ type Limits struct {
 	// Memory is the pool to which the memory of requests is charged. Large answers that clients have not read yet count too. Nil means no
 	// limit.
 	Memory *ram.Pool
-	// MaxLargeBytes limits the memory for incoming messages of more than 64 KiB and their decompressed content, for all
-	// connections together. One connection at a time can exceed it by two messages. Default 128 MiB.
+	// MaxLargeBytes limits the memory for incoming messages of more than 64 KiB, including their decompressed content. The limit applies
+	// to all connections together. One connection at a time may exceed the limit by the size of two messages. Default 128 MiB.
 	MaxLargeBytes int64
 	// MaxConnections limits all connections (native_transport_max_concurrent_connections), and MaxConnectionsPerAddress
 	// limits the connections from one client address. As in Cassandra, further ones are reset without a message. Defaults 16384 and
@@ -59,11 +59,11 @@ const (
 	maxFaults        = 2        // consecutive protocol errors
 	freeRequests     = 4        // running requests that a connection can have even if others use the whole budget
 	requestCost      = 16 << 10 // overhead of a request: its stack and state
-	frameStep        = 64 << 10 // each frameStep bytes of a message extend its time by FrameTimeout
+	frameStep        = 64 << 10 // a message gets FrameTimeout for each frameStep bytes
 	flushSize        = 64 << 10 // buffered answers of this size are written at once
 	writeStep        = 1 << 19  // bytes of a write that must be sent within WriteTimeout
 	smallReply       = 16 << 10 // answers up to this size are copied together, larger ones are written from their own buffer
-	keepOutput       = 2 << 20  // buffers up to this size, a usual page, are pooled
+	keepOutput       = 2 << 20  // buffers are pooled up to this size, which fits a usual page of rows
 	idleTime         = 2 * time.Second
 	lingerTime       = time.Second
 	lingerBytes      = 1 << 20

@@ -98,8 +98,8 @@ func (c *Conn) read() (int, error) {
 	return n, err
 }
 
-// makeRoom makes free space in the input buffer after the offset c.w. If the next message does not fit, the buffer grows. It grows to at
-// most twice the data received so far or twice the previous message, whichever is larger.
+// makeRoom makes free space in the input buffer after the offset c.w. If the next message does not fit, the buffer grows. Its new size is
+// at most twice the size of the data received so far, or twice the size of the previous message, whichever is larger.
 func (c *Conn) makeRoom() error {
 	need := c.dec.Need()
 	if c.in == nil {

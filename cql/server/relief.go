@@ -11,8 +11,8 @@ type shift struct {
 	mu       sync.Mutex
 	relieved bool // guarded by mu
 	// Only the goroutine of this shift uses these two flags. The flag "open" is true while that goroutine has unlocked mu because its
-	// request may stall. The flag passedOn is true if the handler has detached the request after a new goroutine took over the connection.
-	// Whichever goroutine answers the request then also ends it.
+	// request may stall. The flag passedOn is true if a new goroutine took over the connection, and the handler detached the request
+	// afterwards. The goroutine that answers the request must then also release it.
 	open, passedOn bool
 }
 
@@ -32,8 +32,8 @@ func (r *Request) MayStall() {
 	}
 }
 
-// resume ends the period in which a new goroutine may take over the connection. MayStall begins that period, and resume returns false if
-// none was open. The request must call resume before it touches any state that belongs to the connection's goroutine.
+// resume ends the period that MayStall has begun, in which a new goroutine may take over the connection. It returns false if no such
+// period was running. The request must call resume before it touches any state that belongs to the connection's goroutine.
 func (r *Request) resume() bool {
 	s := r.stalling
 	if s == nil {

@@ -43,10 +43,10 @@ type Request struct {
 	moved   bool
 	watched *watched
 	done    bool
-	// These two fields track a handover of the connection to a new goroutine. A shift is the period in which one goroutine serves the
-	// connection. While a handover is allowed, from MayStall until the method resume, r.stalling points to the current shift. If a
-	// handover did happen, resume stores that shift in r.relieved. The request then counts as detached, but keeps running on the old
-	// goroutine.
+	// These two fields track a handover of the connection to a new goroutine. Both point to a shift, which is the period in which one
+	// goroutine serves the connection. The first field is set while a handover is allowed, which is between the calls of MayStall and
+	// resume. The second field is set afterwards if a handover did happen. The request then counts as detached, but keeps running on the
+	// old goroutine.
 	stalling, relieved *shift
 	// The flag "mixed" is true if r.out holds more than this request's answer. That happens if r.out was the connection's own buffer when
 	// a new goroutine took over the connection. The buffer then begins with the answers to earlier requests, which the new goroutine sends
@@ -234,9 +234,9 @@ func (c *Conn) letGo(r *Request) {
 // cost is what a detached request takes from the server's budget.
 func (r *Request) cost() int64 { return int64(len(r.Body)) + requestCost }
 
-// Go detaches r, and runs f on another goroutine as soon as the client has read enough of its pending answers. f must answer r. If f
-// panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the client gets the Watch's
-// error.
+// Go detaches r, and runs f on another goroutine. If the client has many unread answers, f starts only after the client has read enough of
+// them. f must answer r. If f panics, the client gets a server error. The Watch sets a timeout: if f makes no progress for that long, the
+// client gets the Watch's error.
 func (r *Request) Go(w Watch, f func()) {
 	r.Detach()
 	r.moved = true

@@ -67,13 +67,13 @@ type Server struct {
 
 	lastID    atomic.Uint32
 	coarse    atomic.Int64              // nanoseconds since the start, plus 1; advanced by the janitor
-	lastShed  atomic.Pointer[time.Time] // when a backlog was last refused
+	lastShed  atomic.Pointer[time.Time] // when a connection last refused the requests of a burst
 	lastFault atomic.Int64              // last time that a protocol error was logged
 	refused   atomic.Uint64
 	deaf      atomic.Int64 // number of connections without registered events
 	quiesced  atomic.Bool  // answers are held back
 	past      atomic.Int64 // number of requests on closed connections
-	lost      atomic.Int64 // requests that were answered because of a timeout and whose goroutines still run
+	lost      atomic.Int64 // timed-out requests whose goroutines are still running
 
 	mu          sync.Mutex // guards the fields below
 	stopping    bool

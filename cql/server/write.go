@@ -78,7 +78,7 @@ func unread(out *wire.Output) int64 {
 	return int64(out.Cap())
 }
 
-// countLocked counts n unwritten bytes. They use memory like the requests that they answer.
+// countLocked adds n bytes to the size of the queued answers. The bytes count against the same budget as running requests.
 func (c *Conn) countLocked(n int) {
 	c.queueBytes += n
 	c.queued.Add(int64(n))

@@ -45,8 +45,8 @@ func (f *Format) begin(dst []byte, c Color) []byte {
 
 func (f *Format) reset(dst []byte) []byte { return f.begin(dst, noColor) }
 
-// text appends a string. Control characters are escaped, so that data cannot steer the terminal. With colours, an escape differs from a
-// literal backslash by its colour. Without colours, literal backslashes are doubled.
+// text appends a string. Control characters are escaped, so that data cannot steer the terminal. An escape must not look like a literal
+// backslash. So escapes get their own colour, or literal backslashes are doubled if colours are off.
 func (f *Format) text(dst, v []byte, c Color, quoted bool) []byte {
 	if quoted {
 		v = fmt.Appendf(nil, "'%s'", bytes.ReplaceAll(v, []byte("'"), []byte("''")))

@@ -43,14 +43,15 @@ func (f *Format) Append(dst []byte, t *types.Type, v []byte) []byte {
 	if t.Validate(v) != nil {
 		t = types.TBlob
 	}
-	precision := f.FloatPrecision // also for the doubles in a collection
+	precision := f.FloatPrecision // cqlsh uses this precision even for the doubles in a collection
 	if t.Kind == types.Double {
 		precision = f.DoublePrecision
 	}
 	return f.value(dst, t, v, precision, false)
 }
 
-// isEmpty reports whether v is Cassandra's special "empty" value: zero bytes, which are not null, in a type where they have no meaning.
+// isEmpty reports whether v is Cassandra's special "empty" value. That value has zero bytes but is not null. Texts and blobs are excluded,
+// because zero bytes are an ordinary value of those types.
 func isEmpty(t *types.Type, v []byte) bool {
 	return len(v) == 0 && !t.IsString() && t.Kind != types.Blob
 }

@@ -55,7 +55,7 @@ func (s *Session) Columns(ctx context.Context, keyspace, table string) (columns 
 		return nil, s.Explain(err)
 	}
 	if len(rows) == 0 {
-		rows, _ = s.Lookup(ctx, fmt.Sprintf(query, "system_virtual_schema"), keyspace, table) // older servers have none
+		rows, _ = s.Lookup(ctx, fmt.Sprintf(query, "system_virtual_schema"), keyspace, table) // older servers have no virtual tables, so an error is ignored
 	}
 	if len(rows) == 0 && keyspace != "" && len(s.Names(ctx, "keyspace_name", "keyspaces", keyspace)) == 0 {
 		//lint:ignore ST1005 The shell prints this text to the user as it is.

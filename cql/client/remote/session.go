@@ -128,7 +128,8 @@ func (s *Session) Execute(ctx context.Context, text string, p wire.QueryParams, 
 	return res, err
 }
 
-// Lookup returns all rows of a statement with text values. Each row has a cell for every column that it selects.
+// Lookup runs a SELECT, binds the given strings as its values, and returns all rows. It returns an error if the rows have fewer cells than
+// the statement selects.
 func (s *Session) Lookup(ctx context.Context, text string, values ...string) ([][][]byte, error) {
 	p := wire.QueryParams{Consistency: cql.One}
 	p.Values = lists.Append(p.Values, values, func(v string) wire.Value { return wire.Value{Bytes: []byte(v)} })

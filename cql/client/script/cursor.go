@@ -44,7 +44,7 @@ func (c *Cursor) OneOf(words ...string) string {
 	return ""
 }
 
-// Take consumes a token of a kind and returns its value.
+// Take consumes the next token if it has the given kind, and returns the token's value.
 func (c *Cursor) Take(kind Kind) (string, bool) {
 	if c.Done() || c.rest[0].Kind != kind {
 		return "", false

@@ -17,7 +17,7 @@ type Lines struct{ scanner *bufio.Scanner }
 func NewLines(r io.Reader) Lines {
 	s := bufio.NewScanner(textfile.NewReader(r))
 	s.Buffer(make([]byte, 64<<10), MaxBytes)
-	searched := 0 // a long line arrives in many pieces
+	searched := 0 // how many bytes are known to have no line ending, so that a long line is not searched again
 	s.Split(func(data []byte, atEOF bool) (int, []byte, error) {
 		end := len(data)
 		if n := bytes.IndexAny(data[searched:], "\r\n"); n >= 0 {

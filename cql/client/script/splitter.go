@@ -50,7 +50,8 @@ type Splitter struct {
 	lines    int
 	complete []Statement
 
-	current Statement // First is "" between statements; Text is not set
+	// current is the statement that is being read. Its field First is "" between two statements, and its field Text is never set.
+	current Statement
 	// These two offsets delimit the current statement in the collected text, from its first token to its latest one.
 	start, end int
 	// This field holds the second token of the current statement.
@@ -78,7 +79,7 @@ func (s *Splitter) Add(line string, number int) error {
 	}
 	s.text.WriteString(line)
 	s.lines++
-	at, valid := 0, true // a comment may be in any encoding
+	at, valid := 0, true // only text outside comments must be valid UTF-8
 	if closer := s.closer; closer != "" {
 		if at, s.closer = closing(line, 0, closer); closer != "*/" {
 			s.end, valid = base+at, utf8.ValidString(line[:at])

@@ -22,7 +22,7 @@ const (
 	ideograph
 	// unspaced is the class of the letters of scripts that put no blanks between words.
 	unspaced
-	unspacedMark // both mark and unspaced
+	unspacedMark // a combining mark in a script that puts no blanks between words
 	// closed is not the class of any character. The scanner uses it as its state after the end of a Hebrew abbreviation.
 	closed
 	// The classes from here on are punctuation that may lie within a word.
@@ -33,8 +33,8 @@ const (
 	doubleQuote
 )
 
-// listed holds, for each class, the characters that are assigned to the class explicitly. These characters need a list because today's
-// Unicode categories and scripts no longer yield the classes that they had in Unicode 6.3.
+// listed holds, for each class, the characters that are assigned to that class explicitly. The classes must match Unicode 6.3. For these
+// characters, the right class cannot be derived from today's Unicode categories and scripts.
 var listed = [...]string{
 	other:        "\u200b\u3006",
 	letter:       "\u05f3\u1885\u1886\u3005\u303b",

@@ -58,8 +58,8 @@ func Stem(language, word string) string {
 	return env.Current()
 }
 
-// These variables imitate the French stemmer of Snowball 2.0. That stemmer replaces a diaeresis with an H before the vowel, and does not
-// remove the ending of an -ir verb if the ending follows that H.
+// These variables imitate the French stemmer of Snowball 2.0. That stemmer rewrites ë and ï as He and Hi. If the ending of an -ir verb
+// follows such an H, the stemmer keeps the ending.
 var (
 	markDiaeresis    = strings.NewReplacer("ë", "He", "ï", "Hi")
 	unmarkDiaeresis  = strings.NewReplacer("He", "ë", "Hi", "ï", "H", "")
