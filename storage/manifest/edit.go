@@ -12,25 +12,24 @@ type Written struct {
 	Descriptor sstable.Descriptor
 	Level      int
 	RepairedAt int64 // Unix milliseconds; 0 if not repaired
-	// Digest identifies the content of the SSTable's data file. If it is 0, an SSTable that is already live keeps its recorded digest, if
-	// it has one.
+	// Digest identifies the content of the SSTable's data file. The value 0 leaves any recorded digest of a live SSTable unchanged.
 	Digest int64
 }
 
 // These are the operations of a manifest edit. Each is encoded as one byte for its kind, followed by its fields. Integers of fixed size
 // are little-endian. A descriptor is encoded as text, after its length as a uvarint.
 const (
-	opTruncated  byte = iota + 1 // table, 16 bytes; sequence, 8
-	opFlushed                    // table; sequence, 8
-	opAdd                        // table; descriptor; level, 4 bytes; repairedAt, 8. If the SSTable is live already, these replace its values.
-	opRemove                     // table; descriptor: no longer live
-	opForget                     // table; descriptor: its files are deleted
-	opGeneration                 // table; number, 8
-	opDropped                    // table: forget its entry
-	opReached                    // sequence, 8
-	opReleased                   // sequence, 8
-	opBuilt                      // table of an index; 1 if it has all entries, else 0
-	opBegun                      // table; descriptor: a write has begun
+	opTruncated  byte = iota + 1 // table id (16 bytes), commit log sequence number (8 bytes)
+	opFlushed                    // table id, commit log sequence number (8 bytes)
+	opAdd                        // table id, descriptor, level (4 bytes), repair time (8 bytes); also updates a live SSTable
+	opRemove                     // table id, descriptor of an SSTable that is no longer live
+	opForget                     // table id, descriptor of an SSTable whose files are deleted
+	opGeneration                 // table id, generation number (8 bytes)
+	opDropped                    // id of a table whose entry is removed
+	opReached                    // commit log sequence number (8 bytes)
+	opReleased                   // commit log sequence number (8 bytes)
+	opBuilt                      // id of an index's table, then 1 if the index has all its entries, else 0
+	opBegun                      // table id, descriptor of an SSTable whose writing has begun
 )
 
 // Edit is an atomic change of the manifest. Each method appends one operation.
@@ -51,8 +50,8 @@ func (e Edit) Flushed(table schema.UUID, seq uint64) Edit {
 // operation that follows it. The number is stored in the field for the repair time. A new kind of operation would be cleaner, but older
 // versions could not read it.
 const (
-	retiring  = -1 // the time of the data file, for an opRemove
-	digesting = -2 // the digest, for an opAdd
+	retiring  = -1 // carries the data file's modification time for an opRemove
+	digesting = -2 // carries the digest for an opAdd
 )
 
 // Add makes an SSTable live, or gives a live one a new level and repair time.

@@ -135,7 +135,8 @@ func (m *Manifest) replace() error {
 }
 
 // Forget records that the files of a removed or unfinished SSTable have been deleted. The record becomes durable with the next commit,
-// even an empty one. If the node crashes before that, the next start deletes any files that a user has put there under the SSTable's name.
+// even an empty one. If the node crashes before that, the next start deletes files with the SSTable's name once more, even if a user has
+// put new ones there.
 func (m *Manifest) Forget(id schema.UUID, d sstable.Descriptor) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -189,8 +190,8 @@ func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	return m.state.truncation, m.journal != nil
 }
 
-// Lacks reports whether the manifest has lost the record of the truncation t. It always returns false once the commit log has been
-// released up to the truncation. At that point the manifest removes the entry of a dropped table, so a missing record no longer proves a
+// Lacks reports whether the manifest has lost its record of the truncation t. Once the commit log has been released up to the truncation,
+// Lacks always returns false. From then on the manifest may remove the entry of a dropped table, so a missing record no longer proves a
 // loss.
 func (m *Manifest) Lacks(t Truncation) bool {
 	m.mu.Lock()

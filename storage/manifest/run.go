@@ -30,10 +30,11 @@ const (
 	// runFlushed also lists all tables. It is written at the end of a run whose writes are all in SSTables.
 	runFlushed
 	// runChanged lists the tables that were added or removed since the previous record. Older releases read only the last record, and
-	// treat this kind as runWhole. They learn the epoch from it, and keep the data of the tables that it does not name.
+	// treat this kind as runWhole. That does no harm: they learn the right epoch, and they keep the data of tables that the record does
+	// not name.
 	runChanged
 	// runTruncation holds a table and the sequence number of a truncation. It appears only as the first record, and is never the last.
-	// Older releases skip it because of its length. Later truncations are written by Run.encodeTruncation.
+	// Older releases skip this record because they do not expect its length. Later truncations are written by Run.encodeTruncation.
 	runTruncation
 )
 

@@ -47,9 +47,9 @@ func (f *TTLs) Open(fsys vfs.FS, dir string) error {
 }
 
 // Lost reports whether the record of a table's longest TTL has been lost. The parameters say whether the table has SSTables, and whether
-// those SSTables have expiring values. If the file is damaged, the record is lost for every table with SSTables. If the file is missing,
-// the record is lost only for a table with expiring values, because the file is written just before the first SSTable that has such a
-// value.
+// those SSTables have expiring values. If the file is damaged, the record is lost for every table with SSTables. A missing file means a
+// loss only for a table with expiring values. For other tables it is normal, because the file is first written just before an SSTable gets
+// such a value.
 func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
 	return f.damaged && hasSSTables || f.missing && expiring
 }

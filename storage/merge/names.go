@@ -23,8 +23,8 @@ import (
 type Names struct {
 	l   *row.Layout
 	now int64
-	// The fields regular and static list the requested regular and static columns. The flag named all is true if every regular column of
-	// the table is requested.
+	// The two slices list the requested regular columns and the requested static columns. The flag is true if every regular column of the
+	// table is requested.
 	regular, static []*schema.Column
 	all             bool
 	names           []name
@@ -61,8 +61,8 @@ const maxKeptNames = 64
 // Reset prepares n to read the given rows, and invalidates its earlier results. It returns false if Names cannot be used for this read.
 // That is the case if a slice is not a single row, if the table has counters, or if a requested column is multi-cell.
 //
-// The parameter columns lists the requested regular and static columns, and nil means all of them. If no static column is requested, the
-// result may lack the static row. The parameter now is the time, in seconds, that decides which rows have expired.
+// The caller also passes the requested regular and static columns, or nil for all of them. If no static column is requested, the result
+// may lack the static row. The last argument is the current time in Unix seconds, which decides which rows have expired.
 func (n *Names) Reset(l *row.Layout, rows []row.Slice, columns []schema.ColumnID, now int64) bool {
 	t := l.Table
 	if l.Counter || len(t.Clustering) > 0 && len(rows) == 0 {
@@ -133,8 +133,8 @@ func wanted(list []*schema.Column, ids []schema.ColumnID) []*schema.Column {
 // Slices returns the slices to look up in the next source, at least one. They are valid until the next Reduce.
 func (n *Names) Slices() []row.Slice { return n.slices }
 
-// Reduce reports whether a source can still change the result, given that the source has no timestamp above the argument. From then on,
-// Slices leaves out the rows that such a source cannot change.
+// Reduce is called before another source is read, with the highest timestamp in that source. It reports whether the source can still
+// change the result. From then on, Slices leaves out the rows that such a source cannot change.
 func (n *Names) Reduce(newest int64) bool {
 	if n.found && !n.deletion.IsLive() && n.deletion.Deletes(newest) {
 		return false
@@ -157,9 +157,9 @@ func (n *Names) Reduce(newest int64) bool {
 	return len(n.slices) > 0
 }
 
-// complete reports whether a requested row is final, so that an older source cannot change it. The parameter newest is the highest
-// timestamp in that source. The row is final if a deletion covers this timestamp, or if the row's marker and all its requested cells are
-// newer.
+// complete reports whether a requested row is final, so that an older source cannot change it. The last argument is the highest timestamp
+// in that source. The row is final if a deletion covers this timestamp. It is also final if its marker and all its requested cells are
+// newer than this timestamp.
 func (n *Names) complete(x *name, newest int64) bool {
 	if d := x.covered; !d.IsLive() && d.Deletes(newest) {
 		return true

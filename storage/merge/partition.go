@@ -50,8 +50,8 @@ type merger struct {
 	spent []int // sources whose item was returned: the next call advances them
 	// open holds the open range deletion of each source.
 	open []row.Deletion
-	// The field deletion is the partition deletion. The field active is the newest open range deletion, or row.Live if no open range
-	// deletion is newer than the partition deletion.
+	// The first field is the newest open range deletion, and the second is the partition deletion. The first is row.Live unless a range
+	// deletion is open that is newer than the partition deletion.
 	active, deletion row.Deletion
 	buf, statics     [2]row.Row
 	out              row.Unfiltered

@@ -16,9 +16,9 @@ type Purger struct {
 	// GCBefore is the current time minus gc_grace_seconds, in Unix seconds. Data can be purged only if they were deleted or expired before
 	// that time.
 	GCBefore int64
-	// HoldBelow is a write timestamp. A tombstone with a lower timestamp must meet a second condition to be purged: not only its deletion
-	// time, but also its write timestamp must be before GCBefore. This guarantees that the deleted data have old timestamps, even if a
-	// fast clock wrote them. A replica that has missed the tombstone can then recognise these data as old.
+	// HoldBelow is a write timestamp. It delays the purge of tombstones with lower timestamps. Such a tombstone is purged only once its
+	// write timestamp, like its deletion time, lies before GCBefore. The deleted data then have old timestamps too, even if a fast clock
+	// wrote them. So a replica that has missed the tombstone can recognise these data as old.
 	//
 	// For a table that is replicated to other nodes, HoldBelow is the result of the function Timeless. If HoldBelow is 0, no purge is
 	// delayed.
@@ -28,8 +28,9 @@ type Purger struct {
 	// IgnoreGrace reports whether gc_grace_seconds is ignored for the partition with the given key. If IgnoreGrace is nil, no partition is
 	// exempt.
 	IgnoreGrace func(key []byte) bool
-	// OnlyRepaired is the option only_purge_repaired_tombstones: data deleted at OldestUnrepaired or later is kept. A
-	// compaction sets OldestUnrepaired to MaxInt64 if all inputs are repaired, else to MinInt64.
+	// OnlyRepaired is the option only_purge_repaired_tombstones. If it is set, only data that were deleted before the time
+	// OldestUnrepaired are purged. A compaction sets OldestUnrepaired to MaxInt64 if all its inputs are repaired, and otherwise to
+	// MinInt64.
 	OnlyRepaired     bool
 	OldestUnrepaired int64 // seconds
 	// Strict says that rows of the table exist only while their markers are live (schema.Table.IsStrict). Purging a
@@ -42,9 +43,9 @@ type Purger struct {
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
 }
 
-// Timeless returns the lowest write timestamp that is not interpreted as a point in time in the given table. That bound lies in the year
-// 2255, because a later timestamp cannot come from a clock and must have been chosen by a client. If gc_grace_seconds is 0, Timeless
-// returns 0, so that no timestamp delays the purge of a tombstone.
+// Timeless returns the bound from which a table's write timestamps count as arbitrary numbers and not as times. The bound lies in the year
+// 2255. A later timestamp cannot come from a clock, so a client must have chosen it. If gc_grace_seconds is 0, Timeless returns 0, so that
+// no timestamp delays the purge of a tombstone.
 func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
@@ -63,8 +64,8 @@ func (p *Purger) Holds(least, most int64) bool {
 type Lapse struct {
 	// Before is the current time minus gc_grace_seconds, in Unix seconds.
 	Before int64
-	// TTL is the shortest TTL that data must have had to be purged in this way. A value with a shorter TTL than the table's longest may
-	// hide an older value that is still live.
+	// TTL is a minimum: only data that were written with at least this TTL are purged without a repair. A value with a shorter TTL may
+	// have overwritten an older value that has not expired yet.
 	TTL int32
 }
 
@@ -141,8 +142,8 @@ func (s *purge) Close() { s.src.Close() }
 type purgedRows struct {
 	p    Purger
 	part *row.Partition
-	// If the flag bounded is set, the field named below is an exclusive upper bound for the timestamps of the data that may be purged. The
-	// flag asked is true once Purger.Overlap has been called for this partition.
+	// The flag "asked" is true once Purger.Overlap has been called for this partition. If that call has found other data, the flag
+	// "bounded" is set. Only data with a timestamp lower than r.below may then be purged.
 	below          int64
 	bounded, asked bool
 	ignoreGrace    bool

@@ -82,8 +82,8 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 		m.Source, src = src, m
 	}
 	now := r.Now
-	// Do not use a read time that is later than the latest time which this node trusts. If the coordinator's clock is fast, values would
-	// otherwise count as expired too early, and read repair would store them as tombstones.
+	// Cap the read's time at the latest time that this node trusts. Otherwise a coordinator with a fast clock would make values expire too
+	// early, and read repair would store them as tombstones.
 	if horizon := rd.opts.Horizon; horizon != nil {
 		now = min(now, horizon().Unix())
 	}
@@ -108,7 +108,7 @@ type answering struct {
 	scratch row.Scratch
 	source  asked
 	ledger  ram.Ledger
-	short   [4 << 10]byte // most answers fit, and are then allocated once
+	short   [4 << 10]byte // most answers fit here, and then need only one allocation
 }
 
 var answerings = sync.Pool{New: func() any { return new(answering) }}

@@ -49,8 +49,8 @@ func (rd *Reader) readAttached(ctx context.Context, r *request.Read, st *table.S
 	case it != nil:
 	case r.Keys != nil:
 		it = rd.bounded(rd.ReadStore(ctx, r, st), r)
-	// This scan stands in for a read by index, which has no tombstone limits. Apply none here either, so that a query does not fail just
-	// because no index was chosen.
+	// This scan replaces a read by index, and such a read has no tombstone limits. So the scan has none either. Otherwise a query could
+	// fail just because no index was chosen.
 	default:
 		it = rd.ReadStore(ctx, r, st)
 	}

@@ -139,7 +139,7 @@ func (s *lookups) fill(page int64, key []byte) (e rowcache.Entry, found bool) {
 		}
 		number := manifest.GenerationOf(t.Descriptor())
 		if number == 0 {
-			return nil, true // generation numbers are never reused, but other names may be
+			return nil, true // cache only SSTables named by a generation number, because other names may be reused
 		}
 		asked = append(asked, number)
 		parts = append(parts, s.lookupTable(i, key, nil, false))

@@ -25,9 +25,8 @@ func (rd *Reader) readIndex(ctx context.Context, r *request.Read, st *table.Stor
 	terms := append([]request.Filter{term}, r.Filter...)
 	var it row.Iterator
 	if !ok || len(r.Keys) > 1 || !x.Built() {
-		// Read without the index in three cases. First, if the read names several partition keys. Second, if the searched value cannot be
-		// in the index, and so matches nothing. Third, if the index is being rebuilt after a start, because queries that worked before the
-		// start must keep working meanwhile.
+		// Read without the index if the read names several partition keys, or if the searched value cannot be in the index and so matches
+		// nothing. Also do so while the index is being rebuilt after a restart, because queries that worked before must keep working.
 		it = rd.ReadStore(ctx, r, st)
 	} else {
 		r.Notes.Used(r.Index.Name)
@@ -88,8 +87,8 @@ func (s *classicRead) found(e index.Entry, r *row.Row) {
 	}
 }
 
-// clean removes the stale index entries that the read has found. It checks each entry again first, while writers are blocked. A concurrent
-// write that restores the value cannot lose its entry, because a write stores the row before it adds the entry.
+// clean removes the stale index entries that the read has found. It first checks each entry again, while writers are blocked. A concurrent
+// write may put the value back into the row. That write does not lose its index entry, because it stores the row before it adds the entry.
 func (s *classicRead) clean() {
 	if len(s.stale) == 0 {
 		return

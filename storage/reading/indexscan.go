@@ -125,7 +125,7 @@ func (s *indexScan) openNext() bool {
 	return false
 }
 
-// open starts reading the rows that the current page of entries still lists for the current partition. It reports whether there is any
+// open starts to read the current partition's rows to which the remaining index entries of the page point. It reports whether there is any
 // data.
 func (s *indexScan) open() bool {
 	r := s.read
@@ -182,9 +182,9 @@ func (s *indexScan) NextRow() *row.Row {
 	return nil
 }
 
-// check compares the pending entries of a classic index with the row r that was just read, so that stale entries can be removed. It
-// reports the entry for r together with that row. It reports all earlier entries as having no row. If r is nil, it reports all pending
-// entries as having no row.
+// check is called with each row r that was read, and helps a classic index to find its stale entries. It passes the pending entries to
+// classicRead.found, up to and including the entry for r. That entry is passed with r, and the earlier ones with nil, because their rows
+// do not exist. If r is nil, all pending entries are passed with nil.
 func (s *indexScan) check(r *row.Row) {
 	for s.classic != nil && len(s.group) > 0 {
 		e := s.group[0]

@@ -146,9 +146,9 @@ func (s *lookups) merged(tok token.Token, key []byte, slices []row.Slice) *row.P
 	}
 	for i := range v.SSTables {
 		t := &v.SSTables[i]
-		// Stop at the first SSTable that is older than the partition deletion, because the remaining SSTables are older still. A counter
-		// table must be read to the end. A scan adds the shards of a deleted counter to a later increment, and a read by key must give the
-		// same total.
+		// Stop at the first SSTable that is older than the partition deletion, because the remaining SSTables are older still. For a
+		// counter table, read all SSTables anyway. A scan adds the shards of a deleted counter to a later increment, and a read by key
+		// must give the same total.
 		if t.MaxTimestamp() < deleted && !s.read.Table.Counter {
 			break
 		}

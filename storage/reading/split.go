@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// A scan that is split for several cores seeks in every SSTable at the start of each piece. So a piece should read at least leastPiece
-	// bytes per SSTable. It should also have at least piecePartitions partitions, or the pieces would be too uneven.
+	// These constants keep the pieces of a split scan from being too small. Each piece begins with a seek in every SSTable, so it should
+	// read at least leastPiece bytes per SSTable. It should also have at least piecePartitions partitions, or the pieces would be too
+	// uneven.
 	leastPiece      = 32 << 10
 	piecePartitions = 2
 	// mostPiece is the largest size of a piece, in bytes. A core reads that much in a few milliseconds.

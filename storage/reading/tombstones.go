@@ -62,9 +62,9 @@ func (s *scanned) marker(m *row.Marker) int64 {
 	return 0
 }
 
-// lifeOf reports whether a row is live at the given time, and counts the row's tombstones. The count is the number of dead cells, or 1 if
-// the row is deleted and has no cells. Deletions that happened before the time in the parameter grace are not counted. Cassandra would
-// have purged them, while here they may still be waiting for a repair. Both times are in Unix seconds.
+// lifeOf reports whether a row is live at the first given time, and counts the row's tombstones. The count is the number of dead cells, or
+// 1 if the row is deleted and has no cells. Deletions from before the second given time are not counted. Cassandra would have purged them,
+// while here they may still be waiting for a repair. Both times are in Unix seconds.
 func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	live = x.IsLive(now)
 	any := false
@@ -72,7 +72,7 @@ func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	for i := range x.Cells {
 		if c := &x.Cells[i]; !c.IsLive(now) {
 			any = true
-			if c.Local-int64(c.TTL) >= grace { // an expired cell is a tombstone from the time of its write
+			if c.Local-int64(c.TTL) >= grace { // an expired cell counts as deleted at the time when it was written
 				dead++
 			}
 		}

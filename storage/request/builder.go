@@ -139,8 +139,8 @@ func (b *Builder) finish() {
 	b.clearRow()
 }
 
-// sortCells sorts the open row's cells and merges duplicates. If the cells already are in order and of distinct
-// columns, as in most statements, this takes one comparison per cell.
+// sortCells sorts the open row's cells and merges duplicates. In most statements the cells are already sorted and belong to different
+// columns. sortCells then needs only one comparison per cell.
 func (b *Builder) sortCells() {
 	cells := b.row.Cells
 	sorted := true

@@ -160,7 +160,7 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	if len(b) < 16 {
 		return nil, row.ErrEncoding
 	}
-	room := &struct { // most reads have one key and one slice
+	room := &struct { // one allocation is enough for the usual read of one key and one slice
 		Read
 		key   [1][]byte
 		slice [1]row.Slice

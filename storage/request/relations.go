@@ -19,7 +19,8 @@ func Prefix(t *schema.Table, values [][]byte) (out []Filter) {
 }
 
 // Relations returns WHERE clauses that together select the rows between two positions of a partition, in stored order. Each clause has an
-// inequality on only one column, because a relation on a tuple does not follow the stored order if some columns descend.
+// inequality on only one column. A single relation on a tuple would not do, because it does not follow the stored order if some columns
+// are descending.
 func Relations(t *schema.Table, start, end row.Cut) (out [][]Filter) {
 	bound := func(list []Filter, c row.Cut, i int, start bool) []Filter {
 		if i >= len(c.Values) {

@@ -101,11 +101,11 @@ type Read struct {
 	// neither field.
 	ForRepair bool
 	Only      RepairState
-	// Since, if positive, is a timestamp below which the reader needs no data. The replica may skip SSTables whose timestamps are all
-	// lower. The reader must drop the older data that remain (answer.Answer.Since). Since is not sent to other nodes by AppendRead.
+	// Since, if positive, is the lowest timestamp that the reader needs. The replica may skip SSTables that have only older data. It may
+	// still return some older data, which the reader must drop (see answer.Answer.Since). AppendRead does not encode this field.
 	Since int64
-	// AsIs lets a replica answer even for a token range in which it has lost rows, which it would otherwise refuse. AppendRead does not
-	// encode it.
+	// AsIs makes a replica answer even if it has lost rows in the token range. Normally the replica would refuse such a read. AppendRead
+	// does not encode this field.
 	AsIs bool
 	// Scratch, unless nil, provides reusable memory for the read's iterators. AppendRead does not encode it, and Clone does not copy it.
 	Scratch *row.Scratch
@@ -201,7 +201,7 @@ type Filter struct {
 }
 
 // Between returns the KeyRange for a token range that does not wrap around. A range that starts at the lowest token includes that token,
-// because an empty key has it.
+// because the empty partition key has that token.
 func Between(r token.Range) KeyRange {
 	return KeyRange{Start: KeyBound{Token: r.Start, Open: r.Start == token.Token{}}, End: KeyBound{Token: r.End, Inclusive: true}}
 }

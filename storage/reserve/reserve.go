@@ -166,7 +166,7 @@ func (r *FS) give(name string, bytes int) bool {
 	// The truncation has freed the whole reserve. Allocate the part that is to be kept right away, before other writers use that space up.
 	// This can fail if the reserve was smaller than assumed, or if another writer was faster. In that case, try again with less.
 	for keep > 0 && f.Reserve(keep) != nil {
-		_ = f.Truncate(0)               // at worst the write fails again
+		_ = f.Truncate(0)               // an error is ignored: at worst the caller's write fails again
 		free, _, _ := r.FS.Space(r.dir) // 0 after an error
 		keep = min(keep, free-int64(bytes)) - slack
 	}
@@ -198,8 +198,8 @@ func (r *FS) Create(name string) (vfs.File, error) {
 	return &file{f, r, name}, nil
 }
 
-// Open implements vfs.FS. A file that is opened this way may use the reserve only if it lies directly in the data folder. The journals are
-// there, and no other files grow after they are reopened.
+// Open implements vfs.FS. A file that is opened this way may use the reserve only if it lies directly in the data folder. That is enough,
+// because only the journals grow after they are reopened, and they lie there.
 func (r *FS) Open(name string) (vfs.File, error) {
 	f, err := r.FS.Open(name)
 	if err != nil || path.Dir(name) != r.dir {

@@ -10,9 +10,9 @@ import (
 // A counter context is the value of a counter cell. It consists of a header and a list of shards, and all its integers are big-endian.
 // Each shard has 32 bytes: a 16-byte id, an int64 clock and an int64 count. The shards are sorted by id.
 //
-// The header is an int16 count, followed by that many int16 entries. An entry marks a shard as local if it is the shard's index, and as
-// global if it is the index plus MinInt16. Shards without an entry are remote. Data from nodes before Cassandra 2.1 can have a negative
-// count. It means that the local shards belong to the sending node, and so are remote here.
+// The header is an int16 count, followed by that many int16 entries. Each entry names one shard. For a local shard, the entry is the
+// shard's index. For a global shard, it is the index plus MinInt16. Shards without an entry are remote. In data from nodes before
+// Cassandra 2.1, the header's count can be negative. The local shards then belong to the sending node, and so count as remote here.
 //
 // Helenus writes only global shards. It reads the other kinds to import old SSTables. Source:
 // org.apache.cassandra.db.context.CounterContext.
@@ -128,8 +128,8 @@ func ReconcileCounter(a, b *Cell) Cell {
 	return out
 }
 
-// reconcileCovered merges two cells of a counter in a row that the deletion d covers. It differs from ReconcileCounter in one case: if d
-// supersedes a cell's tombstone, that tombstone does not hide an increment that is newer than d.
+// reconcileCovered merges two cells of a counter in a row that the deletion d covers. It differs from ReconcileCounter in one case. If one
+// cell is a tombstone that d covers, and the other cell is newer than d, the newer cell wins.
 func reconcileCovered(a, b *Cell, d Deletion) Cell {
 	switch {
 	case a.IsTombstone() && d.Deletes(a.Timestamp) && !d.Deletes(b.Timestamp):

@@ -16,8 +16,8 @@ type Layout struct {
 	Counter bool
 	// Drops says that a column was dropped, so some cells may have to be hidden (Hides).
 	Drops bool
-	// Plain says that each column has at most one cell in a row, and that the newest cell is its value. That excludes
-	// counters, multi-cell collections and types, and dropped columns.
+	// Plain says that each column has at most one cell in a row, and that the newest cell is the column's value. It is false if the table
+	// has counters, multi-cell columns or dropped columns.
 	Plain   bool
 	columns []layoutColumn // indexed by id
 }

@@ -115,8 +115,8 @@ func (p *Picker) wants(c *Cell) bool {
 	return slices.ContainsFunc(p.Of(c.Column), func(s Span) bool { return p.Place(&s, c) == 0 })
 }
 
-// Decides reports whether the cells that were read show whether the row is live at the given time. They do if no source has skipped a
-// cell. They also do if the merged row r has a live marker, or a live cell inside the spans. r may be nil.
+// Decides reports whether the cells that were read are enough to tell if the row is live at the given time. They are enough if no source
+// has skipped a cell. They are also enough if the merged row r has a live marker, or a live cell inside the spans. r may be nil.
 func (p *Picker) Decides(r *Row, now int64) bool {
 	return len(p.witnesses) == 0 ||
 		r != nil && (r.Liveness.IsLive(now) || slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.IsLive(now) && p.wants(&c) }))

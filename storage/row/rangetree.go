@@ -9,8 +9,8 @@ type rangeNode struct {
 	priority uint32
 }
 
-// scatter turns a count into a pseudo-random priority, with the last step of MurmurHash3. Unlike a random number, it gives the same tree
-// in each run.
+// scatter turns a counter's value into a pseudo-random priority, with the last step of MurmurHash3. Real random numbers are avoided, so
+// that the tree has the same shape in each run.
 func scatter(n uint32) uint32 {
 	n = (n ^ n>>16) * 0x85ebca6b
 	n = (n ^ n>>13) * 0xc2b2ae35

@@ -71,8 +71,8 @@ type savedWriter struct {
 	err    error
 }
 
-// add appends one item to the open block with the given number. The second callback encodes the item. If the block is still empty, add
-// first calls the first callback, which encodes the beginning of the block.
+// add appends one item to the open block with the given number. Two callbacks do the encoding. The first encodes the block's header, and
+// is called only if the block is still empty. The second encodes the item.
 func (w *savedWriter) add(number uint64, head func(b []byte) []byte, item func(b []byte) []byte) {
 	b := w.blocks[number]
 	if len(b) == 0 {

@@ -70,8 +70,9 @@ func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	return err
 }
 
-// clearTag removes the snapshots of one tag that the given function selects. Clear passes the snapshots that it has seen with this tag,
-// and the value that the counter sn.taken had at that time. If the counter has changed since, clearTag lists the snapshots again.
+// clearTag removes those snapshots of one tag that the given function selects. The caller passes the snapshots that it has listed, and the
+// value of the counter sn.taken from the time of that listing. If the counter has changed, a snapshot was taken meanwhile, so clearTag
+// lists the snapshots again.
 func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) bool) error {
 	tag := found[0].Tag
 	end, err := sn.tags.Take(sn.Root.Background.Context(), strings.ToLower(tag))
@@ -79,7 +80,7 @@ func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) b
 		return err
 	}
 	defer end()
-	if sn.taken.Load() != taken { // Clear may have seen a part of a snapshot, or an earlier one with this tag
+	if sn.taken.Load() != taken { // the list may show a half-made snapshot, or an earlier one with this tag
 		if found, err = sn.findSnapshots(tag); err != nil {
 			return err
 		}
@@ -178,7 +179,8 @@ func (sn *Keeper) measure(s *Snapshot, live string) error {
 			return err
 		}
 		s.Size += info.Size
-		// SSTable names are never reused, so a live file with the same name is the same file.
+		// SSTable names are never reused. So if the table's folder has a file of this name, it is a link to the same file, and removing
+		// the snapshot does not free it.
 		_, _, notTable := sstable.ParseFile(n)
 		if _, err := fsys.Stat(path.Join(live, n)); notTable == nil && err == nil {
 			continue

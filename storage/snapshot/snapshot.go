@@ -34,9 +34,9 @@ type Keeper struct {
 	// systems ignore case.
 	tags       background.Turns[string]
 	holds      holds
-	taken      atomic.Int64 // counts the snapshots of tables that were made or have failed
+	taken      atomic.Int64 // counts the attempts to take a table's snapshot, successful or not
 	stamped    atomic.Int64 // the last result of Stamp
-	unreadable sync.Map     // has the damaged manifests that were logged
+	unreadable sync.Map     // the damaged manifests that have already been logged
 }
 
 // The files of a snapshot besides its SSTables.

@@ -167,14 +167,14 @@ func (x *bigIndex) find(f *Finder, k *sought) (cache.Entry, bool, error) {
 	return cache.Entry{}, false, nil
 }
 
-// passEntries skips Index.db entries without decoding them, and returns the position at which it stopped. An entry is skipped if it begins
-// before the given end offset, has another key than the given one, and lies completely in the window.
+// passEntries skips Index.db entries without decoding them, and returns the position at which it stopped. It stops at the entry with the
+// given key, at the given end offset, or at an entry that is not completely in the window.
 func passEntries(w *window, pos, end int64, key []byte) int64 {
 	i := pos - w.base
 	if i < 0 || i > int64(len(w.buf)) || len(key) == 0 {
 		return pos
 	}
-	last := key[len(key)-1] // keys often begin alike
+	last := key[len(key)-1] // compare the last byte first, because keys often begin alike
 	for b := w.buf[i:]; pos < end && len(b) >= 2; {
 		n := 2 + int(binary.BigEndian.Uint16(b))
 		if len(b) < n+10 || b[n-1] == last && bytes.Equal(b[2:n], key) {
@@ -215,7 +215,7 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
-	// These fields hold the block that the last search has found, and the position for which it has searched. Before the first search,
+	// These fields cache the last search: the block that it has found, and the position that it was looking for. Before the first search,
 	// found.end is 0.
 	found  block
 	sought row.Cut

@@ -9,13 +9,14 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/cache"
 )
 
-// Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost, and up to four parts that grow with it:
-// the Bloom filter, the summary, the offsets of the chunks and the checksums of the pages. A read can do without each part at the price of
-// reading more, so parts are loaded and evicted as a whole. It is safe for concurrent use. A nil Budget keeps all parts.
+// Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost. It also has up to four pieces of metadata
+// that grow with it, called parts: the Bloom filter, the summary, the chunk offsets and the page checksums. A read can do without any
+// part, but must then read more from disk. Each part is loaded and evicted as a whole. A Budget is safe for concurrent use. A nil Budget
+// keeps all parts.
 //
-// A part is loaded when there is room. Without room, it is loaded only after reads have missed it often enough to justify the load. It
-// then replaces only parts that no read has used since its first miss. So cold parts are evicted first, and reads that are spread evenly
-// over too many SSTables do not cause thrashing.
+// A part is loaded when there is room. Without room, it is loaded only after reads have missed it often enough to justify the load. It may
+// then evict only parts that have not been used since the first of those misses. So cold parts are evicted first, and reads that are
+// spread evenly over too many SSTables do not cause thrashing.
 type Budget struct {
 	opts BudgetOptions
 	// clock is a logical clock that records when evictable metadata, such as a Bloom filter, was last used or missed. It advances only
@@ -53,12 +54,12 @@ type BudgetOptions struct {
 func NewBudget(o BudgetOptions) *Budget { return &Budget{opts: o} }
 
 const (
-	// Evictable metadata, such as Bloom filters, may always use the fraction 1/leastRoom of the limit. That holds even if the fixed memory
-	// of the SSTables takes more than the rest of the limit.
+	// Evictable metadata, such as Bloom filters, may always use the fraction 1/leastRoom of the limit. That holds even if the SSTables'
+	// fixed memory leaves less room than that.
 	leastRoom = 8
 	// When the budget is full, a piece of metadata is loaded only after reads have missed it often enough. The threshold is leastMisses,
-	// plus the metadata's size divided by missBytes. At that point the load costs less than the misses did, because a disk delivers
-	// several times missBytes in the time of one small read.
+	// plus one miss for each missBytes of the metadata's size. Each miss costs a small read, and a disk can deliver several times
+	// missBytes in that time. So at the threshold, the load costs less than the misses did.
 	leastMisses = 16
 	missBytes   = 16 << 10
 	// A search for metadata to evict examines leastSearch candidates, plus one for each searchBytes of memory that it must free.
@@ -185,9 +186,9 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	return b.reserveLocked(s)
 }
 
-// finish ends the load of a piece of metadata. After a successful load, the caller passes a function that stores the value. finish calls
-// that function and marks the metadata as being in memory. After a failed load, the caller passes a nil function. finish then releases the
-// reserved memory, and puts the metadata into the given phase.
+// finish ends the load of a piece of metadata. After a successful load, the caller passes a function that stores the value. The method
+// calls that function and marks the metadata as being in memory. After a failed load, the caller passes nil instead. The method then
+// releases the reserved memory, and puts the metadata into the given phase.
 func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	if b == nil {
 		if set != nil {

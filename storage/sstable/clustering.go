@@ -154,8 +154,9 @@ func deletionOf(ts, local int64) row.Deletion {
 // clusteringOrder compares clusterings and bounds of a table.
 type clusteringOrder struct {
 	table *schema.Table
-	// ring[i] is the partitioner for the i-th clustering column, if that column is ordered by the token of its value. That is the case for
-	// the base table's key in an index table. The slice is nil if no column is ordered by token.
+	// The slice "ring" is for clustering columns that are ordered by the token of their value. Element i is the partitioner for the i-th
+	// clustering column. An index table has such a column, which holds the base table's key. The slice is nil if no column is ordered by
+	// token.
 	ring []token.Partitioner
 }
 

@@ -157,9 +157,9 @@ func appendFloat(dst, v []byte) []byte {
 	return dst
 }
 
-// appendEscaped appends the byte-comparable form of a byte string, in which a string sorts before all longer strings that start with it.
-// Zero bytes are escaped. In a run of zeros, the first zero stays and each further one becomes 0xFE. The run is followed by 0xFF if more
-// bytes follow, and otherwise by another 0xFE. A string that does not end in a zero is terminated with one.
+// appendEscaped appends the byte-comparable form of a byte string. In that form, a string sorts before all longer strings that start with
+// it. Zero bytes are escaped. In a run of zeros, the first zero stays and each further one becomes 0xFE. The run is followed by 0xFF if
+// more bytes follow, and otherwise by another 0xFE. A string that does not end in a zero is terminated with a zero byte.
 func appendEscaped(dst, v []byte) []byte {
 	zeros := false
 	for _, b := range v {

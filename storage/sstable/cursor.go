@@ -20,7 +20,8 @@ type cursor struct {
 	base int64 // position of b[0] in the file
 	data bool  // base is a position in the uncompressed data
 	err  error
-	// need is set together with err if the buffer b is too short. It is the length that the buffer must have, as far as that is known.
+	// The field "need" is set together with err if the buffer b is too short. It is the length that the buffer must have, as far as that
+	// is known.
 	need int
 	// quiet makes the cursor report missing bytes with the constant error errShort, which avoids an allocation. The caller must then
 	// either provide more bytes, or call tooShort for the detailed error.

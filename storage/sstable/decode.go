@@ -42,8 +42,8 @@ type unfiltered struct {
 	position int64
 }
 
-// rowSizes holds the start offset and the size of a row or marker. previous is the size of the preceding row or marker, as stored in this
-// one's header.
+// rowSizes holds the start offset and the size of a row or marker. The field "previous" is the size of the preceding row or marker, which
+// the file repeats in the header of the current one.
 type rowSizes struct{ start, size, previous int64 }
 
 // decoder decodes the content of partitions. Each result is valid until the next call of the same method.
@@ -145,8 +145,7 @@ func (d *decoder) rest(c *cursor) {
 	d.unshadow()
 }
 
-// unshadow removes the row's deletion if it is shadowable and the row has a newer row marker, which cancels such a deletion. Only old
-// materialized views have shadowable deletions.
+// unshadow cancels a shadowable row deletion if the row has a newer row marker. Only old materialized views have shadowable deletions.
 func (d *decoder) unshadow() {
 	if d.ext&flagShadowable != 0 && d.row.Liveness.Timestamp > d.row.Deletion.Timestamp {
 		d.row.Deletion = row.Live

@@ -30,9 +30,9 @@ type DiskWaits struct {
 	until atomic.Pointer[time.Time]
 	loads chan struct{} // an element for each in progress
 
-	// These fields detect stalled loads. While any load is in progress, a timer ticks once per stallTime. The array named running counts
-	// the loads in progress in two groups: those begun after an even number of ticks, and those begun after an odd number. So each tick
-	// can see whether a load has lasted since before the previous tick.
+	// These fields detect stalled loads. While any load is in progress, a timer ticks once per stallTime. The array d.running counts the
+	// loads in progress in two groups: those begun after an even number of ticks, and those begun after an odd number. So each tick can
+	// see whether a load has been running since before the previous tick.
 	onStall atomic.Pointer[func()]
 	ticking atomic.Bool
 	ticks   atomic.Uint32

@@ -20,8 +20,7 @@ const maxHashes = 64
 type filter struct {
 	hashes int
 	bits   []byte
-	// n is the number of bits. The field inverse is the greatest 64-bit number divided by n. It lets filter.bit multiply instead of
-	// dividing.
+	// n is the number of bits. The second field is math.MaxUint64/n, which lets the method filter.bit multiply instead of dividing.
 	n, inverse uint64
 }
 
@@ -70,8 +69,9 @@ func (r *Reader) readFilter() (*filter, error) {
 	return parseFilter(b, name, r.desc.Version)
 }
 
-// reloadFilter reads Filter.db for an SSTable that is already in use. Another SSTable may have taken the file's name, and its filter would
-// hide rows. So reloadFilter checks that the SSTable is unchanged, unless the checksums have already shown that.
+// reloadFilter reads Filter.db for an SSTable that is already in use. The file may since have been replaced by a file of another SSTable
+// with the same name, whose filter would hide rows. So reloadFilter checks that the SSTable is unchanged, unless the checksums have
+// already shown that.
 func (r *Reader) reloadFilter() (*filter, error) {
 	f, err := r.readFilter()
 	if err != nil || r.sums == nil || r.sums.lost.Load() {

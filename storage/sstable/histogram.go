@@ -13,8 +13,8 @@ import (
 // barWidth is the length of the longest bar in a printed histogram.
 const barWidth = 30
 
-// filled returns the non-empty buckets of a stored histogram, each with its own upper bound as Offset. In the file, that bound is stored
-// with the following bucket. The last bucket is left out, because it has no upper bound.
+// filled returns the non-empty buckets of a stored histogram. In the result, each bucket's Offset is its own upper bound, whereas the file
+// stores that bound with the following bucket. The last bucket is left out, because it has no upper bound.
 func filled(buckets []Bucket) []Bucket {
 	var out []Bucket
 	for i := 0; i+1 < len(buckets); i++ {

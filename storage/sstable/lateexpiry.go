@@ -23,8 +23,8 @@ func (r *Reader) ExpiresLate() bool {
 		return false
 	}
 	last := s.DropTimes[n-1].Second
-	// The histogram is full, so its bins have been merged and each is a mean of several times. In Cassandra's files, the last bin may then
-	// hide later times, so add a margin.
+	// The histogram is full, so some bins have been merged and hold the mean of several times. In a file that Cassandra wrote, the real
+	// times may then be later than the last bin shows, so add a margin.
 	if n >= dropBins {
 		last += 4 * (last - s.DropTimes[0].Second) / dropBins
 	}
@@ -35,8 +35,8 @@ func (r *Reader) ExpiresLate() bool {
 type Needs struct {
 	// Late says that some data may expire after row.LastExpiry, which needs version oa.
 	Late bool
-	// Signed says that a deletion may have a negative timestamp, which only version nb stores in a way that Cassandra can read. See
-	// signedDeletion.
+	// Signed says that a deletion may have a negative timestamp. That needs version nb, because Cassandra cannot read such a deletion in
+	// version oa. See signedDeletion.
 	Signed bool
 }
 

@@ -45,8 +45,8 @@ func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 // Spare controls whether later lookups leave the cache unchanged. If the argument is true, they add neither pages nor keys to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded explains why the last lookup found nothing. It returns false if the Bloom filter gave a false positive. It returns true if the
-// key is outside the SSTable's key range, if the filter excluded the key, or if the filter was not in memory.
+// Excluded explains why the last lookup found nothing. It returns false if the Bloom filter gave a false positive, and true in all other
+// cases. Those are: the key is outside the SSTable's key range, the filter ruled the key out, or the filter was not in memory.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
@@ -121,9 +121,11 @@ func (r *Reader) excludes(k *sought) bool {
 // lacksFilter reports whether the SSTable has a Bloom filter that is not in memory.
 func (r *Reader) lacksFilter() bool { return r.filter.size > 0 && r.filter.value.Load() == nil }
 
-// searchedInVain is called after a search of the index has not found a key. If the Bloom filter is not in memory, it records that a read
-// has needed the filter, and returns true. A filter is never read page by page from the disk, because that would cost one read per hash,
-// whereas the index needs only one read in total.
+// searchedInVain is called after a search of the index has not found a key. If the Bloom filter is not in memory, the call records that a
+// read has needed the filter, and returns true.
+//
+// A filter that is not in memory is skipped, and not read from the disk page by page. That would cost one read per hash function, whereas
+// the index needs only one read in total.
 func (r *Reader) searchedInVain() bool {
 	lacks := r.lacksFilter()
 	if lacks {
@@ -135,8 +137,9 @@ func (r *Reader) searchedInVain() bool {
 // probers holds the Finders of MayContain.
 var probers = sync.Pool{New: func() any { return new(Finder) }}
 
-// MayContain reports whether the SSTable may have a key, by its key range and its Bloom filter. While the filter is not in
-// memory it asks the index, so that tombstones can still be purged. The caller holds a reference to the Reader.
+// MayContain reports whether the SSTable may have a key, judging by its key range and its Bloom filter. If the filter is not in memory,
+// MayContain searches the index instead. Simply answering true would keep tombstones from being purged. The caller holds a reference to
+// the Reader.
 func (r *Reader) MayContain(key []byte) bool {
 	k := r.hashed(key)
 	if excluded := r.excludes(&k); excluded || !r.lacksFilter() {

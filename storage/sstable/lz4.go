@@ -47,8 +47,8 @@ func (l *lz4Fast) compress(dst, chunk []byte) ([]byte, error) {
 func appendSnappyAsLZ4(dst, chunk, snappy []byte) ([]byte, error) {
 	_, n := binary.Uvarint(snappy)
 	b := snappy[max(n, 0):]
-	// These variables describe the current LZ4 sequence. The variable start is the offset at which its literals begin. The variable pos is
-	// the offset at which the following match ends.
+	// These variables describe the current LZ4 sequence. Its literals begin at the offset in the first variable. The match after them ends
+	// at the offset pos.
 	start, pos, match, distance := 0, 0, 0, 0
 	short := false // some match is too short for LZ4
 	for len(b) >= 2 {

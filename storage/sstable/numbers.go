@@ -59,8 +59,8 @@ type numberBlock struct {
 	of     *numbers // nil for none
 	number int
 	b      []byte
-	// sparing says that the reader must not add blocks to the cache. Such a reader also does not mark the whole array as recently used, so
-	// it does not keep the array from being evicted.
+	// The flag "sparing" is true if the reader must not add blocks to the cache. Such a reader's accesses also do not count as a recent
+	// use of the array, so they do not delay its eviction.
 	sparing bool
 }
 

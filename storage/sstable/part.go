@@ -23,8 +23,8 @@ const (
 type partState struct {
 	size int64         // bytes in memory
 	used atomic.Uint64 // Budget.clock at the last use
-	// Budget.mu guards the remaining fields. The first of them holds the value that Budget.clock had at the earliest of the counted
-	// misses.
+	// Budget.mu guards the remaining fields. The field "since" is the value of Budget.clock at the first of the misses that are currently
+	// counted.
 	since uint64
 	// misses counts the reads that needed this metadata while it was not in memory. The count restarts at each attempt to make room by
 	// evicting other metadata.

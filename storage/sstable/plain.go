@@ -97,7 +97,7 @@ func (d *decoder) plain(b []byte, start int) int {
 		return 0
 	}
 	end := i + int(n)
-	n, i = uvintAt(b, i+1+bits.LeadingZeros8(^b[i])) // after the size of the previous item
+	n, i = uvintAt(b, i+1+bits.LeadingZeros8(^b[i])) // the index skips the stored size of the previous item
 	r.Liveness = row.Liveness{Timestamp: int64(n) + d.head.MinTimestamp, Expiry: row.NoLocal}
 	columns := v.regular.list
 	if flags&flagAll == 0 {

@@ -17,8 +17,8 @@ type Projection struct {
 	// values describes the encoding of the clustering values.
 	values          []valueType
 	static, regular columns
-	// The flag plain is true if rows may be decoded by the fast path partition.plain. The flag plainHeads is true if the heads of
-	// partitions may be decoded by the fast path partition.plainHead.
+	// These two flags say whether the fast paths may be used: the first for rows (partition.plain), and the second for the heads of
+	// partitions (partition.plainHead).
 	plain, plainHeads bool
 	shortHeads        bool // see shortLiveHead
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a
@@ -64,8 +64,8 @@ func (r *Reader) Project(t *schema.Table) (*Projection, error) {
 	return v, nil
 }
 
-// match builds a Projection by matching the columns in the SSTable's header with the columns of t. It leaves unset the fields that depend
-// on anything else.
+// match builds a Projection by matching the columns in the SSTable's header with the columns of t. It sets only the fields that follow
+// from these columns.
 func (r *Reader) match(t *schema.Table) (*Projection, error) {
 	v := &Projection{r: r, clusteringOrder: clusteringOrder{table: t}}
 	if len(v.table.Clustering) != len(r.stats.Header.ClusteringTypes) {
@@ -136,8 +136,8 @@ func takes(t *types.Type, v valueType) bool {
 // Table returns the schema of the projection.
 func (v *Projection) Table() *schema.Table { return v.table }
 
-// side converts a position's side into the number that clusteringOrder.compare expects. The result is -1 if the position is before the
-// rows that start with its values, and 1 if it is after them.
+// side returns the number by which clusteringOrder.compare places the position c. The result is -1 if c lies before the rows that start
+// with its values, and 1 if it lies after them.
 func side(c row.Cut) int {
 	if c.After {
 		return 1

@@ -189,7 +189,7 @@ func (r *Reader) open(t *schema.Table) error {
 	}
 	r.first, r.last = r.index.ends()
 	r.firstToken, r.lastToken = r.order.token(r.first), r.order.token(r.last)
-	// The filter is loaded last, because it saves the fewest reads for its size.
+	// The filter is loaded last, because it saves fewer reads per byte of memory than the other metadata.
 	return r.openFilter()
 }
 
@@ -235,7 +235,8 @@ func (r *Reader) charge(bytes int64) {
 // path returns the path of one of the SSTable's files.
 func (r *Reader) path(name string) string { return path.Join(r.dir, name) }
 
-// Unchanged returns an error if another SSTable has taken the SSTable's name since Open. It implements vfs.Witness.
+// Unchanged returns an error if the files under this SSTable's name have been replaced by another SSTable since Open. It implements
+// vfs.Witness.
 func (r *Reader) Unchanged() error {
 	name := r.desc.File(CompStatistics)
 	b, err := readSmall(r.place.FS, r.dir, name, maxStatistics)
@@ -379,8 +380,8 @@ func (r *Reader) spoil(err error) {
 	}
 }
 
-// without filters an error from reading an optional component. If the error reports corruption, it is recorded and the result is nil, so
-// that the SSTable is read without that component. Any other error is returned.
+// The method "without" lets an SSTable be read without a damaged optional component. It takes the error from reading that component. If
+// the error reports corruption, the damage is recorded and the result is nil. Any other error is returned.
 func (r *Reader) without(err error) error {
 	if !errors.Is(err, ErrCorrupt) {
 		return err
@@ -417,14 +418,14 @@ func (r *Reader) DataLength() int64 { return r.data.length }
 
 // Self returns a Projection that reads the SSTable with the columns of its own header, so that no schema is needed.
 func (r *Reader) Self() *Projection {
-	v, _ := r.Project(nil) // Open has tried that
+	v, _ := r.Project(nil) // cannot fail, because Open has already built this projection
 	return v
 }
 
 // openIndex opens a component of the index for reading in pages.
 func (r *Reader) openIndex(component string) (*paged, error) {
 	p, err := r.openPages(component, r.sums)
-	if isMissing(err) && r.sums.of(component).size > 0 { // a scan needs no index
+	if isMissing(err) && r.sums.of(component).size > 0 { // open the SSTable anyway, because a scan needs no index
 		name := r.desc.File(component)
 		r.flaw = corrupt(name, 0, "the file is missing")
 		return r.pagesOf(r.sums.checked(lostFile{}, component, name), name)

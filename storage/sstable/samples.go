@@ -120,8 +120,8 @@ func (x *bigIndex) readSamples() (*samples, error) {
 	return x.parseSamples(b)
 }
 
-// checkedOr checks the outcome of a read of Summary.db. It normally returns the given error unchanged. If that error is nil but the file's
-// checksums are lost, it returns a new error, because the read was not verified.
+// checkedOr takes the error of a read of Summary.db, and normally returns it unchanged. If the read has succeeded but the file's checksums
+// are lost, checkedOr returns a new error, because the read was not verified.
 func (x *bigIndex) checkedOr(err error) error {
 	if s := x.summarySums; err == nil && s != nil && s.lost.Load() {
 		return corrupt(x.r.desc.File(CompSummary), 0, "its checksums are lost")
@@ -168,7 +168,7 @@ func (x *bigIndex) resample(damage error) (*samples, error) {
 	if s := x.samples.value.Load(); s != nil {
 		return s, nil
 	}
-	// The summary may only seem damaged because another SSTable has taken this SSTable's name, so check that first.
+	// First check that the files have not been replaced by another SSTable of the same name. The summary would then only seem damaged.
 	if x.r.opened {
 		if err := x.r.Unchanged(); err != nil {
 			return nil, err
@@ -324,7 +324,7 @@ func (x *bigIndex) searchFile(k *sought, room *[]byte, sparing bool) (stretch, e
 // entryInFile reads the i-th sample from Summary.db: a key and its position in Index.db. The key is valid until w is used again.
 func (x *bigIndex) entryInFile(w *summaryWindows, i int) (key []byte, pos int64, err error) {
 	at := summaryHead + 4*int64(i)
-	b, err := w.offsets.bytes(at, 8) // an entry follows even the last offset
+	b, err := w.offsets.bytes(at, 8) // 8 bytes exist even at the last offset, because the samples follow
 	if err != nil {
 		return nil, 0, err
 	}

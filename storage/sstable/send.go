@@ -70,7 +70,7 @@ func (r *Reader) sendComponent(c string, buf []byte, sink Sink) error {
 }
 
 // after returns the bound for a range that starts after the token t. A range that starts at the lowest token includes that token, because
-// an empty key has it.
+// the empty partition key has that token.
 func after(t token.Token) KeyBound { return KeyBound{Token: t, Open: t == token.Token{}} }
 
 // Share returns the fraction of the SSTable's data that is in the ranges. The result is exactly 0 if no data is in the ranges, and exactly
@@ -83,7 +83,7 @@ func (r *Reader) Share(ranges token.Ranges) (float64, error) {
 			if after(t).Open || t.Less(r.firstToken) {
 				continue
 			}
-			if at[i] = r.data.length; !t.Less(r.lastToken) { // most ranges end outside of a small SSTable, which takes no read
+			if at[i] = r.data.length; !t.Less(r.lastToken) { // this needs no read, and is the usual case for a small SSTable
 				continue
 			}
 			pos, ok, err := r.index.seek(&Range{Start: after(t)})

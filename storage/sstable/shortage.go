@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// othersShare is the most memory that is set aside for memtables, requests and the minimum cache together. These three get half of the
-// node's memory limit, but no more than this amount. Another quarter of the limit is always left for garbage, and the SSTables get the
+// othersShare caps the memory that is set aside for memtables, requests and the minimum cache. Together, these three get half of the
+// node's memory limit, but at most othersShare bytes. Another quarter of the limit is always left for garbage, and the SSTables get the
 // rest.
 const othersShare = 8 << 30
 
@@ -35,8 +35,8 @@ const (
 	// reported as a Shortage once there are at least harmfulMisses of them.
 	shortagePeriod = 10 * time.Minute
 	harmfulMisses  = 1000
-	// A Shortage is logged at most once per warnPeriod. The first warning is delayed by warnDelay. Without that delay, the recommended
-	// memory would cover only the metadata that reads happened to miss first.
+	// A Shortage is logged at most once per warnPeriod. The first warning is delayed by warnDelay. The warning recommends a memory limit,
+	// and without the delay that limit would cover only the metadata that reads happened to miss first.
 	warnPeriod = time.Hour
 	warnDelay  = 10 * time.Second
 )

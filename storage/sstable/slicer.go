@@ -17,9 +17,9 @@ type slicer struct {
 	// i is the index of the current slice. In reverse order it counts down from len(slices).
 	i      int
 	inside bool
-	sought bool         // the block where the slice begins was searched
-	begun  bool         // a block was started
-	ahead  bool         // the partition has started an item that was not returned yet
+	sought bool         // the block index has been searched for the start of the slice
+	begun  bool         // the reading of a block has begun
+	ahead  bool         // the next item is partly decoded, but not returned yet
 	ended  bool         // the partition is at its end
 	open   row.Deletion // open range deletion at the current position
 	edge   unfiltered   // marker at the end of a slice

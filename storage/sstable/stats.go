@@ -65,8 +65,8 @@ type Stats struct {
 	FirstKey, LastKey  []byte
 	TokenCoverage      float64
 
-	// sparse says that the histograms keep only their non-empty buckets. The bucket after each of them is kept too, because it stores the
-	// upper bound.
+	// The flag "sparse" is true if the histograms keep only their non-empty buckets. The bucket after each non-empty one is kept too,
+	// because it stores that bucket's upper bound.
 	sparse bool
 }
 

@@ -8,10 +8,12 @@ const maxSummary = 2 << 30
 // summary holds a sample of the keys in Index.db with their positions. Source:
 // org.apache.cassandra.io.sstable.indexsummary.
 type summary struct {
-	interval       int // number of keys per sample
-	level          int // 128 if no sample was removed
-	fullSize       int
-	offsets, bytes []byte // offsets are little-endian uint32 positions in bytes, plus len(offsets)
+	interval int // number of keys per sample
+	level    int // 128 if no sample was removed
+	fullSize int
+	// The second slice holds the samples. The first holds a little-endian uint32 for each sample: the sample's position in the second
+	// slice, plus the length of the first slice.
+	offsets, bytes []byte
 	first, last    []byte
 }
 

@@ -223,7 +223,7 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 // spot says where to look for a leaf: in a single node or in its whole subtree.
 type spot struct {
 	pos int64
-	// The field depth is the number of bytes of the search path that lead to the node, and the field key is the next byte after them. The
+	// The first two fields locate the node on the search path: how many bytes of the path lead to the node, and which byte comes next. The
 	// boolean field is true if only the node's own payload is meant, and false if its whole subtree is meant.
 	depth  int
 	key    byte

@@ -126,7 +126,7 @@ type window struct {
 	base   int64 // position of buf[0]
 	mine   bool  // buf belongs to the window and changes when it moves
 	own    []byte
-	// passing holds pages that the cache did not admit. There are two, for data that crosses from one page to the next.
+	// This field holds the pages that the cache did not admit. There are two, because some data cross from one page to the next.
 	passing [2]heldPage
 	// These fields hold the last two pages that came from the cache. Two are kept because a search in an index often goes back and forth
 	// between two pages.

@@ -24,8 +24,8 @@ type fileColumn struct {
 	value     valueType
 	complex   bool
 	droppedAt int64
-	// The following fields locate this column's data in the row that is being written. They are valid only if fileColumn.row holds that
-	// row's number. The fields first and last give the range of the column's cells. The field deletion is the index of the column's
+	// The following fields locate this column's data in the row that is being written. They are valid only if the field "row" holds that
+	// row's number. The next two fields give the index range of the column's cells. The field "deletion" is the index of the column's
 	// deletion plus one, or 0 if the column has none.
 	row         uint32
 	first, last int32

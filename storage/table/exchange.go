@@ -67,7 +67,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 		}
 	}
 	ts.root.Commit(ed)
-	if adopted { // waits for reads that remove index entries, which the new rows may need
+	if adopted { // wait for reads that are removing stale index entries, because the new rows may need those entries
 		ts.gate.Lock()
 	}
 	var old []*File

@@ -31,7 +31,7 @@ type File struct {
 	opened  time.Time
 	// level and repairedAt are stored in the manifest, so changing them does not touch the files.
 	level, repairedAt atomic.Int64
-	// refs counts the references to the SSTable. Each list of live SSTables that includes it holds one reference for as long as that list
+	// refs counts the references to the SSTable. Each list of live SSTables that includes the SSTable holds one reference while the list
 	// is in use. Each caller of Hold also holds one.
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.

@@ -36,7 +36,8 @@ func (ts *Set) Freeze(stores ...*Store) {
 		if _, dirty := v.Active(); !dirty || fresh[st] == nil {
 			continue
 		}
-		// Freeze the index memtables first, because a flush may begin as soon as the table's State shows its own memtable as frozen.
+		// Freeze the index memtables first. A flush may begin as soon as the base table's memtable shows as frozen, and the flush must
+		// include them.
 		var ofIndexes []indexMemtable
 		for _, s := range v.IndexStores() {
 			if s.Current().Mem.Clean() {
@@ -98,7 +99,7 @@ func (ts *Set) flushOldest(st *Store) error {
 	}
 	m := v.Frozen[0]
 	err := ts.flush(st, m)
-	if err == nil || st.gone.Load() && !slices.Contains(st.Current().Frozen, m) { // a drop takes the folder away
+	if err == nil || st.gone.Load() && !slices.Contains(st.Current().Frozen, m) { // an error is expected after a DROP, which removes the folder
 		st.Metrics.flushes.Add(1)
 		ts.flushes.clearFailure(st)
 		ts.opts.Freed()
@@ -120,8 +121,8 @@ func (ts *Set) flush(st *Store, m *Memtable) error {
 	files, written := m.files, m.written
 	st.publishing.Unlock()
 	if !written {
-		// The manifest is about to record that the commit log is no longer needed for this memtable. Sync the log first, so that a crash
-		// cannot lose records whose sequence numbers the manifest counts as flushed.
+		// The manifest is about to record that this memtable's commit log records are flushed. Sync the log first. Otherwise a crash could
+		// lose records whose sequence numbers the manifest already counts as flushed.
 		err := errors.Join(ts.opts.SyncLog(), ts.saveTTL(st))
 		if err == nil {
 			files, err = ts.writeMemories(st, m)
@@ -190,7 +191,7 @@ func (ts *Set) writeMemories(st *Store, m *Memtable) ([]*File, error) {
 	files[0], err = ts.writeMemory(st, m)
 	for i, x := range m.ofIndexes {
 		if err == nil && !x.store.gone.Load() {
-			if files[i+1], err = ts.writeMemory(x.store, x.Memtable); x.store.gone.Load() { // a drop takes the folder away
+			if files[i+1], err = ts.writeMemory(x.store, x.Memtable); x.store.gone.Load() { // an error is expected after a DROP, which removes the folder
 				err = nil
 			}
 		}

@@ -16,7 +16,7 @@ import (
 // store at a time, so a store's memtables reach the disk in the order in which they were written.
 type flushQueue struct {
 	bg          *background.Group
-	writers     int // most goroutines at a time
+	writers     int // the maximum number of flushing goroutines
 	flushOldest func(*Store) error
 
 	mu      sync.Mutex // guards the rest, and Store.queued

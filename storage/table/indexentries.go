@@ -19,9 +19,9 @@ import (
 )
 
 // indexEntries stores the entries of an index in a hidden table, with one partition per indexed value and one row per entry. The hidden
-// table is flushed together with the base table, in one manifest edit. So whenever a replay of the commit log restores a row, it also
-// restores that row's index entries, and no others. The rows of the hidden table take their timestamps from the counter Set.tick. So if an
-// entry is both added and removed, the later operation wins.
+// table is flushed together with the base table, in one manifest edit. So a row and its index entries reach the disk together, and a
+// replay of the commit log restores both or neither. The rows of the hidden table take their timestamps from the counter Set.tick. So if
+// an entry is both added and removed, the later operation wins.
 //
 // Source: org.apache.cassandra.index.internal.CassandraIndex. The layout is our own, because Cassandra rebuilds its index tables when it
 // imports a table.
@@ -152,8 +152,8 @@ func (x *indexEntries) write(value []byte, e *index.Entry, put func(*request.Bui
 	m := b.Mutation()
 	mem := x.store.Current().Mem
 	first := mem.Clean()
-	// An index build or a read can write entries without any write to the base table. So add the base table to the list of busy stores
-	// here, where the maintenance loop will see it.
+	// An index build or a read can write entries without any write to the base table. So mark the base table's store as busy here, or the
+	// maintenance loop would not see these entries.
 	if mem.wrote(1); first {
 		if base := x.set.Get(x.base.ID); base != nil {
 			base.NoteBusy()

@@ -109,7 +109,7 @@ func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 	for _, x := range built {
 		s := StoreOf(x)
 		s.publishing.Lock()
-		if !s.gone.Load() { // a new index of the same name has the same id
+		if !s.gone.Load() { // skip a dropped index, because a new index of the same name would have the same id
 			err = errors.Join(err, ts.manifest.Commit(manifest.Edit(nil).Built(s.ID, true)))
 		}
 		s.publishing.Unlock()

@@ -28,8 +28,8 @@ type fileIndexes struct {
 // set replaces the open index file with x, which may be nil. The old file is closed as soon as no search holds it.
 func (i *fileIndexes) set(x *attached.File) {
 	old := i.file.Swap(x)
-	// A search still uses the old index file. The search holds no reference to the SSTable, whose files may be deleted next, so keep the
-	// index file's descriptor open.
+	// A search still uses the old index file, so keep that file's descriptor open. The search holds no reference to the SSTable, and the
+	// SSTable's files may be deleted at any time.
 	if old.Shared() {
 		old.Pin()
 	}
@@ -90,7 +90,8 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	// Sync the index file, because a start does not read all of it. If a power cut tore the file, only a later search would notice.
+	// Sync the index file, because the node does not verify the whole file when it starts. If a power cut left the file half-written, only
+	// a later search would notice.
 	if err = write(io.NewOffsetWriter(out, 0)); err == nil {
 		err = out.Sync()
 	}

@@ -18,8 +18,8 @@ type liveSet struct {
 	held  request.Held
 	// depth is the number of SSTables that cover a token, averaged over the ring.
 	depth float64
-	// refs counts the users of all States that share this liveSet. It is one higher while one of these States is the store's current
-	// State. While refs is positive, the liveSet holds a reference to each SSTable.
+	// refs counts the users of all States that share this liveSet. The store itself counts as one more user while one of these States is
+	// its current State. While refs is positive, the liveSet holds a reference to each SSTable.
 	refs atomic.Int64
 }
 

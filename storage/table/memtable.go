@@ -22,16 +22,18 @@ type Memtable struct {
 	// memory.
 	unlogged atomic.Bool
 	// upTo is the commit log's sequence number at the moment when the memtable was frozen. Later memtables hold only records with higher
-	// numbers. The freeze also creates two channels. Memtable.done is closed when the memtable is on disk or its data has been discarded.
-	// The channel in Memtable.attempt is closed when an attempt to flush the memtable fails.
+	// numbers.
+	//
+	// The two fields below are also set at that moment, and each provides a channel. The first channel is closed when the memtable is on
+	// disk or its data have been discarded. The second is closed when an attempt to flush the memtable fails.
 	upTo    uint64
 	done    chan struct{}
 	attempt atomic.Pointer[attempt]
 	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
 	ofIndexes []indexMemtable
-	// files holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its memtable had
-	// nothing to write. The flag below it is true while the list is valid, which is from the write until the manifest lists these
-	// SSTables. Store.publishing guards both fields.
+	// The slice holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its memtable
+	// had nothing to write. The flag is true while the slice is valid: from the moment the SSTables are written until the manifest lists
+	// them. Store.publishing guards both fields.
 	files   []*File
 	written bool
 }

@@ -73,7 +73,7 @@ func (ts *Set) DeleteObsolete() bool {
 		}
 	}
 	if err == nil {
-		o.bg.Report(o.manifest.Commit(nil), "manifest") // from now on, files of the same names belong to a user
+		o.bg.Report(o.manifest.Commit(nil), "manifest") // record the deletion, so that a start does not delete a user's new files of these names
 	}
 	o.mu.Lock()
 	o.files = append(o.files, left...)

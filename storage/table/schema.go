@@ -31,8 +31,8 @@ func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Stor
 	return indexes
 }
 
-// indexedAfter applies a schema change to the map in its first argument, and returns the updated map. That map leads from the id of each
-// index's hidden table to the store of the base table.
+// indexedAfter returns the new value of Set.indexed after a schema change. That map gives the base table's store for the id of each
+// index's hidden table. The first argument is the old map.
 func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Stores {
 	next := indexed
 	for was, is := range after.Diff(before) {

@@ -27,8 +27,8 @@ type State struct {
 	Indexes  []*index.Index
 	Attached []*attached.Index
 	Layout   *row.Layout
-	// Rebuilding is true while the classic indexes are being rebuilt after a start. Any index that is not built now was usable before that
-	// start.
+	// Rebuilding is true while the classic indexes are being rebuilt after the node has started. An index that is not built during that
+	// time was usable before the restart.
 	Rebuilding bool
 	// RowCacheID identifies the table definition in the row cache, and SetID identifies the set of SSTables. CachedRows is the number of
 	// rows cached per partition. All three are 0 without a row cache.

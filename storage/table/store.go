@@ -34,7 +34,7 @@ type Store struct {
 	// State.
 	publishing sync.Mutex
 	gone       atomic.Bool // the table was dropped
-	release    func()      // lets the folder be removed
+	release    func()      // called to allow the removal of the table's folder
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
 	// busy says that the store is on the Set's list of stores that the maintenance loop has to check.
 	busy atomic.Bool

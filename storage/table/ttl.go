@@ -8,8 +8,8 @@ import (
 )
 
 // ttlRecord tracks the longest TTL of all values that a table has ever had, including overwritten ones. That TTL decides when an expired
-// value may be purged without a repair. The expired value may still hide an older value on another replica, so it must stay until every
-// such older value has expired too.
+// value may be purged without a repair. An expired value may have overwritten an older value that another replica still has. So it must
+// stay until every such older value has expired too.
 type ttlRecord struct {
 	longest  atomic.Int32 // row.Forever once a value had no TTL
 	expiring atomic.Bool  // a value had a TTL

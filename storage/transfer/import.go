@@ -135,8 +135,8 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 		}
 		list = append(list, w)
 	}
-	// If the table has materialized views and existing rows, the imported rows must go through the write path to update the views. That
-	// condition can become true while the import runs, because a view is created or a first row is written. The loop then repeats.
+	// If the table has both materialized views and rows, the imported rows must go through the write path to update the views. The table
+	// may get its first view or its first row while the import runs. The loop then repeats.
 	for {
 		truncations, rewritten := st.Truncations(), tr.needsRewrite(st.Schema())
 		if rewritten {
@@ -151,13 +151,13 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 	}
 }
 
-// errViewsBehind says that the SSTables cannot be made live directly, because the table's materialized views have rows that the imported
-// rows may replace.
+// errViewsBehind says that the SSTables cannot be made live directly. Their rows may replace existing rows, and the table's materialized
+// views would not be updated.
 var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 
 // takeExamined makes checked SSTables live. It then removes the original files, unless the boolean argument is true. If the originals are
-// in the table's own folder, the same manifest edit marks them for deletion, so that a crash cannot make them live twice. The function
-// viewsReady is called just before the SSTables become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
+// in the table's own folder, the same manifest edit marks them for deletion, so that a crash cannot make them live twice. The callback is
+// called just before the SSTables become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {

@@ -62,7 +62,7 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 		if p.Whole {
 			p.Bytes = t.Size()
 		} else {
-			needs := t.Reader().Needs() // the receiver may keep late expiry times, even if this node does not
+			needs := t.Reader().Needs() // the receiver may keep expiry times after 2038, even if this node does not
 			p.Descriptor.Version, p.Descriptor.Format = needs.Version(tr.root.VersionFor(needs)), "big"
 		}
 		// Hold cannot fail, because the state v still references the SSTable.

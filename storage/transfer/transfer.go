@@ -104,7 +104,7 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 			return errors.Join(err, st.RemoveUnused(added))
 		}
 		err := tr.indexTables(ctx, st, older)
-		if err != nil { // the rows are live, and some have no entries
+		if err != nil { // the rows are live, but some are missing from the indexes
 			tr.host.RebuildIndexes(st)
 		}
 		return err
@@ -112,8 +112,8 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 }
 
 // indexTables adds the rows of newly imported SSTables to the table's classic indexes. The last argument is the set of SSTables that were
-// live before the import, and every other live SSTable is indexed. That also covers a new SSTable that a compaction has already replaced,
-// because the compaction's output is not in the set either.
+// live before the import. indexTables indexes every live SSTable that is not in this set. So if a compaction has already replaced an
+// imported SSTable, the compaction's output is indexed instead.
 func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()
 	indexes, def := v.Indexes, v.Layout.Table

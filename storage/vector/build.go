@@ -20,8 +20,8 @@ const (
 // GraphBytes returns the memory that Build needs for each vector.
 func (s *Set) GraphBytes() int { return s.CodeSize() + 4*Degree*16/15 + 32 }
 
-// ErrNotInMemory is returned by Build if a set is read through a Source and its quantized codes are too coarse to tell its vectors apart.
-// Such a graph is built by comparing the full vectors in random order, so the vectors must be in memory.
+// ErrNotInMemory is returned by Build if it needs the vectors in memory, but the set reads them through a Source. Build needs them in
+// memory if their quantized codes are too coarse to tell them apart. It must then compare the full vectors, in random order.
 var ErrNotInMemory = errors.New("the graph of these vectors needs them in memory")
 
 // Build builds the search graph for a set, which must not be empty. It returns nil if a graph would not speed up searches. The same set
@@ -33,7 +33,8 @@ func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
 	if g.Quantizer, g.Codes = quantize(s); g.Codes == nil && s.Metric == DotProduct {
-		// Build no graph. A graph needs distances, and only the quantizer can turn a dot product into a distance (see Quantizer.lift).
+		// Build no graph, because the set has no usable quantized codes. A graph needs distances, and a dot product becomes a distance
+		// only in those codes (see Quantizer.lift).
 		return nil, step(n)
 	}
 	if s.Source != nil {
@@ -96,8 +97,8 @@ func (b *builder) chainTwins() (firsts []uint32) {
 
 const (
 	leastWidth = 48
-	// To choose the beam width, a build makes calibrationProbes test searches, each for the ten nearest neighbors of a vector. It accepts
-	// a width if all these searches together miss at most calibrationMisses neighbors.
+	// To choose the beam width, a build makes test searches for the ten nearest neighbors of a vector. The first constant is the number of
+	// these searches. The second is how many neighbors they may miss in total for a width to be accepted.
 	calibrationProbes, calibrationMisses = 100, 20
 )
 

@@ -137,9 +137,9 @@ func (w *walker) pointOf(at uint32) point {
 	return point{floats: w.Set.At(at)}
 }
 
-// query converts a query vector into the form that the graph compares. That is normally a quantized code, but in two cases the floats are
-// used. The first is that the query lies far from all vectors of the set. The second is that the metric is DotProduct and the lengths of
-// the set's vectors differ widely.
+// query converts a query vector into the form that the graph compares, which is normally a quantized code. The floats are used instead if
+// the query lies far from all vectors of the set. They are also used if the metric is DotProduct and the set's vectors differ widely in
+// length.
 func (w *walker) query(v []float32) point {
 	if z := w.Quantizer; z != nil && (w.Set.Metric != DotProduct || z.Center[w.codeSize-1]*z.Scale < 4) {
 		w.lifted, w.code = slices.Grow(w.lifted[:0], w.codeSize)[:w.codeSize], slices.Grow(w.code[:0], w.codeSize)[:w.codeSize]
@@ -272,8 +272,8 @@ func (w *walker) admit(x near, width int) int {
 // by their quantized codes, and are then scored by their full vectors.
 func reranked(limit int) int { return limit + limit/2 + 8 }
 
-// walkCost is the cost of a graph search per unit of beam width. The cost is expressed as the number of vectors that Sift could compare in
-// the same time.
+// walkCost estimates the cost of a graph search. A search with the beam width w takes about as long as Sift needs to compare walkCost*w
+// vectors.
 const walkCost = 100
 
 // WidthFor returns the beam width for a search. The first argument is the number of results wanted, and the second is the number of

@@ -33,8 +33,9 @@ func (s *Set) CodeSize() int {
 	return n
 }
 
-// lift transforms v into dst so that Euclidean distance orders vectors as the metric does. For Cosine it scales all vectors to the same
-// length. For DotProduct it pads a stored vector with extra elements until its length is z.Longest, and scales a query to that length.
+// lift transforms v and writes the result to dst. The Euclidean distance between transformed vectors ranks them in the same order as the
+// metric ranks the originals. For Cosine, lift scales all vectors to the same length. For DotProduct, it pads a stored vector with extra
+// elements until the vector's norm is z.Longest, and scales a query to that norm.
 func (z *Quantizer) lift(dst, v []float32, m Metric, query bool) {
 	clear(dst[copy(dst, v):])
 	length, factor := float32(math.Sqrt(float64(best.Dot(v, v)))), float32(1)
@@ -71,8 +72,8 @@ func (z *Quantizer) encode(dst []int8, lifted []float32) bool {
 	return lost <= kept/50
 }
 
-// train derives a Quantizer from a sample of a set's vectors. The scale that it chooses clips the few largest elements, because a scale
-// that covered them would make all codes coarse.
+// train derives a Quantizer from a sample of a set's vectors. It chooses a scale at which the few largest elements are clipped. A scale
+// that covered those elements too would make all codes coarse.
 func train(s *Set) *Quantizer {
 	n, size := s.Len(), s.CodeSize()
 	z := &Quantizer{Center: make([]float32, size), Scale: 1}

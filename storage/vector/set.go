@@ -50,7 +50,7 @@ type Set struct {
 	Source Source
 }
 
-// shift returns the base-2 logarithm of the number of vectors in a chunk. That number keeps a chunk below 2 MiB, unless a single vector is
+// shift returns the base-2 logarithm of the number of vectors in a chunk. A chunk then stays below 2 MiB, unless a single vector is
 // larger.
 func (s *Set) shift() int { return max(19-bits.Len(uint(s.Dim)), 0) }
 

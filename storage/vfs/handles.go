@@ -15,13 +15,14 @@ var ErrReplaced = errors.New("the file was replaced or changed while it was in u
 // Handles limits the open descriptors of files that are only read and never change, such as SSTables. It closes the descriptors that were
 // not used lately, and a Handle opens its file again on demand. It is safe for concurrent use. A nil Handles has no limit.
 //
-// Nobody waits for a descriptor, and none is closed during a read. So the limit is exceeded while more files than the limit are being read
-// or pinned.
+// A reader never waits for a descriptor, and no descriptor is closed during a read. So the limit is exceeded if too many files are being
+// read or are pinned at once.
 type Handles struct {
 	limit int
 	mu    sync.Mutex // guards the rest, and Handle.slot
 	open  []*Handle  // the handles that have a descriptor
-	hand  int        // the position in open at which the next search for an idle descriptor begins (CLOCK)
+	// hand is the cursor of the CLOCK algorithm. It is the index in the list above at which the next search for an idle descriptor begins.
+	hand int
 }
 
 // NewHandles returns a Handles that keeps at most the given number of descriptors open.
@@ -119,7 +120,7 @@ func (at *Place) Name(name string) (*Handle, error) {
 func (h *Handle) open(check bool) error {
 	name := path.Join(h.at.Dir, h.name)
 	f, err := h.at.FS.Open(name)
-	for isAny(err, syscall.EMFILE, syscall.ENFILE) && h.at.Handles.closeIdle(true) { // connections have taken more than their half
+	for isAny(err, syscall.EMFILE, syscall.ENFILE) && h.at.Handles.closeIdle(true) { // the process is out of descriptors, so close an idle one
 		f, err = h.at.FS.Open(name)
 	}
 	if err != nil {

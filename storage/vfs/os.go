@@ -101,5 +101,5 @@ func (f osFile) Size() (int64, error) {
 	return st.Size(), nil
 }
 
-// Sync implements File. It leaves out the file's times where the system allows that, because they are not needed.
+// Sync implements File. Where the system allows it, Sync does not sync the file's timestamps, because they are not needed.
 func (f osFile) Sync() error { return syncData(f.File) }

@@ -17,8 +17,8 @@ func IsBroken(err error) bool {
 	return isAny(err, syscall.EIO, syscall.EROFS, syscall.ENXIO, syscall.ENODEV, syscall.ESTALE, damagedFileSystem)
 }
 
-// isUnsupported reports whether an error means that the file system lacks an operation. Linux answers EPERM to a link on FAT,
-// and EMLINK where a file can have only one name.
+// isUnsupported reports whether an error means that the file system lacks an operation. For a hard link, Linux returns EPERM on FAT, and
+// EMLINK on file systems where a file can have only one name.
 func isUnsupported(err error) bool {
 	return isAny(err, errors.ErrUnsupported, syscall.EPERM, syscall.EMLINK)
 }

@@ -14,8 +14,9 @@ func (OS) Space(dir string) (free, total int64, err error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
-	// A file system that creates inodes as it needs them, such as Btrfs, reports none at all. Some shared folders report a made-up total
-	// with none free. So only an attempt to create a file shows whether inodes have really run out.
+	// The reported number of free inodes is not reliable. A file system that creates inodes on demand, such as Btrfs, reports no inodes at
+	// all. Some shared folders report a made-up total, of which none are free. So only an attempt to create a file shows whether inodes
+	// have really run out.
 	if st.Files > 0 && st.Ffree <= 0 && lacksInodes(dir) {
 		st.Bavail = 0
 	}

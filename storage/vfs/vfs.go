@@ -83,8 +83,8 @@ type Info struct {
 
 // RemoveAll removes a folder with its content. A missing folder is not an error.
 //
-// It tries again if a folder is not empty after its files were deleted. Another goroutine may have added a file meanwhile. Or the system
-// may keep the name of a deleted file while the file is open, even under another hard link, as Wine and some Windows volumes do.
+// RemoveAll tries again if a folder is not empty after its files were deleted. Another goroutine may have added a file meanwhile. Also,
+// Wine and some Windows volumes keep the name of a deleted file while that file is open, even if it was opened under another hard link.
 func RemoveAll(fsys FS, dir string) error {
 	const retries, pause = 3, 20 * time.Millisecond
 	err := removeTree(fsys, dir)

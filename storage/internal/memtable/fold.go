@@ -80,8 +80,8 @@ type folder struct {
 	more *[2]row.Row
 }
 
-// fold merges the given versions of a row and returns the result. The clustering comes from the oldest version, so that the row keeps the
-// bytes that were written first if equal values differ in their bytes. The picker may be nil.
+// fold merges the given versions of a row and returns the result. Equal clustering values can differ in their bytes. The result takes its
+// clustering from the oldest version, so that the row keeps the bytes that were written first. The picker may be nil.
 func (f *folder) fold(l *row.Layout, v *view, c chain, picker *row.Picker) *row.Row {
 	out := &f.row
 	b := v.chunks.At(c.newest)
@@ -102,7 +102,7 @@ func (f *folder) fold(l *row.Layout, v *view, c chain, picker *row.Picker) *row.
 		b = v.chunks.At(ref)
 		decode(l, b, c.static, picker, next)
 		row.MergeUnder(spare, next, out, l, cover)
-		// The merged row now shares the slice next.Clustering. Give next another slice, so that decoding the following version does not
+		// The merged row now shares the slice next.Clustering. Swap in another slice, so that decoding the following version does not
 		// overwrite the shared one.
 		next.Clustering, out.Clustering = out.Clustering, next.Clustering
 		out, spare = spare, out

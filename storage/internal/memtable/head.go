@@ -6,9 +6,9 @@ import (
 )
 
 // When a table is used as a queue, clients delete the first rows of a partition again and again, and read the rows that follow. To keep
-// such reads fast, a partition with range deletions records a head, which is a number as returned by clusteringPrefix. All rows whose
-// prefix is below the head are completely deleted, and readers skip them. The last deleted row is not skipped, so that the deletion still
-// counts as a tombstone.
+// such reads fast, a partition with range deletions records where readers can start. That position is called the head, and is a number as
+// returned by clusteringPrefix. All rows with a lower prefix are completely deleted, and readers skip them. The last deleted row is not
+// skipped, so that the deletion still counts as a tombstone.
 
 // mostChecked limits the rows whose timestamps advanceHead checks for one deletion. The next deletion continues from there.
 const mostChecked = 1024

@@ -30,9 +30,9 @@ type Iterator struct {
 	tokens token.Partitioner
 	err    error
 
-	// These fields track the partitions that remain to be read. A read of a list of keys keeps the index of its next key in the field
-	// next. A range scan keeps its position in the field parts. The flag passed is true once the iterator has moved beyond the position at
-	// which the read resumes.
+	// These fields track the partitions that remain to be read. For a list of keys, the first field is the index of the next key. For a
+	// range scan, the second field holds the position. The third field is true once the iterator has moved beyond the position at which
+	// the read resumes.
 	next   int
 	parts  partsPage
 	passed bool
@@ -224,10 +224,10 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 	return it.noteLocked(p, pos, end, 1)
 }
 
-// noteLocked adds the addresses of rows to the current page. It starts at pos and stops at the position that the parameter until gives.
-// The direction is 1 to move forward and -1 to move backward. noteLocked returns false if the page became full before the end was reached.
+// noteLocked adds the addresses of rows to the current page. It covers the rows from the tree position pos to the given row.Cut. The
+// direction is 1 to move forward and -1 to move backward. noteLocked returns false if the page became full before the end was reached.
 //
-// Rows are rarely in the processor's cache, so noteLocked reads a row only if the row's clustering prefix does not decide the comparison.
+// Rows are rarely in the processor's cache. So noteLocked compares clustering prefixes, and reads a row only if the prefixes are equal.
 func (it *Iterator) noteLocked(p *partition, pos slab.Pos, until row.Cut, direction int) bool {
 	pool, prefix, head := &it.shard.pool, prefixOf(it.layout, until.Values), it.shard.head(p)
 	for pos.Valid() && pool.Entry(pos).Prefix >= head {

@@ -12,12 +12,12 @@ type markers struct {
 	table    *schema.Table
 	slices   []row.Slice
 	reversed bool
-	// under is the enclosing deletion. Range tombstones that do not supersede it are left out.
+	// This field holds the deletion of the whole partition. Range tombstones that do not supersede it are left out.
 	under  row.Deletion
 	ranges *row.Ranges
-	// These fields say where the search for markers continues. The field slice is the index of the current slice, in reading order. If the
-	// flag named inside is set, the search continues at the position in the field named at. Otherwise it continues at the start of the
-	// slice. The field open is the deletion that was opened by the most recently found marker.
+	// These fields say where the search for markers continues. The field "slice" is the index of the current slice, in reading order. If
+	// the flag "inside" is set, the search continues at the position m.at, and otherwise at the start of that slice. The field "open" is
+	// the deletion that the most recently found marker has opened.
 	slice  int
 	inside bool
 	at     row.Cut

@@ -115,8 +115,8 @@ func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
 // anyKey is a comparison that treats all keys as equal. With it a search goes by the token prefix alone, which partitions seldom share.
 func anyKey(uint32) int { return 0 }
 
-// holds reports whether an entry of the shard's index belongs to the given partition key. It also reads a field of the partition, so that
-// the cache misses for the partition and for its key overlap. Neither is likely to be in the processor's cache.
+// holds reports whether an entry of the shard's index belongs to the given partition key. Neither the partition nor its key is likely to
+// be in the processor's cache. So holds also reads a field of the partition, which makes the two cache misses overlap.
 func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
 	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0
 }
@@ -191,7 +191,7 @@ func (s *shard) compareRow(l *row.Layout, ref uint32, clustering [][]byte) int {
 // apply writes a mutation.
 func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	p := s.partition(m.Token, m.Key)
-	// No timestamp that the partition had before the current change exceeds the value of this variable.
+	// This variable is an upper bound for the timestamps that the partition had before the current change.
 	earlier := p.latest
 	newest := m.Stats.MinTimestamp > earlier
 	p.latest = max(p.latest, m.Stats.MaxTimestamp)
@@ -205,8 +205,8 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 			body := row.Reader{B: c.Encoded}
 			s.values = body.Values(s.values[:0], len(l.Table.Clustering))
 			prefix := prefixOf(l, s.values)
-			// The mutation may write the same row twice, and then the second version need not be the newer one. A repeat is ruled out only
-			// if the row's prefix is above the prefixes of all earlier rows in the mutation.
+			// The mutation may write the same row twice, and the second version may then be the older one. A row is surely not such a
+			// repeat if its prefix is above the prefixes of all earlier rows in the mutation.
 			s.putRow(l, p, prefix, c.Encoded, body, newest && (first || prefix > passed))
 			passed = max(passed, prefix)
 		case c.Static:
@@ -248,7 +248,8 @@ func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byt
 
 // replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged. That requires the
 // new version to have every column that was ever written to the shard. It also requires that the shard has never had a deletion, because a
-// deletion must be kept to hide data in SSTables. The parameter body is the part of the encoded row that follows the clustering.
+// deletion must be kept to hide data in SSTables. The given row.Reader is positioned at the new version's body, which follows the
+// clustering.
 func (s *shard) replaces(l *row.Layout, versions *slab.Entry, encoded []byte, body row.Reader, clustering [][]byte) bool {
 	if !l.Plain || s.stats.MinLocal != row.NoLocal || !body.HasAll(s.stats.Columns) {
 		return false

@@ -17,15 +17,15 @@ const (
 	landmarked    = 1 << 31
 )
 
-// smallVersion is a size in bytes. A row version of at most this size takes part in every merge of versions, and is stored without an
-// index of its cells (landmarks).
+// smallVersion is the size in bytes up to which a row version counts as small. When a row's versions are merged, a small version is never
+// left out. A small version is also stored without an index of its cells (landmarks).
 const smallVersion = 512
 
-// putVersion writes a new version of a row, and links it to the previous version at the address prev, which is 0 for a new row. The
-// parameter length counts the row's versions since the last merge, including the result of that merge. putVersion returns the address of
-// the newest version and the updated count.
+// putVersion writes a new version of a row. It links the new version to the previous one, whose address is 0 for a new row. The caller
+// also passes the number of versions that the row has had since its last merge, counting the result of that merge. putVersion returns the
+// address of the newest version and the updated number.
 //
-// It merges the versions only once the count reaches maxChain, because older versions are rarely in the processor's cache.
+// It merges the versions only once that number reaches maxChain, because older versions are rarely in the processor's cache.
 func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length uint32, encoded []byte, static bool) (slab.Ref, uint32) {
 	ref := s.writeVersion(l, prev, encoded, static)
 	if length < maxChain {

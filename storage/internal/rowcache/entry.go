@@ -52,8 +52,8 @@ type Limits struct {
 }
 
 // Encode encodes a partition as a row cache entry, up to the given limits. The input must be a complete partition in forward order. The
-// parameter set is a number that identifies the SSTables for which the entry is valid. The parameter tables lists the SSTables that were
-// read for the partition. Encode returns nil if the partition has rows, but not even one of them fits the limits.
+// entry also stores the two numeric arguments. The first identifies the set of SSTables for which the entry is valid. The second lists the
+// SSTables that were read for the partition. Encode returns nil if the partition has rows, but not even one of them fits the limits.
 func Encode(p *row.Partition, set uint64, tables []uint64, l Limits) (Entry, error) {
 	var head, rows, starts []byte
 	flags, count, live := byte(0), 0, 0
@@ -65,7 +65,7 @@ func Encode(p *row.Partition, set uint64, tables []uint64, l Limits) (Entry, err
 		flags |= static
 		head = appendBytes(head, row.AppendBody(nil, p.Static))
 	}
-	var marks, before markers // markers before the last row
+	var marks, before markers // all markers so far, and those that precede the last row
 	var last [][]byte
 	u := p.Rows.Next()
 	for ; u != nil && live < l.Rows && len(head)+len(rows)+len(starts)+len(marks.b) <= l.Bytes; u = p.Rows.Next() {
@@ -154,7 +154,7 @@ func (m *markers) end(at row.Cut) {
 	}
 }
 
-// Set returns the set of SSTables for which the entry is known to be valid.
+// Set returns the number that identifies the set of SSTables for which the entry is known to be valid.
 func (e Entry) Set() uint64 { return binary.LittleEndian.Uint64(e) }
 
 // WithSet returns a copy that is marked as valid for another set.

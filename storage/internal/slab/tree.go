@@ -13,25 +13,28 @@ type Entry struct {
 	// Ref is the caller's value, such as the address of a row. In an inner node, it is a copy of the Ref of the lowest entry in the
 	// child's subtree.
 	Ref uint32
-	// Mark is a second value for the caller. It starts as 0 and does not affect the order. The tree uses the field itself in two places:
-	// in an inner node for the address of the child, and in a leaf's header for the address of the next leaf.
+	// Mark is a second value for the caller. It starts as 0 and does not affect the order. The tree also uses the field internally. In an
+	// inner node, it holds the address of the child. In a leaf's header, it holds the address of the next leaf.
 	Mark uint32
 }
 
 // Tree is a sorted set of entries. It is a B+tree, and each of its nodes is an array of entries (a run) in a Pool. The zero value is
 // empty. A tree with at most fanout entries has no nodes. It is a single run without a header, whose capacity is a power of two.
 type Tree struct {
-	root   uint32
-	count  uint32
-	height uint8 // number of levels; 0 means that root is a plain run with capacity 1<<class
+	root  uint32
+	count uint32
+	// height is the number of levels. It is 0 if the tree has no nodes, and the root is then a plain array of entries with the capacity
+	// 1<<t.class.
+	height uint8
 	class  uint8
 }
 
 // Len returns the number of entries.
 func (t *Tree) Len() int { return int(t.count) }
 
-// A node of the tree is a run of runSize entries, of which the first is a header. In the header, Prefix is the number of entries that
-// follow, Ref is the run of the previous leaf, and Mark is the run of the next leaf. Run 0 means that there is no such leaf.
+// A node of the tree is an array of runSize entries, of which the first is a header. In the header, Prefix is the number of entries that
+// follow. Ref is the address of the previous leaf, and Mark is the address of the next leaf. The address 0 means that there is no such
+// leaf.
 const (
 	classes   = 7
 	runSize   = 1 << (classes - 1)
