@@ -28,7 +28,7 @@ const (
 // announcedNode is what this node's clients have last heard about another node.
 type announcedNode struct {
 	node *ring.Node
-	// old is true if clients already know the node. They then need no NewNode event.
+	// old is true if clients already know the node, so that they need no NewNode event.
 	old bool
 	// up is set if the last event said that the node is up.
 	up    bool
@@ -51,8 +51,8 @@ type announcedNodes struct {
 // and the connections of a dead process take a moment to close.
 const downDelay = 100 * time.Millisecond
 
-// look sends the events for all changes since the last call: nodes that have joined, left or moved, and nodes that have begun or ceased to
-// serve clients.
+// look sends the events for all changes since the last call. It reports the nodes that have joined, left or moved, and the nodes that have
+// started or stopped serving clients.
 func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 	a.all = slices.DeleteFunc(a.all, func(x *announcedNode) bool {
 		gone := !slices.ContainsFunc(nodes, func(n *ring.Node) bool { return n.ID == x.node.ID })
@@ -63,8 +63,8 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 		return gone
 	})
 	for _, n := range nodes {
-		// No events are sent about a peer whose client address equals this node's client address, as when all nodes advertise "localhost".
-		// Cassandra sends no such events either.
+		// This node sends no events about a peer that has the same client address as this node. That happens when all nodes advertise
+		// "localhost". Cassandra sends no such events either.
 		if n.ID == a.self.ID || n.Native == a.self.Native {
 			continue
 		}
@@ -171,8 +171,8 @@ func (h *eventNotifier) look() {
 
 // reached handles a peer that just became reachable or unreachable.
 func (h *eventNotifier) reached(peer netip.AddrPort, up bool) {
-	// A peer's gossip state can arrive before the event that the peer is up. In that case the peer still counts as having sent its state.
-	// Otherwise clients would be told that the peer is down.
+	// A peer's gossip state can arrive before the event that the peer is up. The event must then keep the flag which says that the state
+	// has arrived. If it cleared the flag, clients would be told that the peer is down.
 	before := h.asked[peer]
 	answered := new(up && before != nil && *before)
 	h.asked[peer] = answered

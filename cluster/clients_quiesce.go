@@ -7,9 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// A stopping node closes a client connection only while it is idle, because a request sent at that moment would be
-// lost. A client that sends a new request after each answer is never idle. So the other nodes of the data center
-// briefly hold back their answers (they quiesce), until such clients are all waiting.
+// A stopping node closes a client connection only while the connection is idle, because closing a busy one would lose a request. But a
+// client that sends a new request after each answer is never idle. So the other nodes of the data center briefly hold back their answers,
+// which is called quiescing. Such a client then waits for one of those answers, and its connection to the stopping node becomes idle.
 
 // quiesceTime is the longest time that answers are held back.
 const quiesceTime = 100 * time.Millisecond

@@ -31,8 +31,8 @@ type clockService struct {
 	*core
 	repairs *repairService
 	watch   atomic.Pointer[clockWatch] // nil until the node is in its cluster
-	// logged holds the topics of the clock warnings that still apply and have already been logged. Only the goroutine that compares the
-	// clocks uses this field.
+	// logged remembers which clock warnings have been logged, by their topics. A topic is removed when its warning no longer applies. Only
+	// the goroutine that compares the clocks uses this field.
 	logged []string
 }
 
@@ -91,7 +91,7 @@ func (cs *clockService) askClock(at netip.AddrPort) {
 	}
 }
 
-// looked runs after each comparison of clocks. It logs each clock warning once for as long as it lasts, and corrects repair records whose
+// looked runs after each comparison of clocks. It logs each clock warning that has newly appeared. It also corrects repair records whose
 // time lies in the future.
 func (cs *clockService) looked() {
 	var topics []string

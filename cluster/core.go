@@ -54,7 +54,7 @@ type core struct {
 	gaveBallots  sync.Map
 	migrationBar migrationBar
 
-	// following is a mutex. It is held while a new metadata state is applied, and while the engine is installed at the start.
+	// following is held while the node applies a new metadata state, and while the starting node installs its storage engine.
 	following sync.Mutex
 	// opened points to the storage engine, and is nil until the engine is open. Code that may run during the start must use this pointer
 	// instead of the field "engine".
@@ -195,14 +195,14 @@ func (n *core) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	})
 }
 
-// awaitReplication waits until the data of a keyspace have moved to the replicas that its last ALTER KEYSPACE has chosen. Operators run
-// repair, rebuild and cleanup right after that statement, so these commands wait here.
+// awaitReplication waits until a keyspace's data have reached their new replicas after an ALTER KEYSPACE. Operators run repair, rebuild
+// and cleanup right after that statement, so these commands wait here.
 func (n *core) awaitReplication(ctx context.Context, keyspace string) error {
 	return n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Placed[keyspace] == nil })
 }
 
-// movedSince reports whether data may have moved between nodes since the given earlier metadata state. It returns true if that state had a
-// move in progress, or if a move has begun later.
+// movedSince reports whether data may have moved between nodes since an earlier metadata state. That is the case if a move was in progress
+// in that state, or if a move has begun since.
 func (n *core) movedSince(before *metadata.State) bool {
 	return len(before.Moves) > 0 || before.LastMove != n.metadata().LastMove
 }
@@ -216,8 +216,8 @@ func (n *core) Undrained() context.Context { return n.undrained }
 // Retiring reports whether the node is leaving its cluster, and so must not take clients.
 func (n *core) Retiring() bool { return n.retiring.Load() }
 
-// noteOldCopy marks all data as possibly incomplete, if the metadata service has found that the node was started from an older copy of its
-// folder.
+// noteOldCopy handles a node that was started from an outdated copy of its data folder. If the metadata service has detected such a start,
+// noteOldCopy marks all of the node's data as possibly incomplete.
 func (n *core) noteOldCopy() error {
 	if !n.meta.Lost() {
 		return nil

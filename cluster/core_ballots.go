@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// noteBareJoin records that the node has joined with auto_bootstrap: false, so that fetchBallots later fetches the Paxos ballots that it
-// lacks. It does so only at the first start, and only if the cluster has user keyspaces.
+// noteBareJoin records that the node has joined with auto_bootstrap: false. Such a node lacks the Paxos ballots of its ranges, and the
+// record makes fetchBallots fetch them later. The record is written only at the first start, and only if the cluster has user keyspaces.
 func (n *core) noteBareJoin() error {
 	if !n.opts.Peers.JoinWithoutData || n.events.Records().Millis(tableevents.TruncationBegun, schema.UUID{}) != 0 {
 		return nil

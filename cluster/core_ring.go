@@ -63,8 +63,8 @@ func (n *core) hostAt(a netip.AddrPort) (host [16]byte) {
 func (n *core) distance(peer netip.AddrPort) messaging.Distance {
 	nodes, rack := n.nodes(), n.opts.Rack
 	if i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.Internode == n.opts.Internode }); i >= 0 {
-		// Use the rack that is registered in the cluster metadata. A node with a PeerOptions.StableName may have joined another rack than
-		// the configured one.
+		// Use the rack that is registered in the cluster metadata. It may differ from the configured rack if the node has a
+		// PeerOptions.StableName.
 		rack = nodes[i].Rack
 	}
 	for _, x := range nodes {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// deadline is a context like the result of context.WithDeadline, but cheaper for work that usually calls only its method Err. It starts no
-// timer until its method Done is called.
+// deadline is a cheaper variant of the context that context.WithDeadline returns. It starts no timer until Done is called, so it suits
+// work that usually calls only Err.
 type deadline struct {
 	context.Context //nolint:containedctx // it is one
 	at              time.Time

@@ -53,7 +53,8 @@ type Halt struct {
 type dataDisks struct {
 	*disks.Set
 	opts *Options
-	// plain is the file system as it was given, without the wrappers for reserved space, failure detection and several data directories.
+	// plain is the file system that the caller passed in. It lacks the wrappers that reserve disk space, detect failures and spread files
+	// over several data directories.
 	plain   vfs.FS
 	reserve *reserve.FS
 	// lost is a channel that is signalled when the node stops using a failed data directory, so that the engine can forget the SSTables in
@@ -114,8 +115,8 @@ func watchDisks(o *Options) *dataDisks {
 // eventsID is the id of the table in which a node records truncations and drops.
 var eventsID = schema.TableID("system", "local")
 
-// standingShare returns how much of the reserved disk space the named file may always use. Some files must stay writable on a full disk.
-// The node has to append to the metadata log to learn of a DROP, and it has to write the manifest to free its commit log.
+// standingShare returns how much of the reserved disk space the named file may always use. Some files must stay writable on a full disk. A
+// node learns of a DROP only by appending to its metadata log, and it can delete old commit log files only after writing its manifest.
 func standingShare(name string) reserve.Share {
 	switch strings.TrimSuffix(name, ".new") {
 	case metadataName, format.Name:
@@ -144,8 +145,8 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 		case id == own, folders[id] && len(parts) > 2 && parts[2] == "snapshots":
 			return reserve.All
 		case folders[id], parts[0] == "cdc_raw":
-			// These files may use only half of the reserved disk space, because a large memtable or CDC backlog must leave room for the
-			// other files.
+			// These files may use only half of the reserved disk space. Otherwise a large memtable or CDC backlog could leave no room for
+			// the other files.
 			return reserve.Half
 		}
 		return reserve.None

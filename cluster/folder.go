@@ -26,8 +26,9 @@ import (
 // files.
 const InitMark = "init.pending"
 
-// freshNames are the file names allowed in the folder of a new node. They are leftovers of an interrupted start, or entries that an empty
-// volume has. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter accepts it.
+// freshNames are the file names that the folder of a new node may contain. An interrupted start leaves some of them behind, and an empty
+// volume has lost+found. Any other name means that the folder belongs to somebody else, unless vfs.IsClutter says that the name can be
+// ignored.
 var freshNames = []string{"lost+found", lockName, InitMark, format.Name, format.Name + ".new", metadataName, metadataName + ".new"}
 
 func isFresh(name string) bool { return slices.Contains(freshNames, name) || vfs.IsClutter(name) }
@@ -128,7 +129,8 @@ type externalFolder struct {
 }
 
 // homeName is the name of a file that the node writes into each external folder, such as the commit log directory. The file holds the path
-// of the node's data folder. A new node that starts at the same path can thus tell that the external folder's former owner is gone.
+// of the node's data folder. If a new node finds its own path there, it knows that it has replaced the node that used the external folder
+// before.
 const homeName = "helenus.home"
 
 // hasHome reports whether the external folder was last used together with the given data folder.

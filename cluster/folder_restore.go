@@ -136,11 +136,11 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	if r.schema != nil {
 		mark = vfs.Seal(slices.Clone(r.schema))
 	}
-	// The record of the last run is removed. Otherwise tables that the snapshot lacks would count as dropped, and the node would wait for
-	// a newer schema.
+	// The record of the node's last run is removed. With that record, the start would take the snapshot's older schema for a mistake and
+	// wait for a newer one. Tables that the snapshot lacks would also count as dropped.
 	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
-	// The node's record of its past runs is removed too. Peers remember those runs, so the node will learn from them that it was restored
-	// and lacks rows.
+	// The node's record of its past runs is removed too. The peers still remember those runs. From this mismatch the node will learn that
+	// it was restored and lacks rows.
 	if err == nil && r.replaces() {
 		err = remove(fsys, r.path(metadata.LifeName))
 	}
@@ -152,8 +152,8 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 		err = errors.Join(remove(fsys, log), fsys.SyncDir(r.dir))
 	}
 	if err == nil {
-		// The SSTable that carries only the schema is removed before the SSTable that carries the node's identity. If a crash left only
-		// the schema, the next start would make this node a new one.
+		// Two SSTables have carried the metadata: one with only the schema, and one with the node's identity too. The first is removed
+		// first. If a crash left only that one behind, the next start would create a new node.
 		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base))
 	}
 	if err == nil {
@@ -223,8 +223,8 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 	return nil
 }
 
-// finishRestore ends a restore. If the snapshot had only the schema, and not the node's identity, finishRestore creates its tables and
-// loads their SSTables.
+// finishRestore ends a restore. If the snapshot had only the schema and not the node's identity, finishRestore creates the schema's tables
+// and loads their SSTables.
 func (n *Node) finishRestore(ctx context.Context) error {
 	if !n.opts.Storage.Restored {
 		return nil

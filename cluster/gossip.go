@@ -26,13 +26,13 @@ type gossipService struct {
 	off atomic.Bool
 	// announcing is held while the schema version is published, so that an older version cannot overwrite a newer one.
 	announcing sync.Mutex
-	// pagesKnown caches the last positive result of TakeCassandraPages, which checks that all peers accept Cassandra's paging states. The
-	// value is the time of that check, counted from the node's start. 0 means that no check has succeeded yet.
+	// pagesKnown is when TakeCassandraPages last confirmed that all peers accept Cassandra's paging states. The time is counted from the
+	// node's start. 0 means that no check has succeeded yet.
 	pagesKnown atomic.Int64
 }
 
-// ExchangeDisks gossips how full this node's disk is. It returns a function that reports, for a partition, how full the fullest replica's
-// disk is. If no node's disk is above a threshold, ExchangeDisks returns nil instead of a function.
+// ExchangeDisks gossips how full this node's disk is. It returns a function that looks at the replicas of a partition, and reports the
+// state of the fullest disk among them. The result is nil if all disks in the cluster are below the guardrail's thresholds.
 func (gs *gossipService) ExchangeDisks(own guardrail.Disk) guardrail.Disks {
 	if p := gs.peers; p != nil && guardrail.ParseDisk(p.gossip.Value(gs.self.Internode, gossip.DiskUsage)) != own {
 		p.gossip.Set(gossip.DiskUsage, own.String())
@@ -85,7 +85,7 @@ func (gs *gossipService) SwitchGossip(on bool) error {
 func (gs *gossipService) endpoints() []gossip.Endpoint {
 	if gs.peers != nil {
 		all := gs.peers.gossip.Endpoints()
-		// Two kinds of gossip values are left out of the result, because Cassandra does not have them.
+		// The gossip values SchemaDigest and PagingForms are left out of the result, because Cassandra does not have them.
 		for i := range all {
 			all[i].Values = slices.DeleteFunc(slices.Clone(all[i].Values), func(v gossip.Value) bool {
 				return v.State == gossip.SchemaDigest || v.State == gossip.PagingForms

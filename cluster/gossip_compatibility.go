@@ -15,8 +15,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// An expiry time after 2038 is safe only if every replica can store it, including nodes that join later. So the cluster raises its format
-// to format.V7 when all nodes have left the storage_compatibility_mode CASSANDRA_4, and accepts such writes only from then on.
+// An expiry time after 2038 is safe only if every replica can store it, including nodes that join later. So the cluster accepts such
+// writes only after it has raised its data format to format.V7. It raises the format when no node runs with storage_compatibility_mode:
+// CASSANDRA_4 any more.
 
 // A node announces its storage_compatibility_mode as Cassandra 5.0 does, by the messaging version that it gossips.
 const (
@@ -94,7 +95,8 @@ func (gs *gossipService) stepToLateExpiry(ctx context.Context) bool {
 	defer cancel()
 	step, err := gs.meta.StepTo(ctx, format.V7)
 	if step != nil {
-		// The format can be raised only as part of a schema change. This change leaves the schema as it is.
+		// The cluster's data format can be raised only as part of a schema change. So the code below proposes a schema change that alters
+		// nothing.
 		k := s.Schema.Keyspaces.At("system_traces")
 		same := schema.AppendChange(nil, &schema.PutKeyspace{Name: k.Name, DurableWrites: k.DurableWrites, Replication: k.Replication})
 		_, err = gs.meta.Propose(ctx, &metadata.Command{ID: gs.TimeUUID(), Schema: &metadata.SchemaChange{Base: s.Schema.Epoch, Change: same, Step: step}})

@@ -10,9 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
-// Lookout checks a new node without seeds before the node starts alone. Such a node may really be a cluster member that has lost its data
-// folder. Lookout listens for the duration p.Listen. It returns an error if, during that time, a cluster with the same cluster name looks
-// for a member at this address. It closes p.Listener.
+// Lookout checks whether a new node without seeds is really a cluster member that has lost its data folder. It listens for peers for the
+// duration p.Listen, and then closes p.Listener. It returns an error if a node with the same cluster name calls during that time.
 func Lookout(o *Options, p *PeerOptions) error {
 	callers := make(chan netip.AddrPort, 1)
 	m := messaging.New(messaging.Options{
@@ -21,7 +20,7 @@ func Lookout(o *Options, p *PeerOptions) error {
 			if sameName {
 				select {
 				case callers <- from:
-				default: // one is enough
+				default: // one caller is enough
 				}
 			}
 		},

@@ -30,7 +30,8 @@ const (
 	moveTimeout = 10 * time.Second
 	// sessionsIn is how many streams to this node may be open at once. Only a few of them transfer files at the same time.
 	sessionsIn = 16
-	// receiptsDir is the directory in the node's folder that records which tables a move has streamed. No keyspace can have this name.
+	// receiptsDir is the directory in the node's folder that records which tables a move has streamed. The name cannot clash with a
+	// keyspace's directory, because it contains a dot.
 	receiptsDir = "streamed.tmp"
 )
 
@@ -103,15 +104,15 @@ func (mb *membership) holdStreams(t *schema.Table) (release func(), err error) {
 	return release, nil
 }
 
-// refuseWhileMoving returns an error if a move is under way in which other nodes may already have copied this node's rows of a table.
-// Imported rows bypass the write path, so they would not reach those nodes.
+// refuseWhileMoving returns an error if a move is transferring a table's data to or from this node. Other nodes may already have copied
+// this node's rows. They would miss rows that are imported now, because an import bypasses the write path.
 func (mb *membership) refuseWhileMoving(t *schema.Table) error {
 	s := mb.state.Load()
 	p := s.placements.Of(t.Keyspace)
 	if p == nil || s.meta.AtRest() {
 		return nil
 	}
-	// Collect the tokens at which a moving range can end.
+	// Collect all tokens that can be the end of a moving range.
 	var ends []token.Token
 	for _, x := range s.topology.Nodes() {
 		ends = append(ends, x.Tokens...)

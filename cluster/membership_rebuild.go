@@ -63,7 +63,8 @@ func (mb *membership) rebuildKeyspace(ctx context.Context, name string, ranges t
 		})
 		among := mb.coord.PullFrom(sources)
 		for _, r := range (token.Ranges{span.Range(by)}).Within(own).Within(ranges) {
-			// By default the replication of system keyspaces ignores data centers, so their ranges may have no source in the chosen one.
+			// System keyspaces are exempt from this check. Their default replication ignores data centers, so the chosen data center may
+			// have no replica of a range.
 			if len(sources) == 0 && len(span.Replicas) > 1 && !schema.IsSystem(name) {
 				return admin.Failed("Unable to find sufficient sources for streaming range %s in keyspace %s", mb.rangeText(r), name)
 			}

@@ -73,7 +73,7 @@ func (mb *membership) Move(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	// Refuse at once, because the new move would otherwise wait for a move that may never end.
+	// The request is refused at once. Otherwise it would wait for the node's current join or leave, which may never end.
 	if mode := mb.mode(); mode != "NORMAL" && mode != "MOVING" {
 		return notNormal(mode)
 	}
@@ -236,7 +236,7 @@ func (mb *membership) Removal() string {
 	return "No token removals in process."
 }
 
-// removals returns the dead nodes that no other node replaces.
+// removals returns the dead nodes that are being removed without a replacement.
 func removals(s *metadata.State) (out []schema.UUID) {
 	for _, l := range s.Lost {
 		if l.Successor == (schema.UUID{}) {

@@ -99,8 +99,8 @@ func (p MigrationPort) Stored(ctx context.Context, rd *request.Read) (row.Source
 	return p.n.coord.Stored(ctx, placement, rd, cql.All)
 }
 
-// Empty truncates a table on all nodes. The migration's record in the metadata log must list the table as Emptying, and all nodes must
-// already know that record.
+// Empty truncates a table on all nodes. Before the call, the migration must have listed the table in metadata.Migration.Emptying, and all
+// nodes must have received that metadata change.
 func (p MigrationPort) Empty(t *schema.Table) error {
 	tr, before := &truncator{p.n}, p.n.metadata()
 	if err := tr.truncateAll(t, p.n.coord.Timeouts().Truncate); err != nil || !tr.movedSince(before) {
@@ -148,7 +148,8 @@ func (g *migrationBar) checkLocked(keyspace string) error {
 }
 
 // checkUnbarred refuses writes to a keyspace that is about to be migrated, because they would not be mirrored to the origin cluster yet.
-// The caller must have called Coordinator.Depart, so that MigrationPort.Bar waits for a write that has passed this check.
+// The caller must already have registered the write as running, with Coordinator.Depart. MigrationPort.Bar then waits for any write that
+// has passed this check.
 func (n *core) checkUnbarred(ms []request.Mutation) error {
 	g := &n.migrationBar
 	if !g.bars.Load() {
@@ -181,8 +182,8 @@ type migrationBar struct {
 	until time.Time
 }
 
-// beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise it keeps a migration of the keyspace from
-// beginning, until the caller calls the returned function.
+// beginImport returns an error if a keyspace is being migrated, or is about to be. Otherwise it returns a function that the caller must
+// call after the import. No migration of the keyspace can begin before that call.
 func (n *core) beginImport(keyspace string) (end func(), err error) {
 	return n.beginRestore(keyspace, schema.UUID{}, "")
 }
@@ -220,8 +221,8 @@ func refuseWhileMigrating(s *metadata.State, keyspace, what string) error {
 	return nil
 }
 
-// refuseLateTruncation returns an error if another node asks this node to truncate a table that is being migrated, unless the migration
-// itself is emptying the table. Such a request was delayed, and would remove rows that have been copied since.
+// refuseLateTruncation checks another node's request to truncate a table. It returns an error if the table is being migrated, because such
+// a request was delayed and would remove rows that have been copied since. A truncation that the migration itself has ordered is allowed.
 func refuseLateTruncation(s *metadata.State, t *schema.Table) error {
 	if slices.Contains(s.Migration.Emptying, t.ID) {
 		return nil
@@ -229,8 +230,8 @@ func refuseLateTruncation(s *metadata.State, t *schema.Table) error {
 	return refuseWhileMigrating(s, t.Keyspace, "TRUNCATE")
 }
 
-// refuseImport returns an error if a keyspace is being migrated. Imported rows would not reach the origin cluster, and the migration's
-// comparison of the two clusters would then delete them here.
+// refuseImport returns an error if a keyspace is being migrated. Imported rows would not reach the origin cluster. When the migration
+// later compares the two clusters, it would delete those rows from this cluster.
 func refuseImport(s *metadata.State, keyspace string) error {
 	if err := refuseWhileMigrating(s, keyspace, "an import or a restore"); err != nil {
 		return admin.Refused("%v", err)

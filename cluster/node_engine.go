@@ -22,13 +22,13 @@ import (
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
-// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. A replica leaves old tombstones out of its answers. As
-// long as the clocks differ by no more than this, the replica uses the coordinator's time to decide which tombstones are old. All replicas
-// then leave out the same tombstones, so their digests are equal.
+// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. A replica leaves old tombstones out of its answers.
+// Within this limit, it uses the coordinator's time to decide which tombstones are old. All replicas then leave out the same tombstones,
+// so their digests are equal.
 const clocksDiffer = 2 * time.Second
 
-// openEngine opens the node's data in four phases: it replays the storage engine, connects the replica and the coordinator to it,
-// catches up with the metadata, and starts the background work.
+// openEngine opens the node's data in four phases. First it opens the storage engine and replays the commit log. Then it creates the
+// replica and the coordinator. Next it applies the metadata changes that have arrived meanwhile. Finally it starts the background work.
 func (n *Node) openEngine(snapshot *schema.Snapshot) error {
 	var last *manifest.Run
 	if n.opts.Dir != "" {
@@ -99,7 +99,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		Transactions: n.transactions.voterOptions(), HasTransactions: n.hasTransactions, Stuck: stuck.New(time.Now, n.opts.Log),
 	}
 	if n.opts.Peers == nil {
-		options.Send = nil // keep all view rows here, even for an imported keyspace that has no replica yet
+		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet
 	}
 	local := replica.New(options)
 	var hints coordinator.Hints
@@ -206,7 +206,7 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 // watchLosses sets three callbacks of the engine. Two of them handle a damaged SSTable and a lost commit log. The third lets compactions
 // drop expired Paxos state. If a data directory was lost, watchLosses also marks all data as possibly incomplete.
 func (n *Node) watchLosses(o *storage.Options) error {
-	if o.Damaged == nil { // else disk_failure_policy stops the node
+	if o.Damaged == nil { // if the callback is set, disk_failure_policy stops the node
 		o.Damaged = n.Refills.salvager.damaged
 	}
 	o.LogLost = func() error { return n.gaps.LoseAll(refill.LostLog, n.lastRan) }

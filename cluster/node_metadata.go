@@ -30,8 +30,8 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	defer n.disks.lendReserve(gone...)()
 	n.Truncator.noteDrops(drops)
 	old := n.state.Load().snapshot
-	// The changes of node states are logged when this function returns, so that nodetool status already shows them when the log line
-	// appears.
+	// State changes of nodes are logged only when this function returns. Whoever sees such a log line can then rely on nodetool status
+	// showing the same state.
 	defer logStates(n.opts.Log, n.opts.Partitioner, n.metadata(), next)
 	if old != next.Schema {
 		if remade := remadeSince(next, old.Epoch, old.ByID.Has); len(remade) > 0 && next.Generation == n.metadata().Generation {

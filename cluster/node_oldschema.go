@@ -19,8 +19,9 @@ const (
 	schemaPatience = 5 * time.Second
 )
 
-// awaitSchemaOfData waits until the node's schema is at least as new as its data. With an older schema, a flush or a compaction would drop
-// the columns that the schema lacks. The result is the first metadata state whose schema is new enough, which may be the given state.
+// awaitSchemaOfData waits until the node's schema is at least as new as the schema with which its data were written. With an older schema,
+// a flush or a compaction would drop the unknown columns. The function returns the first metadata state whose schema is new enough. That
+// may be the given state.
 func (n *Node) awaitSchemaOfData(ctx context.Context, s *metadata.State) (*metadata.State, error) {
 	if n.opts.Dir == "" {
 		return s, nil

@@ -41,7 +41,8 @@ type PeerOptions struct {
 	EnterLater bool
 	// Replace is the address of the dead node that this one replaces at its first start, or the zero value.
 	Replace netip.AddrPort
-	// StableName, unless empty, is a name that only one node has at a time. A new node replaces the dead node of that name.
+	// StableName, unless empty, is a name that stays the same when a node is replaced. Only one node has the name at a time. A new node
+	// replaces the dead node of the same name.
 	StableName string
 	// StayInDefaultRack applies only to a new node with a StableName. If all nodes of the data center are in rack1, the new node joins
 	// that rack too.
@@ -97,7 +98,8 @@ func (alone) Handle(messaging.Verb, messaging.Handler) {}
 type peers struct {
 	*messaging.Messenger
 	gossip *gossip.Service
-	// late holds a handler for each verb in the list dataVerbs, indexed by verb. The handlers are set once the storage engine is open.
+	// late holds the message handlers that can be set only after the storage engine has opened. It is indexed by verb, and the list
+	// dataVerbs names these verbs.
 	late [256]atomic.Pointer[messaging.Handler]
 	meta *metadata.Service // nil before start
 	// resolving lets Close wait for the goroutine that runs followSeeds. That goroutine ends when the node's background context

@@ -46,8 +46,8 @@ func (px *proxy) NewTrace(client, request string, parameters map[string]string) 
 	return px.tracer.Start(client, request, parameters)
 }
 
-// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. The string parameter is the text of the
-// next trace event.
+// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. If the request is traced, the given text
+// is added to the trace as an event.
 func (px *proxy) coordinatorOf(ctx context.Context, first string) *coordinator.Coordinator {
 	return tracing.Coordinator(ctx, px.coord.Within(cql.Remaining(ctx)), first)
 }
@@ -88,8 +88,8 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 		k = casReads
 	}
 	var t timing
-	// The method Split divides a scan into several reads, and gives each of them a Tally. The latency of such a read is not recorded here,
-	// because Split times the whole scan.
+	// A read that has a Tally is one part of a scan that Split has divided. Its latency is not recorded here, because Split times the
+	// whole scan.
 	if rd.Tally == nil {
 		t = px.times.time(k, rd.Table, !px.HasPeers())
 	}
@@ -177,8 +177,9 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	return nil
 }
 
-// admit checks that a client's write may begin, and counts it as under way (see Coordinator.Admit). It refuses the write while this node
-// cannot store the metadata log, because such a node could acknowledge writes to tables that were dropped.
+// admit checks that a client's write may begin, and counts the write as running (see Coordinator.Admit). It refuses the write while this
+// node cannot append to its metadata log. Such a node does not learn of schema changes, so it could acknowledge writes to tables that were
+// dropped.
 func (px *proxy) admit(ctx context.Context, c *coordinator.Coordinator, ms []request.Mutation, cl cql.Consistency, kind cql.WriteType) (flying *atomic.Int64, _ error) {
 	if !px.HasPeers() {
 		flying = c.Depart()

@@ -62,8 +62,8 @@ type tableTimes struct {
 	written atomic.Int64
 }
 
-// timedShare sets how often a node without peers measures a latency: it times one of every timedShare requests. Timing all requests would
-// cost about 5 %.
+// timedShare is the sampling rate for latencies on a node without peers. Such a node times only one of every timedShare requests, because
+// timing all of them would cost about 5 % of its speed.
 const timedShare = 32
 
 // timing measures one request. The zero value measures nothing.
@@ -139,7 +139,7 @@ type timedRows struct {
 // Close implements row.Iterator.
 func (r *timedRows) Close() {
 	var err error
-	if r.timing.failed != nil { // not closed before
+	if r.timing.failed != nil { // this is the first call of Close
 		err = r.Err()
 	}
 	r.Iterator.Close()

@@ -52,8 +52,8 @@ func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql
 	return nil, plain, err
 }
 
-// plainLevel returns the consistency level for a read that does not run as a transaction. Where such a read must see all acknowledged
-// transactions, the level is at least a quorum.
+// plainLevel returns the consistency level for a read that does not run as a transaction. If the read must see all acknowledged
+// transactions, the result is at least a quorum.
 func (px *proxy) plainLevel(t *schema.Table, cl cql.Consistency) cql.Consistency {
 	switch {
 	case !t.Transactional() || cl == cql.All || t.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial():
@@ -72,8 +72,9 @@ func (px *proxy) exceedsQuorum(t *schema.Table, cl cql.Consistency) bool {
 	return p != nil && p.BlockFor(cl, px.self.DC) > p.BlockFor(cql.Quorum, px.self.DC)
 }
 
-// checkPlain refuses a plain write that was planned before its table became transactional. The caller must have called Coordinator.Depart,
-// so that a change of transactional_mode waits for a write that has passed this check.
+// checkPlain refuses a non-transactional write to a table that has become transactional since the write was planned. The caller must
+// already have registered the write as running, with Coordinator.Depart. A change of transactional_mode then waits for any write that has
+// passed this check.
 func (px *proxy) checkPlain(ms []request.Mutation) error {
 	if !px.hasTransactions() {
 		return nil

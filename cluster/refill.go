@@ -58,8 +58,9 @@ func (rf *refillService) awaitRefill(ctx context.Context) {
 	rf.filler.Await(ctx)
 }
 
-// beforePruning takes a snapshot of a table before the node removes rows that the other replicas have deleted and purged. The removal
-// could be wrong, because it judges rows by their timestamps, which clients can choose.
+// beforePruning takes a snapshot of a table, just before the node removes rows that the other replicas have deleted and purged. The
+// snapshot is a safeguard. The node selects those rows by their timestamps, and clients can choose any timestamp, so the node might remove
+// the wrong rows.
 func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) error {
 	if !rf.engine.HasFiles() {
 		return nil
@@ -73,8 +74,8 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 // rejoin updates a node after it was started from an older copy of its folder. It repeats the truncations, drops and cleanups that have
 // happened since the copy was made.
 func (rf *refillService) rejoin(ctx context.Context) error {
-	// A node without peers has nothing to catch up with. But old metadata cannot prove that the node has no peers, because the folder may
-	// have been copied while the node was still alone. So the node must fetch the current metadata first.
+	// A node without peers has nothing to catch up with. But the old copy of the folder may date from a time when the node was still
+	// alone. So the node may rely on having no peers only after it has fetched the current metadata.
 	relearning := rf.meta.Relearning()
 	// The node applies fetched metadata in the background. Until it has done so, it would still take itself for the only replica.
 	if rf.meta.Reapply(); len(rf.nodes()) <= 1 {

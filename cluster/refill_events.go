@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// peerEvents fetches other nodes' records of truncations, drops and repairs. A new peerEvents is created each time the node copies data
-// for a move, or fetches lost rows. It asks each node only once. It implements refill.Others. Several goroutines may use it for different
-// nodes.
+// peerEvents fetches other nodes' records of truncations, drops and repairs, and asks each node only once. The node creates a new
+// peerEvents whenever it copies data for a move or fetches lost rows. The type implements refill.Others. Several goroutines may use it for
+// different nodes.
 type peerEvents struct {
 	*core
 	// mu guards the map "heard". The mutex is also held while another node's records are merged into this node's records.

@@ -16,9 +16,10 @@ import (
 	"github.com/helenusdb/helenus/storage"
 )
 
-// salvager replaces the damaged SSTables of a node, and records the token ranges in which rows were lost (the gaps). A node without peers
-// could not fetch the lost rows from elsewhere, and no other node waits for it. So such a node keeps an SSTable with damaged rows until
-// the operator runs nodetool scrub.
+// salvager replaces the damaged SSTables of a node. It records the token ranges in which rows were lost, which are called gaps.
+//
+// A node without peers cannot fetch lost rows from elsewhere. No other node waits for it either. So such a node keeps an SSTable with
+// damaged rows until the operator runs nodetool scrub.
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
@@ -38,7 +39,8 @@ func (s *salvager) damaged(err error) {
 // run replaces damaged SSTables whenever one is found, and retries after failures, until ctx ends.
 func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	var again <-chan time.Time
-	// The flag "hopeless" is set when a further salvage would lose rows. A node without peers then waits until new damage is found.
+	// The flag "hopeless" is set when the remaining damaged SSTables cannot be replaced without losing rows. A node without peers then
+	// makes no further attempt until it finds new damage.
 	hopeless := false
 	pause := backoff.Pause{First: 100 * time.Millisecond, Most: 5 * time.Second}
 	for {
@@ -86,8 +88,8 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	if !s.HasPeers() {
 		return nil
 	}
-	// The field Gap.Held keeps a lost range marked as incomplete even if no other replica has its rows. The field stays false after the
-	// loss of a disk. An operator who allows the node to go on without a failed disk wants the node to keep serving.
+	// Normally, reads of a lost range keep failing even if no other replica has its rows (see Gap.Held). The loss of a disk is an
+	// exception. The operator has allowed the node to go on without a failed disk, and so wants it to keep serving.
 	held := !l.DiskLost && t.Keyspace != "system"
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
 }

@@ -210,7 +210,7 @@ func (rs *repairService) repairKeyspace(run *repairRun, o *admin.RepairOptions, 
 	}
 	rs.announce(run, "%s", result)
 	rs.announce(run, "Repair command #%d finished in %s", c.number, inWords(time.Since(c.started)))
-	// Cassandra's nodetool queries the status once more at the end, and prints these two lines.
+	// These two lines imitate Cassandra's nodetool, which queries the status once more at the end and prints them.
 	rs.addLine(run, "condition satisfied queried for parent session status and discovered repair completed.")
 	rs.addLine(run, "%s", result)
 	return nil

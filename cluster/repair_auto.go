@@ -21,7 +21,7 @@ import (
 type schedule struct {
 	*autorepair.Scheduler
 	loop *loop.Loop
-	due  bool // lookSoon has set its timer
+	due  bool // a call of Look is pending (see lookSoon)
 }
 
 const (
@@ -38,8 +38,8 @@ const (
 // unscheduled lists the keyspaces that the schedule skips. They hold histories and traces, which expire.
 var unscheduled = []string{onlyWhenNamed, "system_traces"}
 
-// lookSoon makes the repair scheduler notice a schema change within a second. The scheduler's method Look gets slower as the number of
-// tables grows, so all changes within that second share one call of it.
+// lookSoon makes the repair scheduler notice a schema change within a second. All changes within that second share one call of the
+// scheduler's Look, because that call is slow when there are many tables.
 func (s *schedule) lookSoon() {
 	if !s.due {
 		s.due = true
@@ -75,8 +75,8 @@ func (rs *repairService) openSchedule() error {
 	return nil
 }
 
-// ownedRepairRanges returns the ranges that this node must repair, each with its repair interval. The first replica of a range repairs it.
-// During a move the result is empty, because two nodes could claim the same range.
+// ownedRepairRanges returns the ranges that this node must repair, each with its repair interval. Each range is repaired by its first
+// replica. During a move the result is empty, because two nodes could then both regard themselves as the first replica.
 func (rs *repairService) ownedRepairRanges() map[autorepair.Part]time.Duration {
 	s, m := rs.state.Load(), rs.meta.State()
 	if !m.AtRest() || s.topology.Size() < 2 {

@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/storage/arrivals"
 )
 
-// A scheduled repair compares only the data that have changed since the previous one. It first asks each replica for its baseline (package
-// arrivals), which names the last scheduled repair and the lowest timestamp that the replica has received since. If all replicas name the
-// same repair, they were equal after it. They can then differ only in data at or above the lowest of those timestamps.
+// A scheduled repair compares only the data that have changed since the previous scheduled repair. It first asks each replica for its
+// baseline (see package arrivals). A baseline names the replica's last scheduled repair, and the lowest write timestamp that the replica
+// has received since then. If all replicas name the same repair, they had equal data after it. So they can now differ only in data whose
+// timestamp is at least the lowest one reported.
 
 // DefaultFullRepair is the default of auto_repair_full_interval.
 const DefaultFullRepair = 30 * 24 * time.Hour
@@ -23,8 +24,9 @@ const DefaultFullRepair = 30 * 24 * time.Hour
 // repair, and the lowest timestamp that the replica has received since. Tables without a baseline are omitted.
 type baselines map[schema.UUID]arrivals.Baseline
 
-// beginRound starts a scheduled repair on this replica. It returns, as JSON, each table's last scheduled repair and the lowest timestamp
-// received since (see baselines). The note must have the State beginning, and exactly one range.
+// beginRound starts a scheduled repair on this replica, and returns the replica's baselines as JSON. A table's baseline names its last
+// scheduled repair, and the lowest timestamp received since then. The given message must have exactly one range, and its State must be the
+// constant "beginning".
 func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]byte, error) {
 	out := baselines{}
 	for _, id := range note.Tables {
@@ -32,8 +34,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 		if t == nil || len(note.Ranges) != 1 {
 			continue
 		}
-		// The call of Begin below may flush a memtable that has reached the age computed here. Scheduled repairs of the table are at least
-		// twice that far apart.
+		// Begin may flush a memtable that is older than an eighth of gc_grace_seconds. At least twice that time passes between two
+		// scheduled repairs of a table.
 		stale := time.Duration(graceOf(t)) * time.Second / 8
 		if last, ok := rs.engine.Arrivals().Begin(ctx, id, note.Ranges[0], note.ID, stale); ok {
 			out[id] = last
@@ -64,9 +66,9 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 	}
 }
 
-// changedSince returns the lowest timestamp at which the replicas of a table can differ, or 0 if all data must be compared. One reason for
-// comparing all data is that the last full comparison is too old, or is dated in the future. The last two parameters bound the period in
-// which that comparison must have begun.
+// changedSince returns the lowest timestamp at which the replicas of a table can differ. It returns 0 if all data must be compared. That
+// is the case, for example, if the last full comparison is too old or is dated in the future. That comparison must have begun between the
+// two given times.
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {

@@ -58,8 +58,8 @@ func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err
 	return c.carryOut(ctx, s, local)
 }
 
-// own chooses the token ranges that the command repairs, and stores them in c.ranges. It returns all ranges of which this node is a
-// replica. Source: StorageService.getPrimaryRanges, RepairCoordinator.
+// own chooses the token ranges that the command repairs, and stores them in c.ranges. The return value is a different list: it holds all
+// ranges that this node replicates. Source: StorageService.getPrimaryRanges, RepairCoordinator.
 func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.Range, err error) {
 	for _, r := range t.Ranges() {
 		replicas := p.Replicas(r.End)
@@ -103,7 +103,7 @@ func (c *repairCommand) options() string {
 		strings.Join(c.o.DataCenters, ", "), strings.Join(c.o.Hosts, ", "), preview, len(c.ranges), c.o.Pull, c.o.Force, c.o.IgnoreUnreplicated, c.o.PaxosOnly, c.o.PaxosOnly)
 }
 
-// only selects the data that the command compares: the repaired data, the unrepaired data, or all data.
+// only returns which data the command compares: the repaired data, the unrepaired data, or all data.
 func (c *repairCommand) only() request.RepairState {
 	switch {
 	case c.o.Validate:

@@ -129,10 +129,10 @@ func (rs *repairService) historyRow(table string, key, clustering [][]byte, colu
 	return rs.rowOf(t, key, clustering, columns, t.Options.DefaultTTL)
 }
 
-// historyRows is the largest number of history rows in one write. So many rows stay far below the size limit of a mutation.
+// historyRows is the largest number of history rows in one write. A write of this size stays far below the size limit of a mutation.
 const historyRows = 1024
 
-// writeHistory writes rows of system_distributed, at ONE; a failure is logged, as in Cassandra.
+// writeHistory writes rows to the keyspace system_distributed at consistency level ONE. As in Cassandra, a failure is only logged.
 func (rs *repairService) writeHistory(ctx context.Context, rows ...request.Mutation) {
 	for some := range slices.Chunk(rows, historyRows) {
 		if err := rs.proxy.Write(ctx, some, cql.WriteSimple, cql.One); err != nil && ctx.Err() == nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wake"
 )
 
-// importRepairs repairs a table that has materialized views after SSTables were imported into it. A view holds rows that were derived from
-// every replica of the table. View rows that came from a stale replica are removed only when that replica is repaired. The need for the
-// repair is stored on disk (see package tableevents), so it survives failures and restarts.
+// importRepairs runs the repair that a table needs after an import of SSTables, if the table has materialized views. Every replica of the
+// table derives view rows from its own data. So a stale replica produces stale view rows, and only a repair of that replica removes them.
+// The need for the repair is stored on disk (see package tableevents), so it survives failures and restarts.
 type importRepairs struct {
 	repairs *repairService
 	failed  chan struct{} // wakes run
@@ -48,10 +48,12 @@ func (ir *importRepairs) repair(t *schema.Table) error {
 	return rs.events.Note(tableevents.ImportRepaired, brought, t.ID)
 }
 
-// run retries the repairs after imports that have failed or that a restart has interrupted. It runs until the node stops.
+// run retries the repairs that imports have made necessary, if those repairs failed or were interrupted by a restart. It runs until the
+// node stops.
 func (ir *importRepairs) run() {
 	rs := ir.repairs
-	// The pauses stay short, because the cause may be the disk of any replica, and the repair must go on soon after that disk works again.
+	// The pauses between attempts stay short. The repair may have failed because of a bad disk on any replica, and it should resume soon
+	// after that disk works again.
 	pause := backoff.Pause{First: time.Second, Most: 5 * time.Second}
 	for {
 		failed := false

@@ -105,8 +105,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 			continue
 		}
 		done := autorepair.Repaired{Ranges: ranges, At: note.Begun}
-		// Store the repair in system.local before adding it to the ledger, the in-memory record of repairs. Once the repair is in the
-		// ledger, compactions may purge tombstones, and that must not happen if storing has failed.
+		// Store the repair in system.local first, and only then add it to the ledger, the in-memory record of repairs. A repair in the
+		// ledger lets compactions purge tombstones. That must not happen if the repair could not be stored.
 		if err := rs.events.NoteRepairs(id, done); err != nil {
 			return err
 		}
@@ -148,8 +148,8 @@ func (rs *repairService) monotonic(at time.Time) time.Time {
 	return now.Add(min(at.Add(off).Sub(now), 0))
 }
 
-// lowerRepairs corrects repair records whose time lies in the future, as seen by the slowest clock in the cluster. Such a record would let
-// compactions purge tombstones that were written after the repair, and that no repair has seen.
+// lowerRepairs corrects repair records whose time lies in the future, according to the slowest clock in the cluster. Such a record would
+// make tombstones look repaired although they were written after the repair. Compactions could then purge them too early.
 func (rs *repairService) lowerRepairs() {
 	lowest, known := rs.clock.Lowest()
 	if !known || !rs.loaded.Load() {
@@ -243,14 +243,14 @@ func (rs *repairService) eachRepaired(f func(key []byte, r autorepair.Repaired, 
 	return it.Err()
 }
 
-// notify sends the state of the repair to its replicas. A session is left out if some of its replicas do not take part.
+// notify sends the state of the repair to its replicas. It skips each session in which only some of the replicas take part.
 func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) error {
 	_, err := c.ask(ctx, sessions, state)
 	return err
 }
 
-// ask sends the state of the repair to its replicas, and returns their replies in any order. A session is left out if some of its replicas
-// do not take part.
+// ask sends the state of the repair to its replicas, and returns their replies in any order. It skips each session in which only some of
+// the replicas take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
 	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
 	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
@@ -289,11 +289,12 @@ func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, stat
 	return replies, err
 }
 
-// conclude reports the outcome of the repair to the replicas. The repair counts as successful only if no data have moved between nodes
-// since the given earlier metadata state. Otherwise a new replica may have copied a range that was not repaired yet.
+// conclude reports the outcome of the repair to the replicas. The repair counts as failed if data have moved between nodes since the given
+// metadata state. In that case a new replica may have copied a range before the range was repaired.
 func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *state, succeeded bool) {
 	state := abandoned
-	// The tombstones that the repair has copied must be on disk on all replicas, before any replica may purge its copy of them.
+	// All replicas first sync the tombstones that the repair has copied. No replica may purge a tombstone before all replicas have it on
+	// disk.
 	if succeeded && c.notify(ctx, sessions, syncing) == nil && !c.rs.movedSince(before.meta) {
 		state = finalized
 	}
@@ -368,7 +369,7 @@ func (rs *repairService) newLedger() *autorepair.Ledger {
 func (rs *repairService) purgeLimit(t *schema.Table) (from int64, shared bool) {
 	from, shared = rs.ledger.PurgeLimit(t, rs.state.Load().placements.Of(t.Keyspace))
 	if m := &rs.metadata().Migration; m.Moves(t.Keyspace) && m.Phase != metadata.Mirroring {
-		// During a migration no tombstone is purged, because the rows that it hides may still be copied from the origin cluster.
+		// No tombstone is purged during a migration. The rows that a tombstone hides may still arrive from the origin cluster.
 		from = 0
 	}
 	return max(from, row.LongAgo+1), shared

@@ -37,7 +37,7 @@ type repairJob struct {
 	open int
 }
 
-// runSessions repairs the sessions, many at a time, so that they share their round trips.
+// runSessions runs the sessions of a repair. It handles many sessions at a time, so that they share their network round trips.
 func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally) error {
 	if !c.o.Full {
 		if err := c.notify(ctx, sessions, preparing); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// reporter reports the state of the other parts of a node to nodetool, in system tables and as metrics. It changes nothing.
+// reporter collects the state of a node's other parts, for nodetool, the system tables and the metrics. It changes nothing.
 type reporter struct {
 	*core
 	proxy    *proxy
@@ -83,7 +83,7 @@ func (rep *reporter) caches(stats *storage.EngineStats) (key, row, chunk admin.C
 	return key, row, chunk
 }
 
-// cacheKeyShare says that 1/cacheKeyShare of the SSTable cache holds keys.
+// cacheKeyShare gives the fraction of the SSTable cache that holds keys, as a divisor: 8 means one eighth.
 const cacheKeyShare = 8
 
 // DiskUsage returns two sizes in bytes. The used space is the size of all SSTables and memtables. The total space is the size of the

@@ -84,7 +84,7 @@ func (in *Inspector) answer(ctx context.Context, question string) ([]byte, error
 
 // told is one member's answer to a question of the Inspector, or the reason why it has not answered.
 type told[T any] struct {
-	// node describes the member, with the addresses that operators know.
+	// node is the member that was asked. It has the addresses that are shown to operators.
 	node    *ring.Node
 	answer  *T
 	silence admin.Silence

@@ -105,7 +105,7 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	writes := rep.replica.Stuck().Writes()
 	m.Own("stuck_writes", "Decided writes that this node cannot carry out. nodetool checkup names their keys and causes.", int64(len(writes)))
 	byLabels := map[string]int64{}
-	// The labels leave out the partition key and the cause, which would show data to a reader without a login.
+	// The labels leave out the partition key and the cause. Both could reveal user data, and metrics can be read without a login.
 	for _, w := range writes {
 		keyspace, table, _ := strings.Cut(w.Table, ".")
 		byLabels[fmt.Sprintf("keyspace=%q,table=%q,kind=%q", keyspace, table, w.Kind)]++
@@ -146,7 +146,8 @@ func (rep *reporter) peerMetrics(m *metrics.Node) {
 	}
 }
 
-// snapshotsEvery is how often the metrics measure the size of snapshots. It is rare because all snapshot folders must be read.
+// snapshotsEvery is how often the metrics measure the size of snapshots. The interval is long because each measurement reads all snapshot
+// folders.
 const snapshotsEvery = 5 * time.Minute
 
 // metricsCache holds the figures that are too slow to compute for each scrape.

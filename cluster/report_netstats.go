@@ -42,7 +42,7 @@ var monitoredVerbs = []messaging.Verb{
 func (rep *reporter) PoolStats() admin.PoolStats {
 	mutation, read, flush := admin.Pool{Name: "MutationStage"}, admin.Pool{Name: "ReadStage"}, admin.Pool{Name: "MemtableFlushWriter"}
 	for _, t := range rep.engine.Tables() {
-		if s, err := rep.engine.TableStats(t.ID); err == nil { // else it was dropped meanwhile
+		if s, err := rep.engine.TableStats(t.ID); err == nil { // an error means that the table was dropped meanwhile
 			mutation.Completed += s.WriteCount
 			read.Completed += s.ReadCount
 			flush.Completed += s.MemtableSwitchCount

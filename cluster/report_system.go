@@ -63,7 +63,7 @@ func (s systemSource) Peers() []system.Peer {
 	version := s.rep.SchemaVersion(st.snapshot)
 	var out []system.Peer
 	for _, x := range st.topology.Nodes() {
-		// The peers that drivers see must not include this node, a node without tokens, or a node without an address.
+		// Drivers read this list of peers. It must leave out this node, and any node that has no tokens or no address.
 		if x.ID == s.rep.self.ID || len(x.Tokens) == 0 || metadata.Displaced(x) {
 			continue
 		}

@@ -26,7 +26,7 @@ func (s systemSource) TableFigures() (out []system.TableFigures) {
 			x.Disk, x.MaxSSTable, x.MaxPartition = x.Disk+f.Size(), max(x.MaxSSTable, f.Size()), max(x.MaxPartition, stats.Partitions().Max())
 			x.MaxDuration = max(x.MaxDuration, (stats.MaxTimestamp-stats.MinTimestamp)/1000)
 		})
-		if err == nil { // else it was dropped meanwhile
+		if err == nil { // an error means that the table was dropped meanwhile
 			out = append(out, x)
 		}
 	}
@@ -41,7 +41,8 @@ func (s systemSource) Snapshots() (out []admin.Snapshot) {
 	}
 	for _, x := range all {
 		if last := len(out) - 1; last >= 0 && out[last].Tag == x.Tag && out[last].Keyspace == x.Keyspace && out[last].Table == x.Table {
-			// A dropped table and a new table of the same name both have a snapshot with this tag. Their sizes are added up in one row.
+			// Two snapshots have the same tag and table name, because the table was dropped and created again. Their sizes are added up in
+			// one row.
 			out[last].Size, out[last].True = out[last].Size+x.Size, out[last].True+x.True
 			continue
 		}

@@ -15,7 +15,7 @@ type View struct {
 
 // Member describes one node in a View of the cluster.
 type Member struct {
-	// Shown describes the node, with the addresses that operators know.
+	// Shown is the node with the addresses that are shown to operators.
 	Shown    *ring.Node
 	Self, Up bool
 	// State is the node's state in nodetool status, such as NORMAL. Load is the size of its data in bytes, or admin.UnknownLoad.

@@ -28,8 +28,8 @@ func (rep *reporter) waits() []string {
 	return waits
 }
 
-// logWaits logs a warning for each operation that keeps waiting for another node, once for as long as the wait lasts. It runs until the
-// node stops.
+// logWaits runs until the node stops. It logs one warning for each operation that keeps waiting for another node, and does not repeat the
+// warning during that wait.
 func (rep *reporter) logWaits() {
 	var seen, logged []string
 	for backoff.Sleep(rep.life, waitsEvery) == nil {

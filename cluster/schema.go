@@ -41,7 +41,8 @@ type schemaService struct {
 }
 
 // ApplySchema changes the schema. The callback computes the change from the current snapshot, and is called again if another change
-// commits first. On return the change is visible on this node and, unless a warning says otherwise, on all nodes that are up.
+// commits first. When ApplySchema returns, the change is visible on this node. It is also visible on all other nodes that are up, unless
+// the result has a warning that says otherwise.
 func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
 	var changing *schema.Table
 	res, err := ss.propose(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
@@ -165,8 +166,8 @@ func (ss *schemaService) buildIndexes(old, next *schema.Snapshot) {
 			continue
 		}
 		for _, x := range t.Indexes {
-			// The definitions of the indexes are compared, and not only their names. A node that skips schema changes may miss that an
-			// index was dropped and another one was created with the same name.
+			// The indexes are compared by their definitions, and not only by their names. This node may have skipped some schema changes,
+			// and those may have dropped an index and created a different one with the same name.
 			if o := was.Index(x.Name); o == nil || !o.SameEntries(x) {
 				b := &indexBuild{name: x.Name, done: make(chan struct{})}
 				ss.indexes.Store(b, nil)
@@ -263,8 +264,10 @@ func checkNewTable(s *schema.Snapshot, env *schema.Env, t *schema.Table) error {
 }
 
 // needsMove reports whether a schema change must start a move, which copies data to the new replicas. It returns a warning if the move
-// needs a node that is down. If a node is down and the change only removes replicas, the change takes effect at once, without a move. The
-// reason is that operators make such a change to get along without the nodes that are down.
+// needs a node that is down.
+//
+// A change that only removes replicas starts no move while a node is down, and so takes effect at once. Operators make such a change in
+// order to keep working without the nodes that are down.
 func (ss *schemaService) needsMove(c schema.Change) (spread bool, warnings []string) {
 	s := ss.metadata()
 	shifts := s.ShiftsBy(c)

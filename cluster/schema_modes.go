@@ -15,8 +15,8 @@ import (
 // modeWait is how long an ALTER TABLE waits for the change of its transactional_mode.
 const modeWait = 5 * time.Second
 
-// checkClosing refuses to turn a table's transactional_mode off while a node is down, because the table's writes would have to wait for
-// that node.
+// checkClosing returns an error if a schema change turns a table's transactional_mode off while a node is down. The table's writes would
+// then have to wait for that node.
 func (ss *schemaService) checkClosing(s *metadata.State, c schema.Change) error {
 	t := changingTable(s.Schema, c)
 	if t == nil || t.Options.Transactions.Mode != schema.TransactionsOff {
@@ -29,7 +29,7 @@ func (ss *schemaService) checkClosing(s *metadata.State, c schema.Change) error 
 	return nil
 }
 
-// changingTable returns the table whose transactional_mode the schema change c begins to change, or nil.
+// changingTable returns the table that gets a new transactional_mode in a schema change, or nil if there is none.
 func changingTable(before *schema.Snapshot, c schema.Change) *schema.Table {
 	var tables []*schema.Table
 	switch c := c.(type) {
@@ -44,8 +44,8 @@ func changingTable(before *schema.Snapshot, c schema.Change) *schema.Table {
 	})
 }
 
-// awaitMode waits up to modeWait until a table has its new transactional_mode on all live nodes. If that takes longer, it returns a
-// warning.
+// awaitMode waits until a table has its new transactional_mode on all live nodes. If that takes longer than modeWait, it stops waiting and
+// returns a warning.
 func (ss *schemaService) awaitMode(ctx context.Context, t *schema.Table) (warnings []string) {
 	ctx, cancel := context.WithTimeout(ctx, modeWait)
 	defer cancel()

@@ -131,8 +131,8 @@ func (ops *tableOps) OpenSnapshotFile(a admin.SnapshotFile) (io.ReadCloser, int6
 	}{io.NewSectionReader(f, 0, size), f}, size, nil
 }
 
-// restoreStaging returns the table that a restore loads, and the staging area in which the restore collects its files. If the table is
-// truncated or the node's ranges change, the restore gets a new staging area and begins again.
+// restoreStaging returns the target table of a restore, and the staging area that collects the restore's files. If the table is truncated
+// or the node's ranges change, the restore gets a new staging area and begins again.
 func (ops *tableOps) restoreStaging(r admin.RestoreTarget) (*schema.Table, *transfer.Staging, error) {
 	s := ops.state.Load()
 	t := s.snapshot.ByID.At(r.TableID)

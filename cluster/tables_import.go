@@ -88,8 +88,8 @@ func (ops *tableOps) Import(ctx context.Context, i admin.Import, t *schema.Table
 			log.Info("Imported", slog.Int("sstables", count))
 		}
 	}
-	// Allow streaming again before the repair that follows the import. That repair waits for any running move of token ranges, so the move
-	// must not wait for the import.
+	// Allow streaming again before the table is repaired. The repair waits for any running move of token ranges. If that move were still
+	// waiting for the import, neither could finish.
 	if release(); r.Imported > 0 {
 		r.Warning, err = ops.afterImport(ctx, t)
 	}
@@ -117,8 +117,8 @@ func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning 
 	return ops.imports.now(t), err
 }
 
-// dropForeign removes imported rows from a table if this node is not one of their replicas. The node would miss the deletions of such
-// rows. So deleted rows would come back if the node later gained their range.
+// dropForeign removes the imported rows of a table that this node does not replicate. The node would miss the deletions of such rows. If
+// it later gained their token range, the deleted rows would come back.
 func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	brought := ops.events.Records().Millis(tableevents.Imported, t.ID)
 	if brought <= ops.events.Records().Millis(tableevents.ImportSorted, t.ID) || !ops.HasPeers() || len(ops.inRing().Tokens) == 0 {

@@ -88,7 +88,8 @@ func (ops *tableOps) engineHooks(e *storage.Engine) storage.Hooks {
 func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, ttl time.Duration, tables []*schema.Table) error {
 	o := ops.snapshotOptions(ttl)
 	o.SkipFlush, o.Parcel = skipFlush, ops.snapshotParcel
-	// The tables that carry the node's metadata are saved last, so that the saved schema has every column of the saved rows.
+	// The system tables that carry the node's metadata are snapshotted last. The schema in the snapshot then has every column that occurs
+	// in the snapshot's rows.
 	tables = slices.Clone(tables)
 	for _, carrier := range []*schema.Table{nodeCarrier(ops.Schema()), schemaCarrier(ops.Schema())} {
 		if i := slices.IndexFunc(tables, func(t *schema.Table) bool { return t.ID == carrier.ID }); i >= 0 {
@@ -99,8 +100,8 @@ func (ops *tableOps) Snapshot(ctx context.Context, tag string, skipFlush bool, t
 	if errors.Is(err, snapshot.ErrExists) {
 		return admin.Refused("%v", err)
 	}
-	// The snapshot leaves out a table that is being dropped. Wait until the schema shows that drop. Otherwise a backup would conclude that
-	// the table was lost.
+	// A table that is being dropped is missing from the snapshot. Wait until the table is missing from the schema too. Otherwise a backup
+	// would conclude that the table was lost.
 	if slices.ContainsFunc(tables, func(t *schema.Table) bool { return !ops.engine.Serves(t) }) {
 		ops.SchemaAfterChange()
 	}

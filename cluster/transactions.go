@@ -30,7 +30,7 @@ type transactionHost struct {
 	ticking sync.Once
 }
 
-// voterOptions returns some of the options for the transaction voter. They are the options that package replica cannot fill in itself.
+// voterOptions returns those options for the transaction voter that package replica cannot fill in itself.
 func (h *transactionHost) voterOptions() transaction.Options {
 	return transaction.Options{
 		Clock: timers{}, Epoch: func() uint64 { return h.state.Load().epoch }, Fence: h.members.fence, Keep: time.Minute, Land: h.land,
@@ -92,7 +92,7 @@ func (h *transactionHost) land(table schema.UUID) error {
 	}
 	kept := false
 	err := h.replica.Batches(0, func(b coordinator.KeptBatch) {
-		ms, _ := request.DecodeMutations(b.Record, h.Schema().ByID.At) // the replay drops a malformed batch
+		ms, _ := request.DecodeMutations(b.Record, h.Schema().ByID.At) // the error is ignored, because the batch log's replay drops a malformed batch
 		kept = kept || slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table != nil && m.Table.ID == table })
 	})
 	switch {

@@ -41,12 +41,14 @@ func (tr *truncator) Truncate(ctx context.Context, t *schema.Table) error {
 	if err := tr.truncateAll(t, timeout); err != nil || !tr.movedSince(before) {
 		return tr.orUnknown(t, err)
 	}
-	// Data have moved meanwhile, so truncate again. A node that had already truncated may have copied rows from a node that had not.
+	// Data have moved between nodes during the truncation, so it must be repeated. A node may have truncated the table, and then received
+	// rows from a node that had not truncated it yet.
 	return tr.orUnknown(t, tr.truncateAll(t, timeout))
 }
 
-// truncateAll truncates a table on all nodes, in three steps. First all nodes finish their running writes, and stop copying the table's
-// rows between replicas. Then all truncate, which is safe because no row is in flight. Finally all resume their writes.
+// truncateAll truncates a table on all nodes, in three steps. First, all nodes finish their running writes and stop copying the table's
+// rows between replicas. Then all nodes truncate the table, which is safe because no row is in flight. Finally, all nodes resume their
+// writes.
 func (tr *truncator) truncateAll(t *schema.Table, timeout time.Duration) error {
 	view := tr.state.Load()
 	nodes := view.topology.Nodes()
@@ -147,9 +149,11 @@ func (tr *truncator) truncate(table schema.UUID) error {
 	if err != nil {
 		return err
 	}
-	// The rows are already gone, so the TRUNCATE must succeed even if an error occurs here. Going on is safe: engine.Truncate has already
-	// stored a first record of the truncation durably, and the engine retries a failed flush. The second record is flushed to an SSTable,
-	// because it must survive a loss of the commit log, as the truncation itself does.
+	// The truncation is recorded a second time here. The record is flushed to an SSTable, because it must survive a loss of the commit
+	// log, as the truncation itself does.
+	//
+	// An error does not fail the TRUNCATE, because the rows are already gone. That is safe: engine.Truncate has stored the first record
+	// durably, and the engine retries a failed flush.
 	if err = note(); err == nil && tr.HasPeers() && tr.engine.HasFiles() {
 		err = tr.engine.Flush(tr.life, tr.events.Table.ID)
 	} else if err == nil {

@@ -34,10 +34,11 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 }
 
 // remadeSince returns the tables that were dropped after the given schema epoch, and then created again with the same id. The callback
-// reports whether the node had a given table at that epoch. A node that skips the changes in between must drop the earlier table first,
-// because the two tables may have nothing but the id in common.
+// reports whether the node had a given table at that epoch.
+//
+// A node that has missed both changes must still drop the earlier table, because the two tables may have nothing in common but the id.
 func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (ids []schema.UUID) {
-	if s.Schema.Epoch <= epoch+1 { // a drop and a creation are two changes
+	if s.Schema.Epoch <= epoch+1 { // dropping and recreating a table takes at least two epochs
 		return nil
 	}
 	for id, made := range s.Reused {
@@ -48,11 +49,11 @@ func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (i
 	return ids
 }
 
-// without copies a schema, and leaves out the given tables and their views. The copy is used to drop tables that were created again with
-// the same id.
+// without copies a schema, and leaves out the given tables and their views. The node applies the copy in order to drop old tables whose
+// ids have been reused.
 //
-// The copy gets the given epoch, and callers pass the node's previous epoch. So if the node crashes, its next start detects again that the
-// tables were recreated, and finishes dropping the earlier ones.
+// The copy gets the given epoch, which should be the node's previous epoch. After a crash, the next start then notices the reused ids
+// again, and finishes dropping the old tables.
 func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Snapshot {
 	var changes []schema.Change
 	removed := map[schema.UUID]bool{}
@@ -69,7 +70,7 @@ func without(s *schema.Snapshot, tables []schema.UUID, epoch uint64) *schema.Sna
 }
 
 // noteDrops records that tables were dropped, so that stored hints, batches and Paxos state cannot bring their rows back. A node without
-// peers stores no writes for later, so it records nothing.
+// peers has no such delayed writes, so it records nothing.
 func (tr *truncator) noteDrops(list []tableevents.Drop) {
 	if len(list) == 0 || !tr.HasPeers() {
 		return
@@ -79,7 +80,8 @@ func (tr *truncator) noteDrops(list []tableevents.Drop) {
 			tr.opts.Log.Warn("Cannot record the drop of a table", slog.Any("reason", err))
 		}
 	}
-	// The sync must come before the engine records the new epoch, because after that no start would repeat the drop.
+	// The record must be on disk before the engine stores the new schema epoch. Once that epoch is stored, a restart no longer repeats the
+	// drop.
 	_ = tr.engine.Sync()
 	// The record is flushed, because it must survive a loss of the commit log, as the drop itself does.
 	tr.background.Go(func() {
@@ -106,8 +108,8 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 	if last == nil {
 		return nil
 	}
-	// The previous run may have ended in the middle of a drop. The drop is then in a snapshot of the metadata log, but the storage engine
-	// has not carried it out.
+	// The previous run may have ended in the middle of a drop. The drop is then already part of the metadata log's snapshot, although the
+	// storage engine has not carried it out.
 	for id, made := range s.Reused {
 		if last.Had(id) && tr.HasPeers() && s.Generation == last.Generation && tr.events.Records().Drop(id).Epoch < last.Epoch {
 			drops = append(drops, tableevents.Drop{Table: id, Epoch: made - 1, Generation: s.Generation, Exact: false})
@@ -117,14 +119,14 @@ func (tr *truncator) catchUpDrops(drops []tableevents.Drop, last *manifest.Run) 
 		if d.Generation > last.Generation || d.Generation == last.Generation && d.Epoch > last.Epoch {
 			tr.noteDrops([]tableevents.Drop{d})
 		}
-		// The table must be truncated only if the metadata log was begun anew since the last run, which gives the log a later generation.
-		// Otherwise the engine has already started without the dropped table.
+		// The table needs a truncation only if the metadata log was started afresh since the last run, and so has a later generation. In
+		// all other cases the engine has already started without the dropped table.
 		if d.Generation > last.Generation {
 			err = errors.Join(err, unlessDropped(tr.engine.Truncate(d.Table, nil)))
 		}
 	}
-	// Collect the drops that are in the metadata log, but missing from this node's own records. A record can be missing because the commit
-	// log has failed or has lost its end.
+	// Collect the drops that are in the metadata log, but missing from this node's own records. A record can be missing if the commit log
+	// has failed, or if its last entries were lost.
 	var unrecorded []tableevents.Drop
 	for _, id := range last.Dropped(s.Generation, tr.Schema()) {
 		if tr.events.Records().Drop(id).Epoch < last.Epoch {

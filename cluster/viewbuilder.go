@@ -20,13 +20,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// viewBuilder fills new materialized views from this node's base rows. It stores finished builds in system.built_views, by view id. The
-// rows that clients see in that table are generated from the stored ones.
+// viewBuilder fills new materialized views from this node's rows of their base tables. It records each finished build in
+// system.built_views, under the view's id. Clients do not see these stored rows, but rows that are generated from them.
 type viewBuilder struct {
 	*core
 	proxy *proxy
 	slots slots
-	// running is the number of view builds that are reading their base table, or are waiting for a slot to do so.
+	// running is the number of view builds that are reading their base table, or are waiting for their turn to read it.
 	running atomic.Int32
 
 	// noting is a mutex that is held while a view's record in system.built_views is written. It also guards the map "voided".
@@ -98,8 +98,8 @@ func (vb *viewBuilder) voidView(e *storage.Engine, id schema.UUID) {
 	vb.noteView(e, id, false)
 }
 
-// forgetViews marks a view as not built if the view reuses the id of an earlier view, and was created after the given schema epoch. Call
-// it before the engine gets the new schema. After that point, a restart would no longer notice that the id was reused.
+// forgetViews handles views that were created after the given schema epoch with the id of an earlier view. It marks each such view as not
+// built. Call it before the engine gets the new schema, because a restart after that point would no longer notice the reused id.
 func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch uint64) {
 	if len(s.Reused) == 0 {
 		return
@@ -119,7 +119,7 @@ func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch u
 		vb.seen, forgotten = nil, true
 	}
 	if forgotten {
-		// The error is ignored, because a commit log that has failed cannot accept any rows of the new view either.
+		// The error is ignored. It means that the commit log has failed, and then no rows of the new view can be written either.
 		_ = e.Sync()
 	}
 }
@@ -153,7 +153,7 @@ func (vb *viewBuilder) buildViews(s *schema.Snapshot) {
 	}
 	vb.seen = &views
 	for id := range vb.done {
-		if t := views.At(id); t != nil { // a table that is no view may have taken the id of a dropped view
+		if t := views.At(id); t != nil { // the id of a dropped view may now belong to an ordinary table
 			vb.keys[id] = statusKey(t)
 			continue
 		}
@@ -216,8 +216,8 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 	vb.opts.Log.Info("Marking view(" + t.Keyspace + "." + t.Name + ") as built")
 }
 
-// fillView derives a view's rows from this node's base rows. If data move between nodes meanwhile, it repeats the work after the move.
-// That is needed because streaming does not update views, and the node that sent the rows may not have built their view rows yet.
+// fillView derives a view's rows from this node's base rows. If data move between nodes meanwhile, it repeats the work after the move. The
+// base rows that arrive by streaming do not update the view, and their sender may not have built their view rows yet.
 func (vb *viewBuilder) fillView(ctx context.Context, t *schema.Table) error {
 	for {
 		before := vb.metadata()
@@ -289,15 +289,17 @@ func (vb *viewBuilder) ViewBuildStatus(ctx context.Context, keyspace, view strin
 	return out, it.Err()
 }
 
-// renewViews empties and rebuilds views after a loss of rows. The given table is either a single view, or a base table whose views are all
-// rebuilt. Use the function only on a node without peers, because only such a node has all the base rows of its views.
+// renewViews empties and rebuilds views after a loss of rows. If the given table is a view, only that view is rebuilt. If it is a base
+// table, all its views are rebuilt. Call renewViews only on a node without peers, because only such a node has all the base rows of its
+// views.
 func (vb *viewBuilder) renewViews(t *schema.Table) error {
 	views := t.Views
 	if t.View != nil {
 		views = []*schema.Table{t}
 	}
 	for _, v := range views {
-		// The truncation of the view also makes this "not built" record durable. So after a crash the next start builds the view again.
+		// The view is marked as not built, and the truncation below makes that mark durable. So after a crash the next start builds the
+		// view again.
 		vb.voidView(vb.engine, v.ID)
 		err := vb.engine.Truncate(v.ID, nil)
 		if err == nil {

@@ -31,8 +31,8 @@ import (
 // DefaultPort is where nodetool looks for a node.
 const DefaultPort = 7199
 
-// These constants limit the size of a request's header and body in bytes, and the number of concurrent requests. They also limit how long
-// a request may take to arrive, and how long a connection may stay idle.
+// These constants are the server's limits. They bound the size of a request's header and body in bytes, and the number of concurrent
+// requests. They also bound the time to receive a request, and the time that a connection may stay idle.
 const (
 	maxHead     = 16 << 10
 	maxBody     = 1 << 20
@@ -49,7 +49,8 @@ const verbTime = time.Minute
 const (
 	// KindArgument means that an argument is invalid or names something that does not exist.
 	KindArgument = "argument"
-	// KindRefused means that an argument is invalid, in a case that Cassandra's nodetool reports as a failure and not as a usage error.
+	// KindRefused means that an argument is invalid, like KindArgument. It is used where Cassandra's nodetool reports a failure instead of
+	// a usage error.
 	KindRefused = "refused"
 	// KindFailed means that the call was understood but could not be carried out.
 	KindFailed = "failed"
@@ -116,8 +117,8 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
-	// desk is the Unix socket that hands out a secret to root and to the user that runs the node. The secret replaces a login (see
-	// pass.go). The field is set before the first request. It is nil if the endpoint hands out no such secret.
+	// desk is a Unix socket that hands out a secret to root and to the user that runs the node. The secret replaces a login (see pass.go).
+	// The field is set before the first request, and is nil if the endpoint offers no such secret.
 	desk *desk
 	// closing is a context that is cancelled when Close begins.
 	closing   context.Context

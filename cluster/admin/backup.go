@@ -104,7 +104,7 @@ type Hold struct {
 	Seconds int `json:"seconds,omitempty"`
 }
 
-// MaxHoldSeconds is the largest value of Seconds in a Hold or a SnapshotHold.
+// MaxHoldSeconds is the largest allowed value of Hold.Seconds and SnapshotHold.Seconds.
 const MaxHoldSeconds = 80
 
 // SSTables is the answer to snapshotsstables.
@@ -141,15 +141,15 @@ type SchemaChange struct {
 	Change []byte `json:"change"`
 }
 
-// RestoreTarget identifies the restore of one backup into one table. The field Spans is a hash of the token ranges that the caller expects
-// the node to hold.
+// RestoreTarget identifies the restore of one backup into one table. Its Spans field is a hash of the token ranges that the node must hold
+// for this restore.
 type RestoreTarget struct {
 	Backup  string      `json:"backup"`
 	TableID schema.UUID `json:"table_id"`
 	Spans   string      `json:"spans"` // see HashSpans
 }
 
-// The steps of a restore, in their order. RestoreLook and RestoreTally change nothing.
+// These are the steps of a restore, in order. The steps RestoreLook and RestoreTally only read.
 const (
 	RestoreLook   = "look"
 	RestoreBegin  = "begin"
@@ -164,14 +164,14 @@ type RestoreStep struct {
 	Step string `json:"step"`
 	// Now is the current time for the step RestoreTally, in Unix seconds. The step uses it to decide which cells have expired.
 	Now int64 `json:"now,omitempty"`
-	// Latest is a cap on the expiry times that the step RestoreTally compares. All expiry times at or after the cap count as equal. 0
-	// stands for the last expiry time in 2038.
+	// Latest caps the expiry times in the checksum of the step RestoreTally. All expiry times at or after the cap count as equal. 0 puts
+	// the cap at the last expiry time in 2038.
 	Latest int64 `json:"latest,omitempty"`
 }
 
 // RestoreState is the answer to the operation "restore".
 type RestoreState struct {
-	// Occupied says that the table already has data, and that no restore of this backup has begun.
+	// Occupied says that the table already holds data which do not come from a restore of this backup.
 	Occupied bool     `json:"occupied,omitempty"`
 	Staged   []string `json:"staged,omitempty"`
 	Imported bool     `json:"imported,omitempty"`
@@ -245,7 +245,7 @@ func sendSnapshotFile(s *Server, w http.ResponseWriter, r *http.Request) error {
 	defer func() { _ = f.Close() }() // only read
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
-	// An error can no longer be reported, but the client notices that the body is shorter than its Content-Length.
+	// It is too late to report an error. But the client will notice that the body is shorter than its Content-Length.
 	_, _ = io.Copy(w, patient{f, http.NewResponseController(w).SetWriteDeadline})
 	return nil
 }

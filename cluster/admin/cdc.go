@@ -78,8 +78,8 @@ func sendChanges(s *Server, w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	switch begun, err := s.streamChanges(r.Context(), w, log.Cursor(after), follow); {
 	case err != nil && begun:
-		// Abort the connection, so that the consumer does not mistake the error for the end of the changes. Its next request returns the
-		// error.
+		// Abort the connection, because a normal end would look like the end of the changes. The consumer gets the error with its next
+		// request.
 		panic(http.ErrAbortHandler)
 	case errors.Is(err, cdc.ErrGone):
 		s.refuse(w, http.StatusGone, &Error{KindRefused, err.Error()})

@@ -32,8 +32,8 @@ type Check struct {
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// Finding describes something that is unsafe, or that could not be checked. Fix says how to correct it. Command is a command that the fix
-// needs, or is empty.
+// Finding describes something that is unsafe, or that could not be checked. Its Fix field says how to correct the problem. Its Command
+// field holds the command to run for that, and may be empty.
 type Finding struct {
 	Verdict Verdict `json:"verdict"`
 	Problem string  `json:"problem"`
@@ -62,8 +62,8 @@ type NodeVitals struct {
 	HostID  string  `json:"host_id"`
 	Self    bool    `json:"self,omitempty"`
 	Silence Silence `json:"silence,omitempty"`
-	// ClockAheadMS is a lower bound for how far this member's clock is ahead, in milliseconds. It is measured against the clock of the
-	// node that has collected the vitals. It is nil if the offset is unknown.
+	// ClockAheadMS says that this member's clock is at least this many milliseconds ahead. The reference is the clock of the node that has
+	// collected the vitals. The field is nil if the offset is unknown.
 	ClockAheadMS *int64  `json:"clock_ahead_ms,omitempty"`
 	Vitals       *Vitals `json:"vitals,omitempty"`
 }

@@ -15,7 +15,7 @@ type Compactor interface {
 	Rewrite(ctx context.Context, r Rewrite, tables []*schema.Table) error
 	CompactionStats() (CompactionStats, error)
 	CompactionHistory() ([]Compaction, error)
-	// CompactionThroughput returns the limit in MiB a second; 0 for none.
+	// CompactionThroughput returns the limit on compaction throughput in MiB per second. 0 means no limit.
 	CompactionThroughput() (float64, error)
 	SetCompactionThroughput(mib int) error
 	SetAutoCompaction(on bool, tables []*schema.Table) error
@@ -284,7 +284,7 @@ func compactionHistory(_ context.Context, n Compactor, _ Nothing) (CompactionHis
 	return CompactionHistory{list}, err
 }
 
-// Throughput is a limit in MiB a second, 0 for none.
+// Throughput is a limit in MiB per second. 0 means no limit.
 type Throughput struct {
 	MiB float64 `json:"mib"`
 }

@@ -19,8 +19,8 @@ type Visitor struct {
 type Console interface {
 	// ServeFile answers a GET request. The caller has not shown the admin token, so the answer must reveal nothing about the node.
 	ServeFile(w http.ResponseWriter, r *http.Request)
-	// ServeCall answers a POST request from the console's own page or from a program. The server has checked that the caller has the admin
-	// token or, if no token is configured, is on this machine. The server has not checked any login.
+	// ServeCall answers a POST request from the console's own page or from a program. The server has already checked the caller's admin
+	// token. If no token is configured, it has checked that the caller is on this machine. It has not checked any login.
 	ServeCall(w http.ResponseWriter, r *http.Request, v Visitor)
 }
 
@@ -45,9 +45,9 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) bool {
 
 // admitVisitor returns an HTTP status and an error if a request for the console must be refused.
 //
-// A check of the Origin header alone would not stop DNS rebinding, where a foreign page points its own host name at this machine and so
-// passes as same-origin. Such a page is refused because it lacks the admin token or, if no token is configured, because its Host header is
-// not local.
+// A check of the Origin header alone would not stop DNS rebinding. In that attack, a foreign page points its own host name at this
+// machine, and so passes as same-origin. Such a page is refused because it lacks the admin token. If no token is configured, the page is
+// refused because its Host header is not local.
 func (s *Server) admitVisitor(r *http.Request, v Visitor) (status int, err error) {
 	switch {
 	case s.opts.OnlyTLS && !v.Encrypted:

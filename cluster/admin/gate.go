@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// UpgradeTLS is the value of the Upgrade header that each answer carries if the port also accepts TLS.
+// UpgradeTLS is a value of the HTTP header Upgrade. If the port also accepts TLS, every answer carries this header.
 const UpgradeTLS = "TLS/1.2"
 
 var monitorPaths = []string{"/metrics", "/health", "/ready"}
@@ -76,9 +76,9 @@ func (s *Server) admit(r *http.Request) (status int, err error) {
 	return 0, nil
 }
 
-// checkLocal admits programs on this machine, but not web pages in a local browser. The request must come from a loopback address, name a
-// loopback address or localhost in its Host header, and have no Origin header. As a further guard, ServeHTTP runs an operation only if the
-// request has the content type JSON, which an HTML form cannot send.
+// checkLocal admits programs on this machine, but not web pages in a local browser. The request must come from a loopback address, and its
+// Host header must be localhost or a loopback address. It must have no Origin header. As a further guard, ServeHTTP requires the content
+// type JSON, which an HTML form cannot send.
 func checkLocal(r *http.Request, from netip.Addr) error {
 	if !from.IsLoopback() {
 		return errors.New("without a token only this machine may call the admin endpoint")

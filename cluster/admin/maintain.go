@@ -22,7 +22,7 @@ type Maintainer interface {
 	RebuildIndex(ctx context.Context, t *schema.Table, name string) error
 	// DataPaths returns the folders of a table, or of an index's table.
 	DataPaths(t *schema.Table) []string
-	// KeySample returns the tokens of a sample of the partitions on disk whose primary replica is this node.
+	// KeySample samples the partitions on disk, and returns their tokens. It covers only partitions whose primary replica is this node.
 	KeySample() []string
 	// ViewBuildStatus returns STARTED, SUCCESS or UNKNOWN for each node, by its address.
 	ViewBuildStatus(ctx context.Context, keyspace, view string) (map[string]string, error)
@@ -86,8 +86,8 @@ func rebuildIndex(ctx context.Context, n Maintainer, a IndexArguments) error {
 	return err
 }
 
-// checkTables only checks that the named tables exist. It handles the nodetool commands that Helenus accepts only for compatibility. In
-// Helenus, those commands have nothing to do, because their goal is always met.
+// checkTables only checks that the named tables exist. It handles the nodetool commands that Helenus accepts for compatibility, but that
+// have no work to do in Helenus.
 func checkTables(_ context.Context, n Maintainer, a Names) (Nothing, error) {
 	_, err := a.find(n.Schema(), Refused)
 	return Nothing{}, err

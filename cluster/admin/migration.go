@@ -23,21 +23,21 @@ type MigrationStep struct {
 	SkipUnsupported bool        `json:"skip_unsupported,omitempty"`
 	// Rate sets each node's rate limit in bytes per second. 0 removes the limit, and nil leaves it unchanged.
 	Rate *int64 `json:"rate,omitempty"`
-	// Ignore lists the addresses or roles of clients that may stay connected to the Cassandra cluster that is being migrated. They are
-	// added to the clients that are already ignored. "all" stands for every client.
+	// Ignore lists clients, by address or role, that may stay connected to the old Cassandra cluster. The list adds to the clients that
+	// are already ignored. The entry "all" stands for every client.
 	Ignore []string `json:"ignore,omitempty"`
 	// IgnoreConditional is the operator's assurance that no other client makes conditional writes to the keyspaces.
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
-	// Keep is "helenus" or "origin". It names the cluster whose value wins if a list or a counter differs between the clusters after the
-	// switch.
+	// Keep is "helenus" or "origin". After the switch, a list or a counter may differ between the two clusters. The value in the named
+	// cluster then wins.
 	Keep string `json:"keep,omitempty"`
 	// Force lets helenus migrate finish go ahead even if the origin cluster cannot be reached.
 	Force bool `json:"force,omitempty"`
 	// FromSnapshots makes helenus migrate copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through
 	// CQL.
 	FromSnapshots bool `json:"from_snapshots,omitempty"`
-	// AcceptInexact is the operator's consent to switch clients over although some rows may not have been copied exactly. These rows have
-	// state that CQL does not show, such as a row marker, so the copy had to guess it.
+	// AcceptInexact lets the migration switch clients over although some rows may not be exact copies. CQL does not show all of a row's
+	// state, such as its row marker, so the migration had to guess that state for these rows.
 	AcceptInexact bool `json:"accept_inexact,omitempty"`
 	// Sender is the host ID or the address of the Cassandra node that sends its SSTables. It may be empty if the Cassandra cluster has
 	// only one node.
@@ -54,8 +54,8 @@ type Shipment struct {
 	Tag    string        `json:"tag"`
 	Job    string        `json:"job"`
 	Tables []schema.UUID `json:"tables"`
-	// Spans maps each keyspace to the token ranges that the sending node replicates. Any rows that the sender has outside these ranges are
-	// leftovers. Such rows may since have been deleted on their real replicas.
+	// Spans maps each keyspace to the token ranges that the sending node replicates. The sender may still have leftover rows outside these
+	// ranges. Those rows cannot be trusted, because their real replicas may have deleted them.
 	Spans map[string][]Span `json:"spans"`
 	// Ring is a hash of this cluster's ring, which must not change before the files are imported.
 	Ring uint64 `json:"ring,string"`
@@ -120,7 +120,7 @@ type MigrationStatus struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Unsent lists the Cassandra nodes that have not sent their snapshot yet.
 	Unsent []string `json:"unsent,omitempty"`
-	// Inexact counts, by keyspace.table, the rows that may not have been copied exactly. These rows have state that CQL does not show,
-	// such as a row marker, so the copy had to guess it.
+	// Inexact counts the rows that may not be exact copies, by keyspace.table. CQL does not show all of a row's state, such as its row
+	// marker, so the migration had to guess that state for these rows.
 	Inexact map[string]int64 `json:"inexact,omitempty"`
 }

@@ -15,20 +15,20 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// Root and the user that runs the node need no login. The owner of a TCP connection does not prove who is calling, because root may run a
-// port forwarder for other users. On a Unix socket, the kernel identifies the caller. So these two users fetch a secret, called the pass,
-// from a Unix socket. They then send the pass with each HTTP request.
+// Root and the user that runs the node need no login, so the server has to recognize these two users. It cannot go by the owner of a TCP
+// connection, because root may run a port forwarder for other users. On a Unix socket, however, the kernel identifies the caller. So the
+// two users fetch a secret, called the pass, from a Unix socket, and send the pass with each HTTP request.
 const (
-	// DeskHeader is an HTTP header in each answer. It names the abstract Unix socket from which root and the node's user can fetch the
-	// secret that replaces a login.
+	// DeskHeader is an HTTP header in each answer. It names an abstract Unix socket. From that socket, root and the user that runs the
+	// node can fetch a secret that replaces a login.
 	DeskHeader = "Helenus-Pass-Socket"
 	// PassHeader is the HTTP header in which a request carries the secret that replaces a login.
 	PassHeader = "Helenus-Pass"
 
 	deskPrefix = "@helenus-admin-"
 	passTime   = 5 * time.Second
-	// maxPass is the maximum length in bytes of the line that the Unix socket sends. The line holds the endpoint's address and the secret
-	// that replaces a login.
+	// maxPass is the maximum length in bytes of the line that FetchPass reads from the Unix socket. The line holds the endpoint's address,
+	// and the secret that replaces a login.
 	maxPass = 256
 )
 

@@ -11,8 +11,8 @@ import (
 
 const namesCallers = true
 
-// nobody is the ID of the user nobody. Linux also reports this ID for every user that the node's user namespace does not map, so it does
-// not always identify one user.
+// nobody is the ID of the user "nobody". This ID can stand for several users, because Linux also reports it for every user that is not
+// mapped into the node's user namespace.
 const nobody = 65534
 
 // isOwner reports whether the other end of a Unix socket is a process of root or of the node's user.

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A verb can race with a drain of the node or with the DROP of a table. A verb that loses such a race gets the same answer as if it had
-// been called a moment later. This file handles that for all verbs, so that no verb has to deal with a drain or a DROP itself.
+// An admin operation (a verb) can race with a drain of the node, or with the DROP of a table. If the verb loses the race, its caller gets
+// the same answer as a call after the drain or the DROP. This file arranges that for all verbs, so that their handlers need not.
 
 // Changer lets the server find out whether the node was drained, or the schema has changed, while an admin operation ran.
 type Changer interface {
@@ -22,7 +22,7 @@ type Changer interface {
 	SchemaAfterChange() *schema.Snapshot
 }
 
-// call carries out a verb unless the state of the node rules that out.
+// call carries out an admin operation (a verb), unless the node's state forbids the operation.
 func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) {
 	if v.traits&detached != 0 {
 		ctx = s.base //nolint:contextcheck // such a verb outlives its caller

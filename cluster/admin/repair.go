@@ -11,8 +11,8 @@ type Repairer interface {
 	Schemer
 	// Repair starts a repair and returns its number. The repair continues even if nobody polls it.
 	Repair(o RepairOptions, tables []*schema.Table) (int, error)
-	// RepairProgress waits until a repair has more lines of output than the given number. It returns the additional lines, and whether the
-	// repair has ended.
+	// RepairProgress takes the number of output lines that the caller already has, and waits until the repair has written more. It returns
+	// the new lines, and whether the repair has ended.
 	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
 	Repairs() []RepairSession
 	RepairSummary(tables []*schema.Table) ([]RepairSummary, error)
@@ -69,7 +69,7 @@ type RepairOptions struct {
 	LocalDC     bool     `json:"local_dc,omitempty"`
 	// Parallelism is "" for all replicas at once, "sequential" or "dc_parallel".
 	Parallelism string `json:"parallelism,omitempty"`
-	JobThreads  int    `json:"job_threads,omitempty"` // 0 for one
+	JobThreads  int    `json:"job_threads,omitempty"` // 0 means one thread
 	Preview     bool   `json:"preview,omitempty"`
 	Force       bool   `json:"force,omitempty"`
 	// Full compares all data. Validate only checks that the data marked as repaired agree. If neither is set, the repair is incremental
@@ -166,8 +166,8 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 type RepairSummary struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// Oldest and Newest are repair times in Unix milliseconds, where 0 means never. Oldest belongs to the table's range that has gone
-	// longest without a repair. Newest belongs to the range that was repaired most recently.
+	// Oldest and Newest are the earliest and the latest time of the last repair, among all token ranges of the table. They are in Unix
+	// milliseconds, and 0 means never.
 	Oldest int64 `json:"min_repaired"`
 	Newest int64 `json:"max_repaired"`
 	// Sessions is the number of running incremental repairs. PendingSSTables and PendingBytes give the number and the size of the SSTables

@@ -159,7 +159,7 @@ type Info struct {
 	NativeActive     bool     `json:"native_transport_active"`
 	Load             int64    `json:"load"`              // bytes on disk
 	UncompressedLoad int64    `json:"uncompressed_load"` // bytes
-	Generation       int64    `json:"generation_no"`     // seconds since 1970 when it was started
+	Generation       int64    `json:"generation_no"`     // the node's start time, in seconds since 1970
 	Uptime           int64    `json:"uptime"`            // seconds
 	HeapUsed         int64    `json:"heap_memory_used"`  // bytes
 	HeapMax          int64    `json:"heap_memory_max"`   // bytes
@@ -200,7 +200,7 @@ type TableStats struct {
 	SpaceTotal          int64   `json:"space_used_total"`
 	SpaceSnapshots      int64   `json:"space_used_by_snapshots_total"`
 	OffHeap             int64   `json:"off_heap_memory_used_total"`
-	CompressionRatio    float64 `json:"sstable_compression_ratio"` // -1 for none
+	CompressionRatio    float64 `json:"sstable_compression_ratio"` // -1 if there is no ratio
 	Partitions          int64   `json:"number_of_partitions_estimate"`
 	MemtableCells       int64   `json:"memtable_cell_count"`
 	MemtableSize        int64   `json:"memtable_data_size"`

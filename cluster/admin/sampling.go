@@ -36,7 +36,7 @@ type Sampling struct {
 	Capacity int      `json:"capacity"`
 	Top      int      `json:"top"`
 	Duration int64    `json:"duration"`
-	Interval int64    `json:"interval,omitempty"` // 0 for once
+	Interval int64    `json:"interval,omitempty"` // 0 means to sample only once
 }
 
 // Covers reports whether the sampling includes a table.
@@ -47,8 +47,8 @@ func (s *Sampling) Covers(keyspace, table string) bool {
 // Samples holds the result of each sampler.
 type Samples map[string][]Sample
 
-// Sample is a partition or a query that a sampler has counted. The field Count is an estimate, and the field Error is the most by which it
-// may exceed the true count.
+// Sample is a partition or a query that a sampler has counted. Its Count is an estimate, which exceeds the true count by at most the value
+// of its Error field.
 type Sample struct {
 	Table string `json:"table"`
 	Value string `json:"value"`

@@ -34,9 +34,9 @@ const (
 // Spec is the part of a Verb that does not depend on the Verb's type parameters.
 type Spec struct {
 	Name string
-	// Summary is the verb's line in the help of nodetool. If it is set, nodetool offers the verb as a command. The command's parameters
-	// and flags are derived from the struct type in the field Arguments. For that, nodetool looks for an embedded Names, and for the
-	// struct tags "param", "flag" and "help".
+	// Summary is the verb's line in nodetool's help. If it is set, nodetool offers the verb as a command. nodetool derives the command's
+	// parameters and flags from the verb's argument struct. It looks for an embedded Names, and for the struct tags "param", "flag" and
+	// "help".
 	Summary   string
 	Arguments reflect.Type
 	traits    traits
@@ -82,7 +82,7 @@ func command[N, A any](name string, t traits, f func(context.Context, N, A) erro
 	return query(name, t|logged, func(ctx context.Context, n N, a A) (Nothing, error) { return Nothing{}, f(ctx, n, a) })
 }
 
-// reading wraps a getter so that it can be passed to the function "query". The getter has no parameters and returns no error.
+// reading wraps a getter so that it can be passed to the function "query". The getter takes only the node, and returns no error.
 func reading[N, R any](f func(N) R) func(context.Context, N, Nothing) (R, error) {
 	return func(_ context.Context, n N, _ Nothing) (R, error) { return f(n), nil }
 }

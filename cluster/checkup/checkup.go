@@ -32,7 +32,8 @@ type Cluster struct {
 // Node is a member of the cluster.
 type Node struct {
 	Address, HostID string
-	// ClockAhead is a lower bound for how far this member's clock is ahead. The reference is the clock of the node that runs the checkup.
+	// ClockAhead says that this member's clock is ahead by at least this much. The reference is the clock of the node that runs the
+	// checkup.
 	ClockAhead time.Duration
 	// Facts is nil if the node has not answered. The field Silence then gives the reason.
 	Facts   *Facts
@@ -65,12 +66,13 @@ type Facts struct {
 	LargestBytes int64  `json:"largest_bytes"`
 
 	// MemoryLacking is the size in bytes of the SSTable metadata that do not fit into memory. These metadata are Bloom filters, index
-	// summaries and chunk offsets. They are counted if recent reads did not find them in memory, or if they exceed the memory budget for
-	// SSTables. MemoryRaise is how many bytes must be added to memory_limit to hold them. Both fields are 0 on a node with enough memory.
+	// summaries and chunk offsets. They count as not fitting if recent reads did not find them in memory, or if they exceed the memory
+	// budget for SSTables. MemoryRaise is how many bytes the operator must add to memory_limit to make them fit. Both fields are 0 on a
+	// node with enough memory.
 	MemoryLacking int64 `json:"memory_lacking,omitempty"`
 	MemoryRaise   int64 `json:"memory_raise,omitempty"`
 
-	// Stuck lists the writes that are already decided, but that the node cannot complete.
+	// Stuck lists the writes that the node has to apply, because their outcome is already decided, but that it cannot complete.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
 	// Settings holds the current value of each setting that SharedSettings names. Values are normalized, so that equal values have the

@@ -38,7 +38,7 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 }
 
 // clocks reports the nodes that have found their own clock to be wrong. If there are none, it reports the nodes whose clocks differ from
-// this node's clock, although it cannot say which of two such clocks is right.
+// this node's clock. In that case it cannot say which of the two clocks is right.
 func clocks(c *Cluster) (found []admin.Finding) {
 	const fix = "Keep all clocks right with NTP."
 	for _, n := range c.answered() {

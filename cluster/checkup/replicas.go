@@ -97,9 +97,8 @@ func racks(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// crowdedRack finds a rack that holds too many replicas of some range, so that the rack's failure would leave the range without a local
-// quorum. It returns the rack's name, and how many of the range's replicas are in the rack and in the whole data center. The name is empty
-// if there is no such rack.
+// crowdedRack finds a rack whose failure would leave some range without a local quorum. It returns the rack's name and two counts of that
+// range's replicas: the count in the rack, and the count in the whole data center. The name is empty if there is no such rack.
 func crowdedRack(p *ring.Placement, dc string) (rack string, held, of int) {
 	for _, set := range p.Sets() {
 		local := ring.InDC(set, dc)
@@ -129,8 +128,8 @@ func byRack(nodes []*ring.Node) map[string]int {
 const changeReplication = "Change the replication. The nodes then copy the rows by themselves."
 
 // alter returns the ALTER KEYSPACE statement that gives a keyspace enough replicas. The statement lowers a replication factor only where
-// the factor exceeds the number of nodes. If a user keyspace already names data centers with enough nodes, the statement adds no further
-// data centers.
+// the factor exceeds the number of nodes. A user keyspace stays in its current data centers if they have enough nodes. Otherwise the
+// statement lists all data centers.
 func alter(keyspace string, p *ring.Placement) string {
 	s, t := p.Strategy, p.Topology
 	centers := lists.Filter(t.DataCenters(), func(dc string) bool { return s.PerDC[dc] > 0 })

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
-// SharedSettings returns the names of the settings that must be equal on all nodes, because they decide what a client sees or which data
-// are kept. Their values are printed, so none of them may be a secret. Addresses, folders and memory sizes are left out, because they may
-// differ between machines.
+// SharedSettings returns the names of the settings that must be equal on all nodes. These settings decide what a client sees or which data
+// are kept. The list must contain no secrets, because the values are printed. Addresses, folders and memory sizes are left out, because
+// they may differ between machines.
 func SharedSettings() []string {
 	names := strings.Fields(`authenticator authorizer network_authorizer cidr_authorizer system_auth_replicas auth_read_consistency_level
 		auth_write_consistency_level cql_dialect user_defined_functions_enabled materialized_views_enabled sasi_indexes_enabled

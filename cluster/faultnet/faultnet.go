@@ -16,8 +16,8 @@ import (
 // Network carries the connections between one node and all others. Its methods may be called from any goroutine.
 type Network struct {
 	mu sync.Mutex // guards the rest
-	// in is a channel on which readers and writers wait while traffic is stopped. The channel is closed while traffic may pass. The method
-	// Pull stops traffic by replacing it with an open channel.
+	// in is a channel that works as a gate for readers and writers, who receive from it before they go on. So traffic passes while the
+	// channel is closed. Pull stops traffic by replacing the channel with a new, open one.
 	in chan struct{}
 	// cut is true once the method Cut has ended all traffic permanently.
 	cut bool
@@ -36,7 +36,7 @@ func New() *Network {
 	return c
 }
 
-// Pull stops all traffic in both directions until Plug is called. As when a network plug is pulled, neither side gets an error:
+// Pull simulates pulling the network plug. It stops all traffic in both directions until Plug is called. Neither side gets an error:
 // connections stay open and wait.
 func (c *Network) Pull() {
 	c.mu.Lock()
@@ -92,7 +92,7 @@ func (c *Network) Cut() {
 	c.conns = nil
 	c.mu.Unlock()
 	for x := range open {
-		// The operating system notifies the other end.
+		// The operating system tells the peer that the connection is closed.
 		_ = x.Close()
 	}
 }

@@ -49,8 +49,8 @@ type Data struct {
 	Views []string
 	// Functions are the statements that create the user functions and aggregates. The caller must run them too.
 	Functions []schema.FunctionStatement
-	// Left has one entry for each object or file that is left out because it is unsupported. Notes explains why some other SSTables are
-	// left out although they are supported.
+	// Left describes the objects and files that the import skips because they are unsupported, one in each entry. Notes gives the reasons
+	// for skipping other SSTables, which are supported.
 	Left, Notes []string
 	// The maps "tables" and "views" hold all tables and views of the Cassandra schema, whether supported or not. The key is the keyspace
 	// and the name.
@@ -229,7 +229,7 @@ func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now i
 	return records, err
 }
 
-// checkLogs returns an error when the commit log beside a data directory holds writes.
+// checkLogs returns an error if the commit log next to a data directory still holds writes.
 func checkLogs(fsys vfs.FS, dirs []string) error {
 	for _, dir := range dirs {
 		logs := path.Join(path.Dir(path.Clean(dir)), "commitlog")

@@ -17,9 +17,9 @@ import (
 // that deep.
 const maxForeignDepth = 8
 
-// inventory accounts for every Data.db file below the data directories of a node. Each file is imported, is left out for a stated reason,
-// or causes an error. The inventory walks the directories itself, so that it also finds the files that the import's own listing would
-// miss.
+// inventory checks that no Data.db file in a node's data directories is overlooked. Each file must be imported, be left out for a stated
+// reason, or cause an error. The inventory walks the directories itself, so that it also finds the files that the import's own listing
+// would miss.
 type inventory struct {
 	*Data
 	fs vfs.FS
@@ -27,8 +27,8 @@ type inventory struct {
 	tag string
 	// left maps each reason for leaving out a file to the number of such files.
 	left map[string]int
-	// void is a cache for one folder, whose path is in the field voidIn. It holds the SSTables that Cassandra's transaction logs mark as
-	// unfinished or replaced.
+	// void caches the SSTables that Cassandra's transaction logs mark as unfinished or replaced. It covers only one folder at a time,
+	// whose path is in voidIn.
 	void   map[sstable.Descriptor]bool
 	voidIn string
 }
@@ -51,8 +51,8 @@ func (f *Data) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag 
 	return nil
 }
 
-// identify sets the table ids of the folders that Cassandra created before version 2.1, whose names have no id. Later versions still use
-// such a folder if it exists. Source: org.apache.cassandra.db.Directories.
+// identify finds the table id for each folder that has no id in its name. Cassandra created such folders before version 2.1, and later
+// versions still use them if they exist. Source: org.apache.cassandra.db.Directories.
 func (c *inventory) identify(folders []folder.Listed) error {
 	for i, f := range folders {
 		if f.ID != (schema.UUID{}) {

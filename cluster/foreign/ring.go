@@ -27,7 +27,7 @@ type Node struct {
 	// node knew.
 	Self  *ring.Node
 	Peers []*ring.Node
-	// Cluster is the name of the node's cluster. The field Partitioner is nil if the field Self is nil.
+	// Cluster is the name of the node's cluster. Partitioner is the cluster's partitioner, and is nil if Self is nil.
 	Cluster     string
 	Partitioner token.Partitioner
 }
@@ -93,7 +93,7 @@ func shareToken(a, b *ring.Node) bool {
 	return slices.ContainsFunc(a.Tokens, func(t token.Token) bool { return slices.Contains(b.Tokens, t) })
 }
 
-// Missing returns the nodes whose folders were not given, although the given nodes list them as peers.
+// Missing returns the nodes that the other nodes list as peers, but whose folders were not passed to ReadCluster.
 func (c *Cluster) Missing() (missing []*ring.Node) {
 	var seen []*ring.Node
 	for _, n := range c.Nodes {

@@ -35,7 +35,8 @@ import (
 const (
 	magic      = "HELENUSH"
 	recordHead = 8
-	// versionBody is the size in bytes of the body of a version record. Every hint is longer, so the size identifies that record.
+	// versionBody is the body size, in bytes, of the record that states a file's format version. The body of a hint is always longer, so
+	// the size identifies that record.
 	versionBody = 4
 	suffix      = ".hints"
 )
@@ -164,7 +165,7 @@ func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64
 	}
 	defer func() { err = errors.Join(err, h.Close()) }()
 	at := max(f.read, int64(len(magic)))
-	// A power cut can leave a file that is shorter than its magic.
+	// A power cut can leave a file that is shorter than its header.
 	b := make([]byte, min(int64(bytes), max(f.size-at, 0)))
 	if n, err := h.ReadAt(b, at); err != nil && !errors.Is(err, io.EOF) {
 		return nil, 0, err

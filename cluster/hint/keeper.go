@@ -33,7 +33,7 @@ type Options struct {
 	Folder *format.Folder
 	// Find returns a node's address, whether it is up, and whether it is still in the cluster.
 	Find func(id schema.UUID) (addr netip.AddrPort, up, known bool)
-	// Window is the setting max_hint_window. No more hints are stored for a node once its oldest hint has this age.
+	// Window is the setting max_hint_window. Once the oldest hint for a node has this age, no more hints are stored for that node.
 	Window time.Duration
 	// MaxBytes is max_hints_size_per_host. 0 means no limit.
 	MaxBytes int64
@@ -165,7 +165,7 @@ func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) boo
 	switch {
 	case !k.enabled.Load(), !old.IsZero() && now.Sub(old) > k.Window(), k.opts.MaxBytes > 0 && k.bytes[id]+size > k.opts.MaxBytes:
 		return false
-	// The size of the new hint is not added in this check. Otherwise a hint that is larger than the limit could never be stored.
+	// This check ignores the size of the new hint. Otherwise a hint that is larger than the limit could never be stored.
 	case k.buffered >= k.opts.BufferBytes:
 		k.dropped++
 		return false
@@ -249,8 +249,8 @@ func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 		}
 	}
 	version := k.opts.Folder.Version()
-	// Do not append to a file that is being delivered. Delivery takes the oldest file first, so the newest file is being delivered only if
-	// it is the node's only file.
+	// Do not append to a file that is being delivered. Delivery starts with the oldest file. So the newest file can be in delivery only if
+	// the target node has no other file.
 	delivering := k.sending[id] && files == 1
 	fresh := f == nil || f.found || f.size >= k.opts.FileBytes || delivering || f.version < version
 	if fresh {

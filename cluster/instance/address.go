@@ -36,7 +36,7 @@ func Resolve(host string, port int) (netip.AddrPort, error) {
 }
 
 // Outward returns an IPv4 address of this machine that other machines can reach, or the loopback address if there is none. A server that
-// listens on all addresses needs one to advertise, because drivers connect to the address in system.local.
+// listens on all addresses must advertise such an address, because drivers connect to the address in system.local.
 func Outward() string {
 	addrs, err := net.InterfaceAddrs()
 	if err == nil {

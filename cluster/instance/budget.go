@@ -17,8 +17,8 @@ import (
 type Budget struct {
 	// limit is the limit on the node's resident memory.
 	limit int64
-	// heap is the Go runtime's memory limit. It is lower than the limit on resident memory, to leave room for two things. One is the
-	// resident part of the binary. The other is what large requests allocate while a garbage collection is still running.
+	// heap is the Go runtime's memory limit. It is lower than the limit on resident memory, because the binary itself takes resident
+	// memory too. Large requests also need room to allocate while a garbage collection is still running.
 	heap      int64
 	memtables int64
 	// cache is the memory for cached pages of SSTables.
@@ -39,9 +39,11 @@ type Budget struct {
 	compactionBytes int64
 }
 
-// These constants are divisors. Dividing the memory limit by one of them gives the size of one part of a Budget. The parts are rarely all
-// full at once. The part for open SSTables comes from sstable.ShareOf instead. The remaining memory is left for buffers and garbage.
-// Larger parts would leave less room for garbage, and so cause more collections.
+// These constants are divisors. Dividing the memory limit by one of them gives the size of one part of a Budget. The size of the part for
+// open SSTables comes from sstable.ShareOf instead.
+//
+// The parts are rarely all full at once, and the remaining memory is left for buffers and garbage. Larger parts would leave less room for
+// garbage, and so cause more collections.
 const (
 	memtablePart = 4
 	cachePart    = 4
@@ -63,12 +65,12 @@ const (
 const (
 	scaleCores = 8
 	maxScale   = 8
-	// backgroundStep caps the scale factor for the defaults of flushes and compactions. A factor of n requires a memory limit of at least
-	// n times backgroundStep.
+	// backgroundStep is how much memory a node needs for each step by which the defaults of flushes and compactions are scaled up. To
+	// multiply these defaults by n, the memory limit must be at least n times backgroundStep.
 	backgroundStep = 1 << 30
-	// boundsStep caps the scale factor for the upper bounds of memtables, cache and requests. A factor of n requires a memory limit of at
-	// least n times boundsStep. Raising these bounds takes memory that is otherwise left for garbage. The value is so large that over a
-	// tenth of the limit still remains for garbage.
+	// boundsStep is how much memory a node needs for each step by which the maximum sizes of memtables, cache and requests are scaled up.
+	// To multiply these sizes by n, the memory limit must be at least n times boundsStep. The larger sizes take memory that is otherwise
+	// left for garbage. The value is chosen so that over a tenth of the limit still remains for garbage.
 	boundsStep = 16 << 30
 )
 
@@ -79,8 +81,8 @@ type machine struct {
 	cores         int
 }
 
-// scale returns the factor that multiplies some defaults on a large machine. The factor grows with the number of cores. It is capped at
-// the given memory limit divided by the given step size, but is never below 1.
+// scale returns the factor that multiplies some defaults on a large machine. The factor grows with the number of cores. It is at least 1,
+// and otherwise does not exceed limit/step.
 func (m machine) scale(limit, step int64) int64 {
 	return min(max(min(int64(m.cores/scaleCores), limit/step), 1), maxScale)
 }
@@ -109,8 +111,8 @@ func Divide(cfg *config.Config) (Budget, error) {
 	return divide(cfg, machine{physicalMemory(), cgroupLimit(), runtime.GOMAXPROCS(0)})
 }
 
-// Share returns the budget of one of several nodes that are embedded in another program. The garbage collector of that program is not
-// tuned, so the limit bounds only the node's data and not the whole process.
+// Share returns the budget for one node, if several nodes are embedded in another program. Helenus does not tune that program's garbage
+// collector. So the memory limit bounds only the node's data, and not the whole process.
 func Share(cfg *config.Config, nodes int) (Budget, error) {
 	memory := int64(2 * smallLimit)
 	for _, bytes := range []int64{physicalMemory(), cgroupLimit()} {
@@ -170,7 +172,8 @@ func divide(cfg *config.Config, m machine) (Budget, error) {
 	// With a very small memory limit, less than codeSize is set aside for the binary. That is safe, because the operating system drops
 	// pages of code that are not in use.
 	b.heap = b.limit - min(codeSize, b.limit/4) - min(b.work/2, maxOvershoot)
-	// The heap limit must leave room for the explicit sizes, or the garbage collector would run all the time.
+	// The heap limit must leave room for the memtable and cache sizes that the operator has set. Otherwise the garbage collector would run
+	// all the time.
 	b.heap = max(b.heap, min(fixed+fixed/4, b.limit-b.limit/8))
 	return b, nil
 }

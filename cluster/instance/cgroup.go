@@ -28,7 +28,7 @@ func readCgroupLimit(file, mount string) int64 {
 		if err != nil {
 			return
 		}
-		// "max" and version 1's huge value both mean no limit.
+		// A cgroup without a limit shows "max", or a huge number in cgroup version 1.
 		n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
 		if err == nil && n > 0 && n < 1<<60 && (least == 0 || n < least) {
 			least = n

@@ -37,7 +37,8 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 	return console.New(o)
 }
 
-// clientPort describes the conditions that the CQL port puts on a connection before any login. The console applies the same conditions.
+// clientPort describes which connections the CQL port accepts, apart from any login. The web console applies the same conditions to its
+// users.
 type clientPort struct {
 	address                   netip.Addr
 	onlyTLS, onlyCertificates bool

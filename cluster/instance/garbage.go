@@ -9,7 +9,7 @@ import (
 )
 
 // By default, Go lets the garbage grow as large as the live heap before it collects. A node would then use twice the memory that it needs.
-// Helenus keeps that default only while the live heap has at most freeGarbage bytes. A larger heap gets a smaller GC percentage, down to
+// Helenus keeps that default only while the live heap is no larger than freeGarbage. A larger heap gets a smaller GC percentage, down to
 // leastGarbage. The extra collections are cheap, because memtables and cached pages contain no pointers.
 const (
 	freeGarbage  = 256 << 20

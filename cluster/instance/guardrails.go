@@ -47,7 +47,7 @@ func (g *guardrails) checkDisks() {
 	if g.Config().On(guardrail.DiskUsage) {
 		used, total, err := g.node.Reporter.DiskUsage()
 		if err != nil {
-			return // the last state stays
+			return // keep the last known state of the disks
 		}
 		own = g.LocalDisk(used, total)
 	}

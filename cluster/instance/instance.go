@@ -39,11 +39,11 @@ type Options struct {
 	Memory bool
 	// Insecure allows listening beyond loopback without authentication, or with the default password.
 	Insecure bool
-	// NewCluster says that no existing cluster can have a member at this node's address. A seed then creates a new cluster at once,
-	// instead of first waiting for members to contact it.
+	// NewCluster promises that this node's address does not belong to a member of an existing cluster. A seed then creates a new cluster
+	// at once, instead of first waiting for members to contact it.
 	NewCluster bool
-	// Listen opens a port. If it is nil, net.Listen is used. For the client port, Listen is called each time the CQL server starts, and
-	// the embedding program must refuse clients until then.
+	// Listen opens a port. If it is nil, net.Listen is used. Listen is called for the client port each time the CQL server starts. Until
+	// that call, the embedding program must refuse clients.
 	Listen func(address string) (net.Listener, error)
 	// Dial connects to another node; nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -158,8 +158,8 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	log = t.recent.tap(log)
 	t.log = log
 	if t.open == nil {
-		// The port is bound before the node is opened, for two reasons. A port that is in use must not leave a half-initialized data
-		// folder behind, and system.local must show the actual port.
+		// The port is bound before the node is opened, for two reasons. If the port is in use, the start fails before it has half
+		// initialized a data folder. The node also needs the actual port number for system.local.
 		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
 			return nil, err
@@ -316,7 +316,7 @@ func (r *Instance) Close() error {
 	return r.Node.Close()
 }
 
-// flushAll flushes the node's memtables for at most flushTime. The next start replays the commit log for the data that were not flushed.
+// flushAll flushes the node's memtables, and gives up after flushTime. The next start recovers any unflushed data from the commit log.
 func flushAll(node *cluster.Node, log *slog.Logger) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), flushTime)

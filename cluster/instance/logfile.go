@@ -50,8 +50,8 @@ func (l *LogFile) Write(line []byte) (int, error) {
 		}
 	}
 	n, err := l.file.Write(line)
-	// Count only the bytes that were written. Otherwise the lines that a full disk refuses would cause a rotation, which deletes the older
-	// file.
+	// Count only the bytes that were written. On a full disk, the failed writes would otherwise trigger a rotation, which deletes the
+	// older file.
 	l.size += int64(n)
 	return n, err
 }

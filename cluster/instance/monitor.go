@@ -35,7 +35,7 @@ type monitor struct {
 	serving sync.WaitGroup
 
 	mu   sync.RWMutex  // held while the node is used
-	node *cluster.Node // nil while it starts or stops
+	node *cluster.Node // nil while the node starts or stops
 }
 
 var errNoNode = errors.New("the node is starting or stopping")

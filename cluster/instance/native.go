@@ -42,7 +42,7 @@ type nativeTransport struct {
 	log        *slog.Logger
 	failed     chan error // receives the error of an unexpected stop
 
-	mu sync.Mutex // held while it is turned on or off; guards the next four
+	mu sync.Mutex // held while the CQL server is turned on or off; guards the next four fields
 	// listener keeps the client port bound between Launch and the first call of Start. During that time it refuses all connections. The
 	// field is nil afterwards.
 	listener     net.Listener
@@ -50,7 +50,7 @@ type nativeTransport struct {
 	serving      sync.WaitGroup
 	// pipes accepts the console's in-memory connections to the running server. It is nil until the console first connects.
 	pipes  *faultnet.Pipes
-	server atomic.Pointer[server.Server] // nil while it is off
+	server atomic.Pointer[server.Server] // nil while the CQL server is off
 }
 
 // Running implements cluster.NativeTransport.

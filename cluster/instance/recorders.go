@@ -37,7 +37,7 @@ type requestLog struct {
 	// open is a function that opens the log and attaches it to a Recording. The function "remove" detaches the log from a Recording.
 	open   func(audit.Options, *session.Recording) (io.Closer, error)
 	remove func(*session.Recording)
-	files  io.Closer // nil while it is off
+	files  io.Closer // nil while the log is off
 }
 
 // startRecorders opens the logs that the settings enable. They are closed when ctx ends.

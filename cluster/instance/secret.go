@@ -15,7 +15,8 @@ import (
 type secretKind struct {
 	name     string
 	minBytes int
-	// text is true for a secret that people type. The file is then decoded as text, so that its encoding does not affect the secret.
+	// text is true for a secret that people type. The file is then decoded as text, so that the same secret results from any file
+	// encoding.
 	text bool
 }
 

@@ -99,7 +99,7 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	case f.FS != nil:
 		o.FS, o.Dir = f.FS, "data"
 	case f.Memory:
-		// Without a folder the node writes no commit log, which could never be replayed anyway.
+		// A node without a data folder writes no commit log, because it could never replay that log.
 		o.FS, o.Dir = vfs.NewMem(), ""
 	}
 	if o.Wall = f.Wall; f.Disk != nil {
@@ -136,9 +136,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	return o, nil
 }
 
-// lookOut keeps a node from creating a second cluster by accident. It applies to a node that has no seeds and an empty data folder. Such a
-// node may be a former member that has lost its folder. So lookOut listens briefly for members of an existing cluster, which would try to
-// reach the node. A node at the default address 127.0.0.1 skips this wait.
+// lookOut keeps a node from creating a second cluster by accident. A node that has no seeds and an empty data folder may be a former
+// member that has lost its folder. The other members would then be trying to reach it, so lookOut briefly listens for them. A node at the
+// default address 127.0.0.1 skips this wait.
 func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	if f.NewCluster || o.Dir == "" || o.Internode.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || o.Internode.Addr().IsUnspecified() {
 		return nil

@@ -110,11 +110,11 @@ func accessSettings() []setting {
 	return list
 }
 
-// class returns a setting whose value is one of the supported Java classes. The first class is the default. Any other class is an error,
-// because ignoring it would be insecure.
+// class returns a setting whose value is one of the supported Java classes. The first class is the default. An unsupported class is an
+// error, because ignoring it would be insecure.
 //
-// The callback applies the chosen class to the Config, and may be nil. It must delete each parameter that it handles, because the
-// remaining parameters are reported as having no effect.
+// The callback applies the chosen class to the Config, and may be nil. It must delete each parameter that it handles from the map. The
+// parameters that remain are reported as having no effect.
 func class(name string, use func(c *Config, class string, parameters map[string]string) error, supported ...string) setting {
 	s := block(name, func(c *Config, v *yaml.Node) error {
 		class, parameters, err := c.parameterized(name, v)
@@ -161,7 +161,7 @@ func setCIDRAuthorizer(c *Config, class string, parameters map[string]string) er
 			a.CIDRRefresh, ok = time.Duration(n)*time.Minute, err == nil
 		case "ip_cache_max_size":
 			continue
-		// An unknown parameter is an error, because a misspelt cidr_authorizer_mode would leave the node open.
+		// An unknown parameter is an error. If a misspelt cidr_authorizer_mode were ignored, the node would be left unprotected.
 		default:
 			return fmt.Errorf("%s: %w", name, errUnknownOption)
 		}

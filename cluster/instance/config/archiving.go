@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Archiving is the content of commitlog_archiving.properties, which is in the same folder as cassandra.yaml. A command
-// is a program with its arguments, run without a shell. Commands can only be set at the start, so nothing that can be
-// changed on a running node can start a program. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
+// Archiving is the content of commitlog_archiving.properties, which is in the same folder as cassandra.yaml. A command is a program with
+// its arguments, run without a shell. Commands can be set only at the start. So nobody can make a running node execute a program by
+// changing a setting. Source: org.apache.cassandra.db.commitlog.CommitLogArchiver.
 type Archiving struct {
 	// Archive is the command that is run for each complete segment. It is empty if segments are not archived. The placeholders %path and
 	// %name stand for the segment's path and name.
@@ -27,7 +27,7 @@ type Archiving struct {
 	Until int64
 
 	point time.Time // restore_point_in_time, or zero
-	unit  int64     // the precision in microseconds, or 0
+	unit  int64     // the unit of timestamps, in microseconds; 0 if not set
 }
 
 // precisions gives the length of each timestamp unit in microseconds.

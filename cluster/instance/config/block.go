@@ -13,9 +13,9 @@ import (
 
 var errUnknownOption = errors.New("unknown option")
 
-// block returns a setting whose value is a block of options. An environment variable gives the block as YAML text. The callback applies
-// the block. If an option may be shown in system_views.settings, the callback must add it to Config.Given, under a name of the form
-// "block.option".
+// block returns a setting whose value is a YAML block of options. In an environment variable, the block is written as YAML text. The
+// callback applies the block to the Config. It must also add the options that system_views.settings may show to Config.Given, with keys of
+// the form "block.option".
 func block(name string, set func(*Config, *yaml.Node) error) setting {
 	return setting{name: name, nested: true, set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.ScalarNode {

@@ -50,7 +50,7 @@ type Config struct {
 	PhiConvictThreshold      float64
 	Internode                Internode
 	Streaming                Streaming
-	DataDir, CommitlogDir    string // CommitlogDir "" means a folder in DataDir
+	DataDir, CommitlogDir    string // an empty CommitlogDir means a folder in DataDir
 	MoreDataDirs             []string
 	DiskPolicy, CommitPolicy string
 	Snitch, DC, Rack         string
@@ -74,9 +74,9 @@ type Config struct {
 	MaxMutationBytes    int64 // 0 means half a segment
 	// MemoryLimitBytes limits the resident memory. With 0 the limit is a share of the memory of the machine or of the control group.
 	MemoryLimitBytes         int64
-	MemtableHeapBytes        int64 // 0 or less means a part of the memory limit
+	MemtableHeapBytes        int64 // 0 or less means a share of the memory limit
 	MemtableOffheapBytes     int64
-	MemtableCleanupThreshold float64 // 0 means a half
+	MemtableCleanupThreshold float64 // 0 means 0.5
 	MemtableFlushWriters     int
 	CompactionBytes          int64 // per second, 0 means no limit
 	// ConcurrentCompactors limits parallel compactions. With 0 the limit is the number of processors, kept between 2 and 8.
@@ -130,7 +130,7 @@ type Config struct {
 	// used.
 	Given map[string]string
 	// from records where each supported setting was set: in which file and line, in which environment variable, or with which flag. The
-	// key is the setting's current name.
+	// map is keyed by the setting's current name.
 	from map[string]string
 	// The method Notices reports these two lists. The list "notices" holds informational messages. The list "unused" holds the names of
 	// settings that were given but have no effect.
@@ -142,8 +142,7 @@ type Config struct {
 }
 
 // Default returns the settings of a node without configuration. They are the values in Cassandra's default cassandra.yaml, with loopback
-// addresses. Some packages can also be used without a Config. Each of them declares its own defaults, and this function refers to those
-// declarations.
+// addresses. Some defaults are declared in other packages, which can also be used without a Config. Default refers to those declarations.
 func Default() *Config {
 	timeouts := cql.Timeouts{}.WithDefaults()
 	return &Config{
@@ -238,7 +237,7 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 		if old && last[s.name] != nil {
 			return nil, fmt.Errorf("%s: %s is the old name of %s, which line %d sets: keep one of the two", at, key.Value, s.name, last[s.name].Line)
 		}
-		// An unknown name is no mistake if it only defines an anchor that aliases refer to.
+		// An unknown name is allowed if it serves to define a YAML anchor, and the file refers to that anchor.
 		if s == nil && !known(key.Value) && value.Anchor != "" && isUsed(value.Anchor, text) {
 			continue
 		}
@@ -283,7 +282,7 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 	return warnings, nil
 }
 
-// known reports whether the given name belongs to a setting of Cassandra 5.0 that Helenus does not support.
+// known reports whether Cassandra 5.0 has a setting with the given name. Callers use it for settings that Helenus does not support.
 func known(name string) bool {
 	_, ok := knownDefaults[name]
 	return ok

@@ -55,7 +55,7 @@ func syntaxError(path string, text []byte, err error) error {
 	line, _ := strconv.Atoi(parts[1])
 	line = max(line, 1) // an error in the first line has no number
 	lines := strings.Split(string(text), "\n")
-	for i := max(line-1, 1); i <= min(line+1, len(lines)); i++ { // the library may be a line off
+	for i := max(line-1, 1); i <= min(line+1, len(lines)); i++ { // the library's line number may be off by one
 		s := lines[i-1]
 		switch indent := s[:len(s)-len(strings.TrimLeft(s, " \t"))]; {
 		case strings.Contains(indent, "\t"):
@@ -69,7 +69,8 @@ func syntaxError(path string, text []byte, err error) error {
 	return fmt.Errorf("%s:%d: this is not YAML: %s", path, line, parts[2])
 }
 
-// These constants limit the expansion of YAML aliases, because a few aliases can expand to billions of values, or refer to themselves.
+// These constants limit the expansion of YAML aliases. Without limits, a few aliases could expand to billions of values, and an alias that
+// refers to itself would never finish.
 const (
 	maxValues = 100_000
 	maxDepth  = 50

@@ -105,8 +105,8 @@ func (e *Encryption) factory(v *yaml.Node) error {
 	return nil
 }
 
-// checkEncryption returns an error if the operator has tried to turn on encryption with an option that belongs to another block, so that
-// nothing would be encrypted.
+// checkEncryption returns an error if the operator has tried to turn on encryption with the wrong option. The blocks for clients and for
+// nodes have different options for that, and the wrong one would encrypt nothing.
 func (c *Config) checkEncryption() error {
 	if e := &c.Internode.Encryption; e.Enabled && e.InternodeEncryption == "" && c.Internode.SecretFile == "" {
 		return errors.New("server_encryption_options.enabled encrypts nothing: set internode_encryption to all, dc, rack or none")

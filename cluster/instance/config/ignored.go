@@ -12,8 +12,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ignoredText lists the settings of Cassandra that have no effect. The first line of each paragraph has a mark and says
-// what Helenus does instead. The following lines of the paragraph list the names of the settings.
+// ignoredText lists the settings of Cassandra that have no effect in Helenus. The first line of each paragraph begins with a character
+// that classifies the settings, and then says what Helenus does instead. The following lines of the paragraph list the names of the
+// settings.
 //
 //go:embed ignored.txt
 var ignoredText string
@@ -42,7 +43,7 @@ var ignoredGroups = sync.OnceValue(func() (groups []ignoredGroup) {
 	return groups
 })
 
-// renames maps old names of settings to their new names, where no general rule derives the new name from the old one.
+// renames maps old names of settings to their new names. It holds only the names that do not follow a general renaming rule.
 var renames = map[string]string{
 	"cross_node_timeout": "internode_timeout", "tracetype_repair_ttl": "trace_type_repair_ttl",
 	"native_transport_max_concurrent_requests_in_bytes_per_ip": "native_transport_max_request_data_in_flight_per_ip",
@@ -77,8 +78,8 @@ func Ignored(name string) string {
 	return name + " is not supported: " + g.instead
 }
 
-// asksForNothing is called for a setting that has no effect in Helenus. It reports whether the value is Cassandra's default, or is a block
-// that is turned off.
+// asksForNothing reports whether the value of a setting is Cassandra's default, or is a block that is turned off. It is called for
+// settings that have no effect in Helenus.
 func asksForNothing(name string, v *yaml.Node) bool {
 	if v.Kind == yaml.ScalarNode {
 		return v.Tag == "!!null" || cmp.Or(v.Value, "(empty)") == knownDefaults[name]
@@ -91,8 +92,8 @@ func asksForNothing(name string, v *yaml.Node) bool {
 	return len(v.Content) == 0 || name == "sstable" && (format == nil || format.Value == "big")
 }
 
-// ignore handles a setting in cassandra.yaml that has no effect, and returns a warning about it. If the value gives no reason to warn, the
-// result is "". The name is then recorded, so that the method Notices lists it.
+// ignore handles a setting in cassandra.yaml that has no effect, and returns a warning about it. If the value is harmless, ignore returns
+// "" instead and only records the name, so that the method Notices lists it.
 func (c *Config) ignore(name string, v *yaml.Node) string {
 	if !asksForNothing(name, v) || groupOf(name).mark == markSafety && v.Kind == yaml.ScalarNode {
 		return Ignored(name)

@@ -24,7 +24,7 @@ type Internode struct {
 	SecretOptional                                  bool // nodes without the secret are accepted too
 	Hints                                           Hints
 	BatchlogStrategy                                string
-	AutoRepair                                      bool          // whether nodes repair each range in time by themselves
+	AutoRepair                                      bool          // nodes schedule their own repairs
 	FullRepairInterval                              time.Duration // auto_repair_full_interval
 }
 
@@ -33,7 +33,7 @@ type Hints struct {
 	Enabled                 bool
 	Dir                     string // "" means a folder in DataDir
 	Window, FlushPeriod     time.Duration
-	FileBytes, PerHostBytes int64 // PerHostBytes 0 means no limit
+	FileBytes, PerHostBytes int64 // a PerHostBytes of 0 means no limit
 	Throttle                int64 // bytes per second to each node; 0 means no limit
 	DisabledDCs             []string
 }
@@ -95,8 +95,8 @@ var internodeSettings = []setting{
 	encryption("server_encryption_options", func(c *Config) *Encryption { return &c.Internode.Encryption }),
 }
 
-// inBytes returns a size setting that also has an old name. Under the old name, the value is a plain number of bytes. The old name
-// defaults to the new name with the suffix _in_bytes.
+// inBytes returns a size setting that also has an old name. Under the old name, the value is a plain number of bytes. If no old name is
+// passed, the old name is the new name plus the suffix _in_bytes.
 func inBytes(name, old string, at func(*Config) *int64) setting {
 	old = cmp.Or(old, name+"_in_bytes")
 	return size(name, old, "B", at)

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// A misspelt or misplaced setting usually causes only a warning. For security settings, this file makes such a mistake an error, because
-// the node would otherwise be more open than its operator thinks.
+// A misspelt or misplaced setting usually causes only a warning. This file makes such a mistake an error for security settings, because
+// the node would otherwise be less protected than its operator thinks.
 
 // securitySettings lists the settings that restrict access or record what clients do.
 var securitySettings = []string{
@@ -66,7 +66,7 @@ func CheckUnknown(name, value string) error {
 	return nil
 }
 
-// checkIndented returns an error if a security setting stands in the block of another setting.
+// checkIndented returns an error if a security setting is indented by mistake, and so lies in the block of another setting.
 func checkIndented(path, outer string, v *yaml.Node) error {
 	for i, child := range v.Content {
 		if v.Kind == yaml.MappingNode && i%2 == 0 && slices.Contains(securitySettings, child.Value) {

@@ -25,7 +25,7 @@ type setting struct {
 	// shown is a function that formats the value as Cassandra shows it. If the function is nil, the original text is shown.
 	shown func(c *Config) string
 	// value is a function that formats the setting as it would be written in cassandra.yaml. It returns "" if the node chooses the value
-	// itself. The field is nil for a block, and also if the function "shown" gives the same text.
+	// itself. The field is nil for a block of options. It is also nil if Cassandra displays the setting in the same form.
 	value func(c *Config) string
 	// nullable says that an empty value in cassandra.yaml is applied like any other value. If nullable is false, an empty value keeps the
 	// default.
@@ -158,8 +158,8 @@ var settings = slices.Concat([]setting{
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
-// otherOldNames handles the settings that have two older names. The field setting.old can hold only one of them. This map translates the
-// other name into that one.
+// otherOldNames handles the settings that have two old names. The type "setting" has room for only one old name, so this map translates
+// the second old name into the first.
 var otherOldNames = map[string]string{
 	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
 	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",
@@ -348,7 +348,7 @@ func quantity(name, old, oldUnit string, at func(*Config) *int64, units []unit, 
 var anySize = regexp.MustCompile(`^(?i)(\d{1,9}(?:\.\d+)?) ?([kmgt])i?b?$`)
 
 // looseSize returns a size setting that also accepts the units of Docker, Kubernetes and Java, such as 2g or 1.5Gi. All units are powers
-// of 1024. It is for settings that Cassandra does not have, which need not keep to Cassandra's units.
+// of 1024. Only settings that Cassandra does not have are defined this way, because the others must keep to Cassandra's units.
 func looseSize(name string, at func(*Config) *int64) setting {
 	s := size(name, "", "", at)
 	set := s.set

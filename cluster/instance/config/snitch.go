@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// Locate resolves the addresses that are given as network interfaces. It then determines the node's data center and rack as
-// endpoint_snitch demands, either from a file or from the node's address. The file is looked up in the given directory, which is the
-// folder of cassandra.yaml, or "" if there is no cassandra.yaml. Call Locate after all settings are loaded.
+// Locate resolves the addresses that are given as network interfaces. It then determines the node's data center and rack. Depending on
+// endpoint_snitch, they come from a file or from the node's address. The parameter is the folder of cassandra.yaml, which also holds that
+// file, or "" if there is no cassandra.yaml. Call Locate after all settings are loaded.
 //
 // A node determines only its own location, and announces it to the other nodes.
 func (c *Config) Locate(dir string) error {
@@ -138,8 +138,8 @@ func (c *Config) place(key string) *string {
 	return &c.Rack
 }
 
-// doubtfulPlace returns a warning if cassandra-rackdc.properties does not name the data center or the rack, or if a name contains
-// characters that suggest a mistake, such as quotes or a comment.
+// doubtfulPlace returns a warning if cassandra-rackdc.properties does not name the data center or the rack. It also warns if one of these
+// names contains characters that suggest a mistake, such as quotes or a comment.
 func (c *Config) doubtfulPlace() (warnings []string) {
 	for _, key := range []string{"dc", "rack"} {
 		switch name := *c.place(key); {

@@ -33,8 +33,8 @@ import (
 const (
 	maxCalls = 16
 	maxBody  = 16 << 20
-	// copies is the number of copies of a statement or an answer that the console holds at once. So the memory that is charged to a call
-	// is the size of its data multiplied by this number.
+	// copies is how many copies of a statement or an answer the console holds at once. Each call is therefore charged this many times the
+	// size of its data.
 	copies = 5
 	// sendTime is how long a browser may take to read an answer.
 	sendTime = 30 * time.Second
@@ -128,7 +128,7 @@ func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A)
 // ServeCall implements admin.Console.
 func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visitor) {
 	k := &call{Console: c, visitor: v, key: r.Header.Get("Console-Session"), account: new(ram.Ledger).Open(c.opts.Memory)}
-	// A query may replace k.account, so the deferred function must read the field only when ServeCall returns.
+	// A query may replace k.account with another account. The closure makes sure that the final account is the one that is closed.
 	defer func() { k.account.Close() }()
 	defer c.calls.Add(-1)
 	var result any
@@ -172,8 +172,8 @@ func (c charged) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// refusal is the answer to a call that does not succeed. A CQL statement that fails is a normal outcome, so its refusal has the HTTP
-// status 200, which browsers do not log as an error.
+// refusal is the answer to a call that does not succeed. A failed CQL statement is a normal outcome. Its refusal therefore has the HTTP
+// status 200, so that browsers do not log an error.
 type refusal struct {
 	status  int
 	Kind    string `json:"kind"`

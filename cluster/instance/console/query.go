@@ -28,7 +28,8 @@ const (
 	maxPageBytes = 2 << 20
 	// cellBytes is the memory that a cell of a result takes in addition to its text.
 	cellBytes = 96
-	// maxCompleted limits the text for which completions are computed, because that text is parsed again for each candidate keyword.
+	// maxCompleted limits the length of a text for which the console offers completions. The limit is needed because the text is parsed
+	// again for each candidate keyword.
 	maxCompleted = 8 << 10
 )
 

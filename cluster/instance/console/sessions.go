@@ -24,8 +24,8 @@ const (
 	idleTime    = 30 * time.Minute
 	// answerTime is how long the console waits for the CQL server. It is only a last resort, because the server has its own timeouts.
 	answerTime = 10 * time.Minute
-	// keptBytes is a limit on the size of an answer. After a larger answer, the session's connection is closed, because the connection
-	// would otherwise keep its enlarged buffer.
+	// keptBytes is the size of the largest answer after which a session keeps its connection. After a larger answer the connection is
+	// closed, because it would otherwise hold on to its enlarged buffer.
 	keptBytes = 256 << 10
 )
 

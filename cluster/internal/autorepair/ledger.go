@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 )
 
-// Ledger records when each range of a table was last repaired among all its replicas. That shows which tombstones every replica has, and
-// so which may be purged. A Ledger is safe for concurrent use.
+// Ledger records, for each token range of a table, when all replicas were last repaired. Every replica has the tombstones from before that
+// time, so those tombstones may be purged. A Ledger is safe for concurrent use.
 type Ledger struct {
 	Self        schema.UUID
 	Partitioner token.Partitioner
@@ -64,8 +64,8 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 
 // Lower caps the times of all recorded repairs at the given time. It returns the affected tables and the largest correction.
 //
-// A repair can have a later time for two reasons: the clock that recorded it was ahead, or some node's clock is now behind. In both cases,
-// new tombstones would seem older than the repair, and would wrongly count as repaired.
+// A repair's time can seem to lie in the future if the clock that recorded it was ahead, or if some node's clock is now behind. New
+// tombstones would then seem older than the repair, and would wrongly count as repaired.
 func (l *Ledger) Lower(to time.Time) (tables []schema.UUID, by time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

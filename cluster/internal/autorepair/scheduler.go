@@ -1,7 +1,8 @@
 // Package autorepair schedules automatic repairs. Its Scheduler is a state machine that decides which range a node repairs next, and when.
 //
-// A tombstone must reach all replicas before any of them purges it, after gc_grace_seconds. So each range is repaired within half of that
-// time, by its first replica. No other node takes over if that replica is down, because a repair needs all replicas anyway.
+// A replica may purge a tombstone after gc_grace_seconds, and the tombstone must have reached all replicas by then. So each range is
+// repaired within half of that time. The range's first replica runs the repair. No other node takes over if that replica is down, because
+// a repair needs all replicas anyway.
 //
 // Within this module, the package may import only cluster/ring, cql/schema, cql/token, and small utilities such as cql/lists.
 package autorepair
@@ -35,8 +36,8 @@ type Part struct {
 
 // Options connect a Scheduler to its node. All must be set. They are called on the Env's goroutine.
 type Options struct {
-	// Parts returns the units of repair that this node is responsible for, each with its repair interval. There are none while token
-	// ranges move, or in a single-node cluster.
+	// Parts returns the units of repair that this node is responsible for, each with its repair interval. The result is empty while token
+	// ranges are moving, and in a single-node cluster.
 	Parts func() map[Part]time.Duration
 	// Ready reports whether all replicas of a Part's token range are up.
 	Ready func(Part) bool
@@ -46,7 +47,7 @@ type Options struct {
 	Log    *slog.Logger
 }
 
-// State is the repair status of a part.
+// State is the repair status of one Part, which is a token range of some tables.
 type State struct {
 	Part
 	// Every is the repair interval. The part must be repaired again within this time.
@@ -70,8 +71,8 @@ type Scheduler struct {
 	// begun has an entry for each repair interval that is in use. The entry says when the scheduler last started to repair a Part with
 	// that interval.
 	begun map[time.Duration]time.Time
-	// rested is the time at which the current pause ends. A pause follows the repair of each Part whose interval is below shortInterval.
-	// No such Part is repaired during the pause.
+	// rested is the time at which the scheduler's current pause ends. The scheduler pauses after each frequent repair, which is a repair
+	// whose interval is below shortInterval. The pause holds back only other frequent repairs.
 	rested  time.Time
 	running *part
 	cancel  context.CancelFunc
@@ -92,9 +93,9 @@ const (
 	handoverTime = 5 * time.Minute
 	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
 	lookEvery, leastLook = time.Minute, time.Second
-	// shortInterval and shortRest keep frequent repairs from using up the node's time, and from delaying the other repairs. A repair
-	// counts as frequent if its interval is below shortInterval. Such repairs may never keep up with their schedule. So after each of
-	// them, the scheduler waits shortRest times as long as the repair took before it starts the next frequent one.
+	// shortInterval and shortRest keep frequent repairs from using up the node's time and delaying the other repairs. A repair counts as
+	// frequent if its interval is below shortInterval. Such repairs can be overdue all the time. So a pause follows each of them before
+	// the next one may start. The pause is shortRest times as long as the repair took.
 	shortInterval, shortRest = time.Hour, 4
 )
 
@@ -171,8 +172,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 		}
 		p.Every = every
 		p.Due = p.Last.Add(every)
-		// The time of the last repair is unknown, and most of the interval may have passed while another node was responsible for the
-		// range. So the first repair is due after only a quarter of the interval.
+		// The time of the last repair is unknown. Another node may have been responsible for the range, and most of the interval may have
+		// passed already. So the first repair is due after only a quarter of the interval.
 		if p.Last.IsZero() {
 			p.Due = p.since.Add(every / 4)
 		}
@@ -180,7 +181,7 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 	return least
 }
 
-// gap returns the time between the starts of two repairs. The time is chosen to spread the repairs of all of this node's ranges over a
+// gap returns the time between the starts of two repairs. With this spacing, the node starts the repairs of all its ranges within a
 // quarter of the given repair interval.
 func (s *Scheduler) gap(every time.Duration) time.Duration {
 	return every / 4 / time.Duration(len(s.parts))

@@ -1,9 +1,9 @@
 // Package clock gives a node a usable time even if its machine's clock is wrong. A Clock has four readings:
 //
 //   - Wall is what the machine's clock says. It decides what clients see as expired, as in Cassandra.
-//   - Trusted is the node's best guess at the true time. Each node has its own estimate, or reckoning, which follows the wall clock but
-//     not its jumps. Trusted is this node's reckoning, or the median of the cluster's reckonings if that differs.
-//   - Earliest is the earlier of Wall and Trusted, and is used by whatever removes data. Timestamps and tombstones use the later one.
+//   - Trusted is the node's best guess at the true time. Each node keeps its own estimate of the time, which follows the wall clock but
+//     ignores its jumps. Trusted is this node's estimate. If the median of all nodes' estimates differs from it, the median is used.
+//   - Earliest is the earlier of Wall and Trusted. Code that removes data uses it. Timestamps and tombstones use the later of the two.
 //   - Count is the node's own counter. It never goes back, so it orders the events on this node.
 //
 // All four are equal while the clocks are right. A Watch keeps a Clock up to date, and asks the peers for their time.
@@ -23,8 +23,8 @@ import (
 const (
 	// tolerance is how far two clocks may differ and count as equal.
 	tolerance = int64(time.Second / time.Microsecond)
-	// leastCount is the lowest value that the method Count returns. Read as a time, it lies in 1973. This lower bound distinguishes a
-	// counter value from the small version numbers that earlier releases used instead.
+	// leastCount is the lowest value that the method Count returns. As a time, it lies in 1973. Earlier releases stored small version
+	// numbers where this release stores counter values, and the lower bound keeps the two apart.
 	leastCount = int64(1e14)
 	// plausible is the start of 2025. A clock that shows an earlier time must be wrong, because this program was written later.
 	plausible = int64(1735689600e6)
@@ -47,7 +47,7 @@ type Clock struct {
 	state     atomic.Pointer[state]
 	// The fields "timestamp" and "count" hold the last values that the methods Timestamp and Count have returned.
 	timestamp, count atomic.Int64
-	// saveDue says when the clock's saved state (see Past) becomes out of date. It is a value of the node's counter. The first use of the
+	// saveDue is the value of the node's counter at which the clock's saved state (see Past) becomes out of date. The first use of the
 	// clock after that point requests a new save, by a signal on the channel "unsaved".
 	saveDue atomic.Int64
 	unsaved chan struct{} // capacity 1
@@ -56,8 +56,8 @@ type Clock struct {
 	peers map[schema.UUID]sample
 	// unreporting holds the peers that run an older version, which does not report its clocks.
 	unreporting map[schema.UUID]bool
-	// unheard is true while this node has peers but has not heard from any of them. During that time, the trusted time is capped. The cap
-	// is the time at which the previous run ended, plus the current uptime. The field pastEnd holds the cap without the uptime.
+	// unheard is true while this node has peers but has not heard from any of them. The trusted time is then capped at pastEnd plus the
+	// node's uptime. pastEnd is the time at which the previous run ended.
 	unheard bool
 	pastEnd int64
 	born    time.Time
@@ -73,8 +73,7 @@ type Clock struct {
 type state struct {
 	reading
 	at time.Time
-	// lowest is the amount by which the slowest node of the cluster lags behind this node. The comparison uses the trusted times of both
-	// nodes.
+	// lowest is how far the slowest clock in the cluster lags behind this node's clock. Both clocks are compared by their trusted times.
 	lowest int64
 }
 
@@ -111,8 +110,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	r.wall = c.wallAt(now).UnixMicro()
 	elapsed := now.Sub(s.at).Microseconds()
 	r.own = s.own + elapsed
-	// The wall clock has jumped back and is behind the node's own estimate of the time. Let that estimate run at half speed until the wall
-	// clock has caught up. In this way no timestamp goes back.
+	// The wall clock has jumped back, and is behind the node's own estimate of the time. The estimate runs at half speed until the wall
+	// clock has caught up. It is not simply set back, because timestamps must never go back.
 	if s.step() < 0 && r.own > r.wall {
 		r.own = max(r.own-elapsed/2, r.wall)
 	}
@@ -123,8 +122,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	if s.trusted == s.own {
 		r.trusted = r.own
 	}
-	// While the node's counter is ahead of the trusted time, it runs 1/16 slower. So it gradually loses its lead, and still measures ages
-	// well enough.
+	// While the node's counter is ahead of the trusted time, it runs slower by 1/16. It thus gradually loses its lead, but remains
+	// accurate enough to measure how old something is.
 	r.count = max(s.count+elapsed-elapsed/16, r.trusted)
 	return r, now
 }
@@ -169,8 +168,8 @@ func (c *Clock) Latest() time.Time {
 	return time.UnixMicro(r.latest())
 }
 
-// Lowest returns a lower bound for the deletion times of future tombstones. The bound holds for tombstones that any node creates from now
-// on. The second result is false while this node has peers and has not heard from any of them.
+// Lowest returns the lowest deletion time that any node can give to a tombstone from now on. The second result is false while this node
+// has peers and has not heard from any of them.
 func (c *Clock) Lowest() (at time.Time, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,14 +177,15 @@ func (c *Clock) Lowest() (at time.Time, known bool) {
 	return time.UnixMicro(r.trusted - c.state.Load().lowest), !c.unheard
 }
 
-// Timestamp returns a write timestamp that is later than the previous one. The only exception is when a clock that was far ahead has been
-// corrected. Timestamps then go back, because this node's writes would otherwise win over all other writes until the wrong time is
-// reached. Source: org.apache.cassandra.service.ClientState.getTimestamp.
+// Timestamp returns a write timestamp that is later than the previous one. There is one exception: timestamps go back when a clock that
+// was far ahead has been corrected. Otherwise this node's writes would win over all other writes until the real time had caught up.
+// Source: org.apache.cassandra.service.ClientState.getTimestamp.
 func (c *Clock) Timestamp() int64 {
 	r, _ := c.read()
 	c.use(r.count)
 	if last := c.timestamp.Load(); last-r.latest() > 2*tolerance {
-		// Read the clock again, because the first reading may be older than the latest timestamp that another goroutine has received.
+		// Read the clock again. Another goroutine may have taken a timestamp since the first reading, and that would make the clock look
+		// as if it had gone back.
 		if r, _ = c.read(); last-r.latest() > 2*tolerance {
 			c.timestamp.CompareAndSwap(last, r.latest())
 		}

@@ -18,19 +18,19 @@ const (
 // report holds the readings of a node's clocks, as the node sends them to its peers.
 type report struct {
 	wall, own, trusted int64
-	// steady is how long the node's wall clock has agreed with the node's own estimate of the time, which does not follow jumps. It is 0
-	// while the two disagree.
+	// steady is how long the node's wall clock has run without a jump. A jump shows as a difference from the node's own estimate of the
+	// time. The field is 0 while there is such a difference.
 	steady  int64
 	unheard bool
 }
 
-// sample is a peer's report of its clocks, in the form in which this node stores it. The report's three times are stored minus this node's
-// uptime. Adding the current uptime thus gives their current values.
+// sample is a peer's report of its clocks, as this node stores it. This node's uptime is subtracted from each of the report's three times.
+// Adding the current uptime later gives the current value of each time.
 type sample struct {
 	report
 	// blur is the possible error of the times, which is half of the request's round trip.
 	blur int64
-	// steadySince records when the peer's clock became steady. The value is this node's uptime at that moment.
+	// steadySince records since when the peer's wall clock has run without a jump. The value is this node's uptime at that moment.
 	steadySince int64
 }
 
@@ -111,8 +111,8 @@ func (c *Clock) lookLocked() (reading, time.Time) {
 	return c.publishLocked(now, r), now
 }
 
-// confirmedLocked reports whether the wall clock is right, although it has jumped away from the node's own estimate of the time. The jump
-// is accepted if most of the peers with a steady clock agree with the new time, or if it was a jump ahead and has lasted long enough.
+// confirmedLocked decides whether to accept a jump of the wall clock. The peers whose own clocks have not jumped take a vote, and the jump
+// is accepted if most of them agree with the new time. A jump ahead is also accepted once it has lasted long enough.
 //
 // A peer can confirm a jump ahead only if its clock has been steady since before the jump. A node that started later may have the same
 // wrong time without knowing it.

@@ -17,8 +17,8 @@ import (
 const Name = "node.clock"
 
 const (
-	// saveEvery is how often the clock is saved while it is in use. After a crash, the clock is assumed to have run on after its last
-	// save. The constant "margin" says for how long.
+	// saveEvery is how often the clock is saved while it is in use. After a crash, the node assumes that it had used the clock for a while
+	// after the last save. The constant "margin" is the length of that period.
 	saveEvery = int64(5 * time.Second / time.Microsecond)
 	margin    = 2 * saveEvery
 	maxPast   = 1 << 10 // bytes

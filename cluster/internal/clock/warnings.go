@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The offset is negative if the peer is behind, and it is
-// reduced by the possible error of the measurement. The second result is false if the peer has not reported its clock.
+// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The offset is negative if the peer is behind. Its size is
+// reduced by the possible error of the measurement, so it never overstates the difference. The second result is false if the peer has not
+// reported its clock.
 func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -24,8 +24,8 @@ type Peer struct {
 }
 
 const (
-	// lookEvery is how often a Watch checks the clock and asks some peers for their time. It is also the timeout, because a slower answer
-	// would be too imprecise.
+	// lookEvery is how often a Watch checks the clock and asks some peers for their time. It is also the timeout of those requests,
+	// because a slower answer would be too imprecise.
 	lookEvery = time.Second
 	// asked is the number of peers that a Watch queries for their time in each round. firstAsked is the number that it queries at the
 	// start.
@@ -40,7 +40,7 @@ type Watch struct {
 	// Looked is a callback that runs after each check of the clock. The clock's readings may have changed at that point.
 	Looked func()
 
-	next int // the peer whose turn it is
+	next int // the position of the next peer to ask
 }
 
 // Start asks the first few peers for their time, whether or not they are up, and then begins the periodic checks. It runs the callback

@@ -15,11 +15,11 @@ type Status uint8
 const (
 	Waiting Status = iota
 	Met            // enough replicas have answered
-	Failed         // too many replicas have failed to reach the level
+	Failed         // so many replicas have failed that the level cannot be met
 )
 
-// Acks counts the answers of replicas to one request. It is a pure state machine: each event returns the state after it, and nothing
-// changes once the state is Met or Failed.
+// Acks counts the answers of replicas to one request. It is a pure state machine. Each method that records an event returns the new
+// Status. Nothing changes once the Status is Met or Failed.
 type Acks struct {
 	Consistency cql.Consistency
 	// Need is the number of answers that the level requires. Errors report it to the client.
@@ -39,7 +39,7 @@ type Acks struct {
 type quota struct {
 	// dc is the data center whose replicas count. If it is empty, the replicas of all data centers count.
 	dc string
-	// need is the number of answers that are still missing. The request fails as soon as fewer replicas than that can still answer.
+	// need is the number of answers that are still missing. The request fails as soon as too few replicas are left to supply them.
 	need int
 	// open is the number of contacted replicas that have neither answered nor failed.
 	open int
@@ -73,9 +73,9 @@ func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring
 	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
 }
 
-// joint makes a write wait for both the old and the new replicas while its token moves to other nodes. It restricts the existing quotas to
-// the replicas in the given placement. It then adds quotas for the replicas on the other side of the move. If the token is not moving,
-// nothing changes.
+// joint makes a write wait for both the old and the new replicas while its token moves to other nodes. The given placement names one of
+// these two sets of replicas. joint restricts the existing quotas to that set, and adds quotas for the other set. If the token is not
+// moving, nothing changes.
 func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	others := p.OtherQuotas(a.Consistency, dc, tok)
 	if len(others) == 0 {
@@ -202,7 +202,7 @@ func (a *Acks) ReadFailure(data bool) *cql.Error {
 }
 
 // counted returns the number of answers to report in an error. The result is always lower than the required number, because drivers would
-// otherwise assume success.
+// otherwise take the error for a success.
 func (a *Acks) counted() int { return min(a.received, a.Need-1) }
 
 func (a *Acks) timeoutText() string {

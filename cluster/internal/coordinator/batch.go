@@ -108,8 +108,8 @@ func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, sp
 		return found[:2:2], append(found[2:], c.self), cql.Two, nil
 	case len(found) == 1:
 		return found, nil, cql.One, nil
-	// The error says that two nodes are required and one is alive, as in Cassandra. At the level ANY, Cassandra falls back to storing the
-	// batch on this node alone, and then fails because it needs two nodes.
+	// At the level ANY, the error says that two nodes are required and one is alive. That imitates Cassandra, which falls back to storing
+	// the batch on this node alone, and then fails because it needs two nodes.
 	case cl == cql.Any:
 		return nil, nil, 0, cql.UnavailableError(cql.Two, "", 2, 1)
 	}
@@ -124,10 +124,10 @@ type BatchlogStrategy string
 
 // The batchlog strategies. Each strategy chooses two nodes from different racks if it can. The zero value means DynamicRemote.
 const (
-	RandomRemote  BatchlogStrategy = "random_remote"  // any nodes, of other racks if possible
-	PreferLocal   BatchlogStrategy = "prefer_local"   // any node of this rack, and any of another
-	DynamicRemote BatchlogStrategy = "dynamic_remote" // the fastest nodes, of other racks if possible
-	Dynamic       BatchlogStrategy = "dynamic"        // the fastest nodes, of which one may be of this rack
+	RandomRemote  BatchlogStrategy = "random_remote"  // random nodes, in other racks if possible
+	PreferLocal   BatchlogStrategy = "prefer_local"   // a random node in this rack, and one in another rack
+	DynamicRemote BatchlogStrategy = "dynamic_remote" // the fastest nodes, in other racks if possible
+	Dynamic       BatchlogStrategy = "dynamic"        // the fastest nodes; one of them may be in this rack
 )
 
 // evenMicros is the latency, in microseconds, below which nodes count as equally fast for storing logged batches. Equally fast nodes share
@@ -264,8 +264,8 @@ type KeptBatch struct {
 	Record   []byte
 }
 
-// ReplayBatches applies the stored batches whose coordinators have not reported completion in time. A part of such a batch may be applied
-// already, so the replicas must not refuse the rest: they apply it with ApplyDecided.
+// ReplayBatches applies the stored batches whose coordinators have not reported completion in time. Part of such a batch may already have
+// been applied. So the replicas must not refuse the rest, and they apply it with ApplyDecided.
 func (c *Coordinator) ReplayBatches() error {
 	replayer := *c
 	replayer.replaying = true
@@ -274,7 +274,8 @@ func (c *Coordinator) ReplayBatches() error {
 		ms, err := request.DecodeMutations(b.Record, c.table)
 		defer c.Depart().Add(-1)
 		if slices.ContainsFunc(ms, func(m request.Mutation) bool { return m.Table != nil && c.Truncating(m.Table.ID) }) {
-			// A TRUNCATE is under way. The next replay will know whether it has removed the batch's rows.
+			// The batch is skipped while a TRUNCATE is under way. The next replay can tell whether the truncation has made the batch
+			// obsolete.
 			return
 		}
 		known := ms[:0]
@@ -294,7 +295,7 @@ func (c *Coordinator) ReplayBatches() error {
 		}
 		replayer.writeAll(known, cql.All, made, func(err error) {
 			if e, ok := errors.AsType[*cql.Error](err); ok && e.Code == cql.CodeWriteTimeout {
-				c.hints.Save(drop) // hints for silent replicas must be durable before the batch is dropped
+				c.hints.Save(drop) // the hints for replicas that did not answer must be on disk before the batch is dropped
 				return
 			}
 			drop(err == nil)
@@ -305,9 +306,11 @@ func (c *Coordinator) ReplayBatches() error {
 // ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second
 
-// outlived reports whether a stored batch is too old to be replayed, because tombstones that hide its rows may have been purged. A batch
-// is too old in two cases. First, its age exceeds both gc_grace_seconds and one hour. Second, some node may already have purged tombstones
-// that are as new as the batch. The second case does not apply if the table's gc_grace_seconds is 0.
+// outlived reports whether a stored batch is too old to be replayed. Replaying an old batch could bring back deleted rows, because their
+// tombstones may have been purged.
+//
+// A batch is too old if its age exceeds both gc_grace_seconds and one hour. It is also too old if some node may have purged tombstones
+// that are newer than the batch. This second test is skipped if the table's gc_grace_seconds is 0.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
 	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)

@@ -28,8 +28,8 @@ const (
 	AskAsIs
 )
 
-// block is one read request for a partition, or for a range with one set of replicas. One replica sends data and the
-// others send digests. If they differ, read repair runs before the client sees the result.
+// block is one read request, either for a partition or for a token range that has one set of replicas. One replica sends data, and the
+// others send digests. If the digests do not match the data, read repair runs before the client sees the result.
 //
 // Source: org.apache.cassandra.service.reads.AbstractReadExecutor, DigestResolver.
 type block struct {
@@ -88,8 +88,8 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	if b.need = b.acks.Need; len(b.acks.quotas) > 1 {
 		b.replicas = ofEach(b.replicas, b.acks.quotas)
 	}
-	// Too few replicas are up. Either they went down after the availability check, or that check only required a Paxos majority, which can
-	// be fewer replicas than the consistency level needs.
+	// Too few replicas are up, although the availability check has passed. Either they went down after that check, or the check only
+	// required a Paxos majority. Such a majority can be smaller than what the consistency level needs.
 	if b.need > len(b.replicas) {
 		done(nil, cql.UnavailableError(cl, "", b.need, len(b.replicas)))
 		return
@@ -100,7 +100,7 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	}
 	b.speculateLocked()
 	b.mu.Unlock()
-	// The nearest replica is asked last. If it is this node, the read blocks, and the other replicas can work meanwhile.
+	// The nearest replica is asked last. It may be this node, whose local read blocks. The other replicas can then work during that read.
 	for i := b.need - 1; i >= 0; i-- {
 		b.send(i, i == 0 || b.doubted)
 	}
@@ -141,8 +141,8 @@ func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 }
 
 // nextLocked picks one more replica to ask. It returns a function that sends the request, and the caller must call that function after
-// releasing the lock. The request asks for data unless some replica has already sent data. A digest might not be enough, because the
-// replica that was first asked for data may be the one that hangs or has failed.
+// releasing the lock. The request asks for a digest only if some replica has already sent data. Otherwise it asks for data, because the
+// replica that should have sent the data may have hung or failed.
 func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
@@ -347,8 +347,8 @@ func (b *block) endLocked(a *answer.Answer, err error) func() {
 }
 
 // StartReadAmong reads the first block of a partition's rows at QUORUM. It is meant for a caller that expects the replicas to differ. The
-// caller lists the nodes that have just responded to it. If enough of those nodes are live replicas, only they are asked, and each sends
-// data instead of a digest. Otherwise StartReadAmong falls back to StartRead.
+// caller lists the nodes that have just answered its own requests. If enough of those nodes are live replicas, only they are asked, and
+// each sends data instead of a digest. Otherwise StartReadAmong falls back to StartRead.
 func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd *request.Read, responsive []*ring.Node, done func(*answer.Answer, error)) {
 	replicas := p.Replicas(c.token(rd.Keys[0]))
 	responds := func(n *ring.Node) bool { return c.alive(n) && ring.Has(responsive, n.ID) }

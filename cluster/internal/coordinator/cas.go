@@ -40,7 +40,7 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 		return false, err
 	}
 	partition := string(w.Read.Table.ID[:]) + string(w.Read.Keys[0])
-	end, ok := c.turns.take(partition, c.clock, c.timeouts.Load().CAS) // queue local clients, so that their ballots do not compete
+	end, ok := c.turns.take(partition, c.clock, c.timeouts.Load().CAS) // clients of this node take turns, so that their ballots do not compete
 	if !ok {
 		return false, c.newRound(ctx, w.Placement, w.Read, w.Serial).timeout(0)
 	}
@@ -54,7 +54,7 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 	return applied, err
 }
 
-// isAlone reports whether the cluster has one node. Larger clusters always run Paxos rounds, even with one replica.
+// isAlone reports whether the cluster has only one node. A larger cluster always runs Paxos rounds, even if the replication factor is 1.
 func isAlone(p *ring.Placement) bool { return len(p.Topology.Nodes()) == 1 }
 
 // canAgree checks that a majority of the voters is up.
@@ -114,7 +114,8 @@ func (c *Coordinator) StartCAS(ctx context.Context, w Conditional, done func(app
 			return nil, false, err
 		}
 		if short := r.p.SufficientToWrite(w.Commit, c.self.DC, c.token(w.Read.Keys[0]), c.alive); short != nil {
-			// Fail now, before anything is proposed. Once the write has been proposed, another node would finish it.
+			// Too few replicas are up for the commit, so fail before anything is proposed. A later failure would not stop the write,
+			// because another node would finish the proposal.
 			return nil, false, short
 		}
 		if err := c.CheckProposal(ms); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The steps in which a repair compares replicas. Each step gives more detail about less data, so equal rows are never sent. An element is
-// the hash of one item of data, such as a row (see answer.Element).
+// These are the steps in which a repair compares replicas. Each step looks at less data than the one before, but in more detail. So rows
+// that are equal on all replicas are never sent. An element is the hash of one item of data, such as a row (see answer.Element).
 //
 // The body of a Compare request is the step, a request.RepairState, a list of numbers with its length, and an encoded request.Read.
 const (
@@ -32,8 +32,8 @@ const (
 	askAll
 )
 
-// asIs is a flag in the RepairState byte of a request. It stands for request.Read.AsIs. It is sent only to a replica that has answered
-// ErrLacking, because an older version does not know the flag.
+// asIs is a flag in the RepairState byte of a request. It encodes request.Read.AsIs, which asks a replica for its rows even if it has lost
+// some. The flag is sent only to a replica that has answered ErrLacking, because an older version does not know the flag.
 const asIs = 0x80
 
 // withSince is a flag in the step byte of a request. It says that request.Read.Since follows the RepairState, as a uvarint. A node that
@@ -160,7 +160,7 @@ type outline struct {
 	count  int // upper bound on the number of elements
 	key    []byte
 	after  [][]byte
-	// before is true if the range was cut just ahead of the answer's last partition. That partition has then not been compared yet.
+	// before is true if the range was cut just before the answer's last partition. That partition has then not been compared yet.
 	before bool
 }
 
@@ -181,8 +181,8 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 // restrict recomputes the digest and the count for a repair that compares only recent data. The given answer must hold only data whose
 // timestamps are at least Repair.Since.
 //
-// The new digest covers only the hashes of the rows, and not the encoded answer. Equal replicas can have different encoded answers here,
-// because they read different SSTables and so stop at different positions.
+// The new digest covers only the hashes of the rows, and not the encoded answer. In such a repair, replicas with equal data can send
+// different encoded answers: they read different SSTables, and so stop at different positions.
 func (p *outline) restrict(part *answer.Answer) {
 	var names []byte
 	for _, e := range part.Elements() {
@@ -223,8 +223,8 @@ func decodeOutline(b []byte, t *schema.Table) (*outline, error) {
 	return p, nil
 }
 
-// reaches reports whether a replica's answer covers the whole range of the given read. The coordinator has cut that range at the end of an
-// earlier answer. So the new answer falls short only if the data have grown since then.
+// reaches reports whether a replica's answer covers the whole range of the given read. The coordinator has chosen that range so that it
+// fitted into an earlier answer. So the new answer can fall short only if the data have grown since then.
 func reaches(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 {
 		return true

@@ -28,17 +28,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Replica is the local replica. It also leads counter and conditional writes, which read before they write. It is safe
-// for concurrent use.
+// Replica is the local replica. Besides plain reads and writes, it runs counter writes and conditional writes, which must read before they
+// write. It is safe for concurrent use.
 type Replica interface {
 	// Apply writes the mutations atomically, and returns when they are as durable as commitlog_sync requires. It keeps no reference to the
 	// mutations.
 	Apply(ms []request.Mutation) error
-	// ApplyDecided applies a write that other replicas have or will get. Unlike Apply, it does not refuse the write because of its size or
-	// content. If the write fails anyway, it is reported as a stuck write of the given kind.
+	// ApplyDecided applies a write that other replicas have applied or will apply. Unlike Apply, it does not refuse the write because of
+	// its size or content. If the write fails anyway, the replica reports it to the operator under the given kind (see package stuck).
 	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
-	// Check returns the error that Apply would return regardless of the data on the replica, for example because the mutations are too
-	// large.
+	// Check tests the mutations without applying them. It returns the errors of Apply that do not depend on the stored data, such as the
+	// error for mutations that are too large.
 	Check(ms []request.Mutation) error
 	// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the
 	// contexts, and returns them for the other replicas.
@@ -117,8 +117,8 @@ type Options struct {
 	// TruncatedAt returns when this node last truncated a table, or 0 if it never has. The time is in milliseconds, and is read from the
 	// node's counter (see Options.Count). The function may be nil.
 	TruncatedAt func(table schema.UUID) int64
-	// Purged returns a time in Unix seconds. Some node may already have purged the table's tombstones that are older than this time. If
-	// the function is nil, the time is 0.
+	// Purged returns a time in Unix seconds. If a tombstone of the table is older than this time, some node may already have purged it. A
+	// nil function stands for the time 0.
 	Purged func(*schema.Table) int64
 	// Lacks reports whether the local replica would refuse a read with ErrLacking. If the function is nil, the replica never does.
 	Lacks func(*request.Read) bool
@@ -144,8 +144,8 @@ type Coordinator struct {
 	local    Replica
 	net      Network
 	timeouts *atomic.Pointer[Timeouts]
-	// traced is set if the request is traced. A traced write is never relayed through a forwarder, because each replica sends its trace
-	// events to the node that has asked it.
+	// traced is set if the request is traced. A traced write goes directly to each replica, even in another data center. It is not relayed
+	// through another node, because a replica sends its trace events to the node from which it got the request.
 	traced bool
 	// replaying is set if the writes come from a stored logged batch. Replicas must not refuse such writes, so they apply them with
 	// ApplyDecided.
@@ -247,7 +247,8 @@ func (c *Coordinator) Within(d time.Duration) *Coordinator {
 	return own
 }
 
-// Network returns the network through which the coordinator reaches other nodes. It records the messages if the request is traced.
+// Network returns the network through which the coordinator reaches other nodes. If the request is traced, that network records each
+// message in the trace.
 func (c *Coordinator) Network() Network { return c.net }
 
 // Hints returns the store of hints for the nodes that have missed writes.
@@ -316,8 +317,9 @@ func wait(start func(done func(error))) error {
 	return <-ended
 }
 
-// fenced runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards. During the
-// operation, a stream to a new replica may have taken its copy of the data, or a cleanup may have removed rows.
+// fenced runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards, because the
+// ring may have changed during the operation. A new replica may then have copied the data without this operation's write, or a cleanup may
+// have removed rows.
 func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
 	if err := c.current(epoch); err != nil {
 		return err

@@ -25,7 +25,7 @@ func (c *Coordinator) WriteCounter(p *ring.Placement, ms []request.Mutation, cl 
 // StartCounter is the asynchronous form of WriteCounter.
 func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	for i := range ms {
-		if !slices.ContainsFunc(p.Replicas(ms[i].Token), c.alive) { // nobody can lead
+		if !slices.ContainsFunc(p.Replicas(ms[i].Token), c.alive) { // no replica is up to lead the write
 			done(cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0))
 			return
 		}
@@ -159,7 +159,7 @@ func (c *Coordinator) Serve(s Server, spawn func(func())) {
 				reply(nil, errNoTable)
 				return
 			}
-			if c.current(q.Epoch) != nil || !c.holds(p.Writers(ms[0].Token)) { // this node's shard may be gone
+			if c.current(q.Epoch) != nil || !c.holds(p.Writers(ms[0].Token)) { // this node may have lost its counter shard in a move
 				reply(nil, ErrOutdated)
 				return
 			}

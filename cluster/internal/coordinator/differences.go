@@ -14,9 +14,9 @@ import (
 // differences finds out which rows the replicas lack. It looks only at the given groups of rows, whose checksums differ. The first result
 // has, for each replica, the set of its row hashes in those groups. The second result holds the data that at least one replica lacks.
 //
-// A write between two steps of the comparison changes the row's hash, and would hide an older difference in the same row. So each step is
-// checked against the step before. If a replica has changed meanwhile, the function asks for more in a single step: for the hashes of all
-// groups, or for all rows.
+// A client may write to a row between two steps of the comparison. That changes the row's hash, and could hide an older difference in the
+// same row. So each step is checked against the step before. If a replica's data have changed, the function falls back to a broader
+// request. It asks for the hashes of all groups, or for all rows.
 func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, sums, err := r.elements(rd, differing)
 	if err == nil && differing[0] > 1 && !slices.Equal(sums, r.sums) {
@@ -55,8 +55,8 @@ func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.E
 	return has, sums, err
 }
 
-// whole finds out which rows the replicas lack, and returns the same results as the method "differences". But here each replica sends all
-// rows of the given read at once. That needs only one step, so no write can come between two steps.
+// whole finds out which rows the replicas lack, by asking each replica for all rows of the given read. That takes only one step, so no
+// write can come between two steps. The results mean the same as in the method "differences".
 func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, all := make([]map[answer.Element]bool, len(r.nodes)), make([]*answer.Answer, len(r.nodes))
 	err = r.all(askAll, nil, rd, func(i int, b []byte) (err error) {
@@ -73,8 +73,8 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 		return nil
 	})
 	if err != nil {
-		// The cause may be a node of an older version, which does not know the step askAll. Adding errGrown makes the repair try again
-		// with fewer rows at a time, and that attempt may not need askAll.
+		// The node may run an older version, which does not know the step askAll. The error is therefore marked as errGrown. That makes
+		// the repair try again with fewer rows at a time, and the new attempt may not need askAll.
 		if !isSilent(err) {
 			err = errors.Join(err, errGrown)
 		}

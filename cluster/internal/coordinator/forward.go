@@ -12,14 +12,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// serveRelays registers the handlers for relayed writes. This node then forwards writes for coordinators in other data centers, and
-// receives the reports of the nodes that forward its own writes.
+// serveRelays registers the handlers for writes that are relayed to another data center. One handler forwards the writes of remote
+// coordinators to the local replicas. The other receives the results of the writes that remote nodes have forwarded for this node.
 func (c *Coordinator) serveRelays(s Server) {
 	s.Handle(messaging.Relay, c.forward)
 	s.Handle(messaging.Relayed, func(q *messaging.Request, _ func([]byte, error)) { c.takeReport(q.From, q.Body) })
 }
 
-// forward runs on the node that receives a write for its whole data center. It passes the write on to the replicas there, as an ordinary
+// forward runs on the node that receives a write for its whole data center. It sends the write to the replicas there, as an ordinary
 // request with the coordinator's epoch and deadline. The first replica is this node, and its result is the reply to the Relay request. The
 // result of each other replica goes back to the coordinator in a Relayed message.
 func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
@@ -31,7 +31,7 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	}
 	// An empty request is a probe, with which a coordinator asks whether this node forwards writes.
 	if len(q.Body) == 0 {
-		// Send an empty report now, to open the connection to the coordinator that later reports will use.
+		// Send an empty report now. It opens the connection to the coordinator, so that the connection is ready for later reports.
 		report(nil)
 		reply(nil, nil)
 		return
@@ -57,8 +57,8 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// route lists the replicas to which a forwarder passes a write on. In the body of a Relay request the route comes after the write, so that
-// it can be appended without copying the write:
+// route lists the replicas in a remote data center that must get a relayed write. One of them, the forwarder, sends the write to the
+// others. In the body of a Relay request the route comes after the write, so that it can be appended without copying the write:
 //
 //	verb (uvarint) | ticket (8 bytes) | for each replica: host id, address with its length | size of the route (4 bytes)
 //

@@ -9,15 +9,15 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// forwarder is what a coordinator knows about a node in another data center that may pass writes on to the replicas there. A node is used
-// as a forwarder only after it has answered a probe, which is an empty Relay request. So a node that is silent, or that runs an older
-// version, gets no relayed writes.
+// forwarder is the coordinator's state for a node in another data center. Such a node can forward writes to the other replicas in its data
+// center. It is used for that only after it has answered a probe, which is an empty Relay request. So a node that is silent, or that runs
+// an older version, gets no writes to forward.
 type forwarder struct {
 	mu sync.Mutex // guards the rest
 	// trusted is set when the node has answered a probe. It is cleared when the node refuses a relayed write or falls silent.
 	trusted bool
 	took    time.Duration // the moving average of its round trips
-	last    time.Time     // when it last answered or reported
+	last    time.Time     // when the node last sent an answer or a report
 	probeAt time.Time     // the earliest time of the next probe
 }
 
@@ -33,11 +33,11 @@ const (
 	spareTime, byteTime = 50 * time.Millisecond, time.Microsecond
 )
 
-// pickForwarder chooses a node to forward a write. It takes the first of the given nodes that is trusted and not slow. It returns that
-// node's position and its state, or a nil state if no node qualifies. It probes the nodes that are untrusted or slow, so that they can
-// qualify later.
+// pickForwarder chooses a node to forward a write within another data center. It takes the first of the given nodes that has answered a
+// probe and is not slow. It returns that node's position and its state, or a nil state if no node qualifies. It probes the nodes that do
+// not qualify, so that they can qualify later.
 func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forwarder) {
-	var room [8]*forwarder // enough for most, without an allocation
+	var room [8]*forwarder // usually large enough, which saves an allocation
 	all, best := room[:0], time.Duration(math.MaxInt64/2)
 	for _, n := range nodes {
 		known, ok := c.relays.forwarders.Load(n.Internode)

@@ -32,11 +32,11 @@ type gather struct {
 	mu     sync.Mutex // guards the rest
 	pieces []piece
 	calls  []*call
-	// met is the position of the first piece (partition or token range) that still lacks answers. All earlier pieces have enough. The read
-	// is over when this position reaches the field named "end".
+	// met is the position of the first partition or token range that still lacks answers. All earlier ones have enough answers. The read
+	// is over when this position reaches g.end.
 	met int
-	// end is the position of the first piece (partition or token range) that cannot get enough answers. The field "err" holds the error
-	// for that piece. If there is no such piece, the position is the total number of pieces.
+	// end is the position of the first partition or token range that cannot get enough answers. g.err holds the error for that position.
+	// If all of them can get enough answers, the position is len(g.pieces).
 	end  int
 	err  error
 	stop func() // stops the speculative retry timer; may be nil
@@ -50,7 +50,7 @@ type piece struct {
 	replicas []*ring.Node
 	next     int
 	calls    []*call
-	good     int // how many of calls have answered
+	good     int // the number of replicas that have answered
 }
 
 // call is the request to one replica.
@@ -70,8 +70,8 @@ type call struct {
 
 func (x *call) good() bool { return x.ended && x.err == nil }
 
-// When several replicas are read in one round trip, their answers are limited to about waveBytes in total. The limit for a single answer
-// is never below leastBytes.
+// These constants limit the answers when several replicas are read in one round trip. All answers together may have about waveBytes. But
+// each single answer may have at least leastBytes.
 const (
 	waveBytes  = 4 * answer.MaxBytes
 	leastBytes = 64 << 10
@@ -120,8 +120,8 @@ func (g *gather) chooseLocked() {
 		n := len(replicas)
 		x := piece{replicas: room[:0:n], calls: calls[:0:n]}
 		room, calls = room[n:], calls[n:]
-		// Neighboring token ranges with the same replicas ask those replicas in the same order. The requests then have fewer and longer
-		// ranges.
+		// If neighboring token ranges have the same replicas, the replicas are put in the same order for both. One replica then gets both
+		// ranges, so the requests have fewer and longer ranges.
 		if i > 0 && sameNodes(replicas, previous) {
 			x.replicas = append(x.replicas, g.pieces[i-1].replicas...)
 		} else if x.replicas = g.c.appendCandidates(x.replicas, replicas, g.cl); len(quotas) > 1 {
@@ -204,8 +204,8 @@ func (g *gather) speculateLocked() {
 	})
 }
 
-// proceedAndUnlock finishes the read if every partition or token range has enough answers. Only the entries before position g.end are
-// checked. If answers are still missing, it sends the given new requests. It releases g.mu in both cases.
+// proceedAndUnlock finishes the read if all partitions or token ranges before position g.end have enough answers. Otherwise it sends the
+// given new requests. It releases g.mu in both cases.
 func (g *gather) proceedAndUnlock(fresh []*call) {
 	for g.met < g.end && g.pieces[g.met].good >= g.need {
 		g.met++

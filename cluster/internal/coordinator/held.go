@@ -5,12 +5,13 @@ import (
 	"time"
 )
 
-// heldAtMost limits how long the coordinator postpones its local write to a table with views, while it waits for another replica to apply
-// the write.
+// heldAtMost is the longest time for which the coordinator postpones its local write to a table with views. The coordinator uses that time
+// to wait until another replica has applied the write.
 const heldAtMost = 500 * time.Millisecond
 
-// heldWrite is the coordinator's postponed local write to a table with views. A replica updates the views as soon as it applies a write.
-// If the coordinator applied the write first and were lost before another replica had it, the views would differ from the table forever.
+// heldWrite is the coordinator's local write to a table with views, postponed until another replica has the write. A replica updates the
+// views as soon as it applies a write. Suppose the coordinator applied the write first, and was then lost before another replica had it.
+// The views would keep a write that the table has lost.
 type heldWrite struct {
 	apply func() error
 	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted until it
@@ -21,8 +22,8 @@ type heldWrite struct {
 	released bool
 }
 
-// hold postpones the local write until another replica has applied the write, all other replicas have failed, or heldAtMost has passed.
-// The client gets no answer before the local write has ended. Call hold before any replica is asked.
+// hold postpones the local write until another replica has applied the write. The local write also goes ahead when all other replicas have
+// failed, or after heldAtMost. The client gets no answer before the local write has ended. Call hold before any replica is asked.
 func (w *writing) hold(apply func() error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,14 +7,14 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// fewGroups is a threshold for an incremental repair that has found a difference in the unrepaired data. Rows are compared in groups that
-// share a checksum. If no more than about this many groups differ, the repair goes on to compare all data of the affected partitions only.
-// If more groups differ, it compares all data of the range that it is working on.
+// fewGroups decides how an incremental repair goes on after it has found a difference in the unrepaired data. Rows are compared in groups,
+// with one checksum for each group. If up to about this many groups differ, the repair compares only the affected partitions in full. If
+// more groups differ, it compares its whole current range in full.
 const fewGroups = 32
 
-// recheck handles a part of a range in which the replicas' repaired or unrepaired data differ. That alone proves nothing, because the same
-// row can be in a repaired SSTable on one replica and in an unrepaired SSTable on another. So recheck compares all data of the affected
-// partitions.
+// recheck handles a subrange in which the replicas' repaired data, or their unrepaired data, differ. That does not prove that a replica
+// lacks anything. The same row can be in a repaired SSTable on one replica, and in an unrepaired SSTable on another. So recheck compares
+// all data of the affected partitions.
 func (r *repair) recheck(rd *request.Read, count int) error {
 	keys := rd.Keys
 	if keys == nil {
@@ -55,8 +55,8 @@ func (r *repair) inFull(keys request.KeyRange) error {
 	all.Range, all.Only = keys, request.AllData
 	begun := r.c.clock.Now()
 	err := r.c.Repair(r.ctx, &all)
-	// A throttled repair pauses in proportion to its working time. The nested repair has already paused for its own work, so its time is
-	// counted as waiting here.
+	// A throttled repair pauses in proportion to its working time. The nested repair above has already paused for its own work. Its
+	// duration therefore counts as waiting time, which causes no second pause.
 	r.waited += r.c.clock.Now().Sub(begun)
 	return err
 }

@@ -106,7 +106,7 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 
 // joinPartition merges one partition from several replies, and stores the result in p. It takes the next partition of one reply, and looks
 // for the same partition in the other replies. If the replies have different versions of the partition, a read repair is recorded for each
-// stale replica. A search by filters or an index sets p.Doubted instead, so that the partition is read again.
+// stale replica. In a search by filters or an index, joinPartition sets p.Doubted instead, so that the partition is read again.
 func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
 	encoded := first.cursor.Take(p)
 	if err := first.cursor.Err(); err != nil {
@@ -156,8 +156,8 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 	return nil
 }
 
-// errNotRepaired means that a replica has refused a read repair. The scan then tries again with fewer partitions or token ranges. Once it
-// reads only one, the read repair can use another replica instead.
+// errNotRepaired means that a replica has refused a read repair. The scan then tries again with fewer partitions or token ranges. When the
+// scan is down to a single one, the read repair can write to another replica instead.
 var errNotRepaired = errors.New("a replica has refused a read repair")
 
 // repair sends each replica the mutations that it lacks. It runs the callback when all replicas have applied them, or when one has failed.

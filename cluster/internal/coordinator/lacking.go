@@ -30,27 +30,27 @@ func IsLacking(err error) bool {
 
 // Pruning says which rows Prune may remove.
 type Pruning struct {
-	// Before returns a timestamp limit for the partition with the given token. Prune compares this node with some other replicas, and all
-	// rows of the partition below the limit have reached those replicas. The function returns 0 if no such limit is known.
+	// Before returns a timestamp limit for the partition with the given token. Every row with a lower timestamp is known to have reached
+	// the replicas against which Prune compares this node. The function returns 0 if no such limit is known.
 	Before func(token.Token) int64
 	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless).
 	Timeless bool
 	// Begin is a callback that runs before each removal.
 	Begin func() error
 
-	// Prune makes two passes if it finds rows whose timestamps do not show their age. The first pass looks in the ranges with such rows
-	// for data that only this node has, and records their hashes in the map "doubted". The second pass may remove only these data. The
-	// flag named "second" is true during the second pass.
+	// doubted holds the hashes of data that only this node has, and whose timestamps do not show their age. If Prune finds such data, it
+	// makes two passes. The first pass only records their hashes here, and the second pass may remove only the recorded data. The flag
+	// "second" is true during the second pass.
 	doubted map[answer.Element]bool
 	second  bool
 }
 
-// Prune removes old data that this node has and that all witnesses lack. The witnesses are other replicas that once had these data. So the
-// data must have been deleted, and their tombstones purged.
+// Prune compares this node with other replicas, called witnesses, and removes old data that only this node has. The witnesses once had
+// these data too. So the data must have been deleted, and their tombstones purged.
 //
-// Data whose timestamps do not show their age may instead be new writes that are still on their way. If Prune finds such data, it returns
-// a function that the caller must call. That function waits until those writes have timed out, and removes the data that the witnesses
-// still lack.
+// Some data have timestamps that do not show their age. Such data may instead be new writes that have not reached the witnesses yet. If
+// Prune finds any, it returns a function that the caller must call. That function waits until those writes have timed out, and removes the
+// data that the witnesses still lack.
 func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
 	nodes := append([]*ring.Node{c.self}, witnesses...)
 	pass := func() error {

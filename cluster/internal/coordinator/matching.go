@@ -36,14 +36,16 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	loose, ofRows := candidates(rd)
 	var resumed []byte
 	if a := rd.After; !ofRows && a != nil && a.Clustering != nil && (rd.Keys == nil || slices.ContainsFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, a.Key) })) {
-		// This page begins inside a partition, so the rest of that partition is read directly, and the search continues after it. The
-		// search itself might not find the partition again, because the replica whose static row matches may have no further rows in it.
+		// This page begins inside a partition. The rest of that partition is read directly, and the search continues with the next
+		// partition. A search might miss the partition this time, because the replica that has the matching static row may have no further
+		// rows in the partition.
 		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
 	}
 	again := *rd
 	again.Columns = rd.ColumnsWith(terms)
 	if loose.Columns = again.Columns; len(loose.Filter) < len(rd.Filter) && loose.RowLimit > 0 {
-		// The replicas apply only some of the filters. The other filters will drop candidates, so more rows are requested.
+		// The replicas apply only some of the filters. The coordinator applies the others, which will drop some rows. So it requests more
+		// rows.
 		loose.RowLimit = max(loose.RowLimit, verifyRows)
 	}
 	found := c.newScan(ctx, p, loose, cl)
@@ -52,8 +54,8 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
-// candidates returns a looser form of the given read, which is sent to the replicas. It guarantees that no row is missed: if the merged
-// version of a row matches the original read, at least one replica finds that row with the looser read.
+// candidates returns a looser form of the given read, which is sent to the replicas. The looser read misses no row. If the merged version
+// of a row matches the original read, at least one replica finds the row.
 //
 // The looser read keeps the restrictions on the primary key, and on only one other column. It cannot keep two columns, because their
 // newest values may be on different replicas. The second result is true if the looser read selects single rows rather than whole

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// askParts sends one replica a read that may have several ranges (Within) or a size limit (MaxBytes). A node that runs an older version
-// knows neither, so it is asked again for each range separately.
+// askParts sends a read to one replica. The read may have several token ranges (Read.Within) or a size limit (Read.MaxBytes). A node that
+// runs an older version supports neither, so it is asked again for each range separately.
 func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func([]byte, error)) {
 	c.ask(ctx, epoch, n, rd, kind, func(reply []byte, err error) {
 		if !messaging.IsUnserved(err) || !rd.HasParts() {

@@ -34,7 +34,8 @@ type readRepair struct {
 	result *answer.Answer
 	// next is the callback that runs when the current phase has no pending request. The field is nil once the callback was called.
 	next func()
-	// standIns are the replicas that were not read, but were sent the whole result because another replica refused its repair.
+	// standIns lists replicas that were not part of the read. Each of them was sent the whole result, in place of a replica that refused
+	// its read repair.
 	standIns []*ring.Node
 }
 
@@ -142,7 +143,8 @@ func (m *readRepair) merge() {
 	m.end(nil)
 }
 
-// write sends a read repair to a replica. If the replica refuses it, a replica that was not read gets the whole result instead.
+// write sends a read repair to a replica. If the replica refuses the repair, the whole result is written to another replica instead, one
+// that was not part of the read.
 func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
 	m.c.writeRepair(to, m.epoch, ms, func(err error) {
 		if !isRefusal(err) || !m.writeElsewhere() {
@@ -166,8 +168,8 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
 }
 
-// writeElsewhere sends the whole result of the read to a replica that was not read, and reports whether it did. Source:
-// BlockingPartitionRepair.maybeSendAdditionalWrites.
+// writeElsewhere sends the whole result of the read to a replica that was not part of the read. It reports whether it has sent the result.
+// Source: BlockingPartitionRepair.maybeSendAdditionalWrites.
 func (m *readRepair) writeElsewhere() bool {
 	defer m.c.Depart().Add(-1)
 	var ms []request.Mutation

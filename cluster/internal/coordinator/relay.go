@@ -43,10 +43,10 @@ type relay struct {
 // leg is the state of a relayed write for one replica. The replica is in a remote data center, and gets the write from another node there.
 type leg struct {
 	to      *ring.Node
-	relayed bool // the forwarder may still report
-	resent  bool // the coordinator has sent the write too
-	missed  bool // the coordinator's own request got no answer
-	ended   bool // the write has the replica's result
+	relayed bool // the forwarder may still report this replica's result
+	resent  bool // the coordinator has also sent the write directly
+	missed  bool // that direct request got no answer
+	ended   bool // the replica's result has been counted
 }
 
 // spread sends a write to other nodes, which must be up. If possible, each remote data center gets only one copy, which a node there
@@ -158,11 +158,11 @@ func (r *relay) reported(at int, result error) {
 	r.endLocked(l, result)
 }
 
-// overdue runs when a forwarder, the node that passes a write on in another data center, is late with its results. If the forwarder has
-// been silent, the coordinator sends the write to the replicas directly.
+// overdue runs when the results of a relayed write are late. The forwarder is the node that should pass the write on in the other data
+// center. If the forwarder has been silent, the coordinator sends the write to the replicas directly.
 //
-// If the forwarder still reports other writes, the link between the data centers may just be saturated, and more copies of the write would
-// make that worse. The coordinator then sends the write directly only if the client is still waiting.
+// If the forwarder still reports other writes, the link between the data centers may just be saturated. More copies of the write would
+// make that worse. So the coordinator then sends the write directly only if the client is still waiting.
 func (r *relay) overdue() {
 	c := r.w.c
 	silent := r.via.silentSince(r.begun)
@@ -260,8 +260,8 @@ func (r *relay) remaining() messaging.Message {
 
 // relays is what a coordinator knows of its relayed writes and their forwarders.
 type relays struct {
-	// tickets is a counter that gives each relayed write its number. It begins at a random value. So a late report for a write from before
-	// this node's restart matches no current write.
+	// tickets is a counter that gives each relayed write its number. It begins at a random value, so that the numbers differ after a
+	// restart. A late report from before the restart then matches no current write.
 	tickets atomic.Uint64
 	// open holds the unfinished relayed writes. It maps a write's ticket to its *relay.
 	open sync.Map

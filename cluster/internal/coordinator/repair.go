@@ -49,13 +49,13 @@ type Repair struct {
 	// Tally receives the counts of what the repair does. It may be read while the repair runs.
 	Tally *Tally
 
-	// lacking is a list of replicas that have lost rows. These replicas take part with the rows that they still have, instead of answering
-	// ErrLacking. If the field Pull is true, this node always takes part with the rows that it has.
+	// lacking lists replicas that are known to have lost rows. They take part in the repair with the rows that they still have, instead of
+	// answering ErrLacking. If Pull is set, this node is always treated in the same way.
 	lacking []*ring.Node
 	// prune, unless nil, makes the repair remove surplus data from this node instead of adding missing data (see Prune).
 	prune *Pruning
-	// source, unless nil, is a replica that has all rows that a pull needs. Its rows are copied without a comparison, if they fit into one
-	// answer.
+	// source is optional, and applies to a repair that only writes to this node. It is a replica that has all the rows that this node
+	// needs. Its rows are copied without a comparison, if they fit into one answer.
 	source *ring.Node
 	// hasty makes the repair fail at the first timeout, without retrying. The field "heard" is an optional callback, which gets the
 	// latency of each answer.
@@ -83,22 +83,22 @@ const (
 	// repairTries is the number of attempts to repair one part of a range. repairPause is the delay between two attempts.
 	repairTries = 4
 	repairPause = 500 * time.Millisecond
-	// lackingTries replaces repairTries as the number of attempts if a replica answers ErrLacking. That replica needs time to fetch its
-	// lost rows. It may have noticed the loss only just now, during the repair's own read.
+	// lackingTries is the number of attempts if a replica answers ErrLacking. It is higher than repairTries, because that replica needs
+	// time to fetch its lost rows. The replica may have noticed the loss only during this repair's read.
 	lackingTries = 20
 )
 
 // errGrown means that the rows being compared have grown during the comparison, and no longer fit into one reply.
 var errGrown = errors.New("a partition grows faster than it can be compared")
 
-// errTruncating means that the rows being compared may have been read before a truncation. Their comparison begins again.
+// errTruncating means that the table is being truncated, so the rows being compared may already be gone. Their comparison begins again.
 var errTruncating = errors.New("the table is being truncated")
 
 // Repair repairs a range of a table in pieces of a few thousand rows. For each piece it compares the replicas' hashes, sends each replica
 // what it lacks, and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending replicas
 // receive the repaired rows too.
 //
-// Source: org.apache.cassandra.repair.RepairJob. Here the depth of the hash trees adapts to the data.
+// Source: org.apache.cassandra.repair.RepairJob. Unlike in Cassandra, the depth of the hash trees adapts to the data.
 func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 	r := &repair{Repair: what, c: c, ctx: ctx, layout: row.NewLayout(what.Table), left: what.Range}
 	usual := cmp.Or(what.Rows, pieceRows)
@@ -189,8 +189,8 @@ type repair struct {
 	// p is the placement of the rows that are being compared. The field "nodes" lists their replicas.
 	p     *ring.Placement
 	nodes []*ring.Node
-	// sums[i] is the sum of the row hashes of nodes[i]. Rows are compared in groups, and the sum covers only the groups in which the
-	// replicas differ.
+	// sums[i] is a checksum of the rows on nodes[i]. Rows are compared in groups, and the checksum adds up the row hashes of only those
+	// groups in which the replicas differ.
 	sums []uint64
 }
 
@@ -311,8 +311,8 @@ func (r *repair) compare(a, b *outline) int {
 
 // until returns a copy of a read that stops where a replica's answer has ended. The given outline holds that position.
 //
-// If the answer ends inside a partition, the copy normally stops before that partition, and the outline is updated to say so. The
-// exception is the partition at which the read begins. The copy then reads that partition's rows up to the end of the answer.
+// If the answer ends inside a partition, the copy normally stops before that partition, and the outline is updated to say so. That is not
+// possible if the read begins with that partition. The copy then reads the partition's rows up to the end of the answer.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -372,8 +372,8 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	return r.send(lacks)
 }
 
-// send writes to each replica the mutations that it lacks. The parameter has one list of mutations for each replica. During a move, a
-// partition's pending replicas get all mutations for that partition too, unless the repair is a pull.
+// send writes to each replica the mutations that it lacks. The parameter has one list of mutations for each replica. During a move, all
+// mutations for a partition also go to its pending replicas, unless Repair.Pull is set.
 func (r *repair) send(lacks [][]request.Mutation) error {
 	nodes := slices.Clone(r.nodes)
 	for _, ms := range lacks[:len(r.nodes)] {

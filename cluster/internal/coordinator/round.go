@@ -37,7 +37,7 @@ type round struct {
 	// reading is true if the round serves a read. Such a round has no change of its own.
 	reading   bool
 	unanimous bool // every replica must take each step
-	// looked is set once a serial read has tried to read without a Paxos ballot (see the method "look").
+	// looked is set once a serial read has tried the fast path, which reads without a Paxos ballot (see the method "look").
 	looked              bool
 	voterLacksPaxosRead bool // a voter does not know PaxosRead
 	decide              func(a *answer.Answer, ballot int64) (ms []request.Mutation, applied bool, err error)
@@ -88,8 +88,8 @@ type votes struct {
 	refused  int
 	silent   int  // voters that did not answer and may have agreed
 	unserved bool // a voter does not know the verb
-	// held is true if the step must wait for this node's own vote, even when a majority has already agreed. That vote is needed because it
-	// brings the rows of the read.
+	// held is true if the step must wait for this node's own vote, even when a majority has already agreed. This node's vote carries the
+	// rows of the read, and the other votes carry only digests.
 	held bool
 	next func(*votes) // nil once it was called
 }
@@ -154,8 +154,8 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 // were sent.
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
-	// The step has already ended, because a voter does not know the verb. A late reply is dropped here, since the method round.lost then
-	// reads the votes without the lock.
+	// The step has already ended, because a voter does not know the verb. A late reply must not change the votes, because round.lost may
+	// be reading them without the lock.
 	if s.next == nil && s.unserved {
 		s.mu.Unlock()
 		return
@@ -167,8 +167,8 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	case errors.Is(err, messaging.ErrUnreachable):
 	case messaging.IsUnserved(err):
 		s.unserved = true
-	// A voter that has not answered may still have agreed. The same is true of a voter that reports an outdated epoch, because it may have
-	// noticed that only after it voted.
+	// A voter that has not answered may still have agreed. So may a voter that reports an outdated epoch, because it checks the epoch
+	// again after it has voted.
 	case err != nil && isSilent(err):
 		s.silent++
 	case err != nil:
@@ -196,8 +196,8 @@ func (r *round) know(at int64) {
 	}
 }
 
-// begin starts an attempt of the round with the prepare step, under a ballot that is higher than all that the round has seen. A serial
-// read may first try to do without a ballot.
+// begin starts an attempt of the round with the prepare step. The new ballot is higher than any ballot that the round has seen. A serial
+// read may first try a fast path that needs no ballot.
 func (r *round) begin() {
 	now := r.c.clock.Now()
 	if now.After(r.deadline) {
@@ -210,7 +210,8 @@ func (r *round) begin() {
 	}
 	flying := r.c.Depart()
 	defer flying.Add(-1)
-	// A read waits during a TRUNCATE, because its round could commit an older change on a replica that has already truncated.
+	// A serial read waits during a TRUNCATE. Its Paxos round could commit an older change, which would bring rows back on a replica that
+	// has already truncated.
 	if r.reading && r.c.StopsWrites(r.rd.Table.ID) {
 		r.c.clock.AfterFunc(firstBackoff, r.begin)
 		return
@@ -230,8 +231,8 @@ func (r *round) begin() {
 	}
 }
 
-// author returns the part of a ballot that identifies the proposer. Each call returns a new value, because two rounds of this node may get
-// the same ballot time when its clock is behind.
+// author returns the part of a ballot that identifies the proposer. Each call returns a new value, so that ballots are unique. The
+// ballot's time alone is not enough, because two rounds of this node may get the same time when the node's clock is behind.
 func (c *Coordinator) author() (id [8]byte) {
 	copy(id[:], c.self.ID[8:])
 	binary.BigEndian.PutUint32(id[4:], c.rounds.Add(1))
@@ -310,9 +311,9 @@ func (r *round) lost(s *votes) {
 	}
 }
 
-// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes, so two
-// things may have to happen first. If a change was accepted but not committed, the round finishes that change, because it may have been
-// decided. If some voters lack the last committed change, the round sends it to them.
+// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes. So the
+// round first finishes any change that was accepted but not committed, because that change may have been decided. It also sends the last
+// committed change to the voters that lack it.
 func (r *round) prepared(s *votes) {
 	if s.acks.Status() != Met {
 		r.lost(s)
@@ -429,8 +430,8 @@ func (r *round) read() {
 }
 
 // propose is the propose step of the Paxos round. It evaluates the condition on the rows that were read, and proposes the resulting
-// change. If there is nothing to write, it proposes an empty change. That ensures that an older proposal, which only a minority has
-// accepted, can never be finished. The parameter noneOpen is true if no such older proposal can exist.
+// change. If there is nothing to write, it proposes an empty change. The empty change supersedes any older proposal that only a minority
+// has accepted, so that nobody can finish that proposal later. The parameter noneOpen is true if no such older proposal can exist.
 func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	ms, applied, err := r.decide(a, r.ballot.Time)
 	if err != nil {
@@ -441,8 +442,8 @@ func (r *round) propose(a *answer.Answer, noneOpen bool) {
 	if applied && len(ms) > 0 {
 		change = request.EncodeMutations(nil, ms)
 	}
-	// The round writes nothing, and there is no older proposal to supersede. So the client need not wait for the empty proposal, which
-	// only shows the next round that this round is over.
+	// The round writes nothing, and there is no older proposal to supersede. The empty proposal then only tells the next round that this
+	// round is over. So the client need not wait for it.
 	if change == nil && noneOpen {
 		r.ask(messaging.PaxosPropose, nil, func(*votes) {})
 		r.done(a, applied, nil)
@@ -456,8 +457,8 @@ func (r *round) propose(a *answer.Answer, noneOpen bool) {
 			r.carryOut(change)
 		case change == nil || s.untouched():
 			r.lost(s)
-		// The round must not retry. Another ballot may still finish this proposal, and a retry would mistake it for another client's
-		// write.
+		// The round must not retry. Another ballot may still finish this proposal. A retry would then read its own write, and mistake it
+		// for another client's write.
 		default:
 			r.fail(r.doubtful(s))
 		}

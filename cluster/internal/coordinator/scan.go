@@ -15,7 +15,7 @@ import (
 )
 
 // scan is a row.Source that fetches partitions from replicas on demand, one block of rows at a time. A block ends where the shortest
-// answer of a replica ends, because that replica could hold a tombstone for any later row.
+// answer of any replica ends. Later rows cannot be returned yet, because that replica could hold a tombstone for them.
 //
 // Source: org.apache.cassandra.service.reads.range.RangeCommandIterator. Ending a block at the shortest answer replaces
 // ShortReadRowsProtection.
@@ -36,7 +36,7 @@ type scan struct {
 	// after is the position at which the read continues inside its first remaining partition, keys[0]. It may be nil.
 	after *request.Position
 	rest  request.KeyRange
-	// ranged is true while a range read has something left to fetch. The remaining range is in the field named "rest".
+	// ranged is true while a range read has something left to fetch. s.rest holds the remaining range.
 	ranged bool
 
 	size sizer
@@ -54,14 +54,14 @@ type scan struct {
 	err     error
 }
 
-// wave is the set of requests that fetch one block. It covers either some partitions, or a range that consists of some spans of the ring.
+// wave is the set of requests that fetch one block of rows. It covers either some partitions, or some adjacent token ranges.
 type wave struct {
 	rd     *request.Read
 	pieces int  // the number of partitions or spans
 	last   bool // set if the wave reaches the end of the scan's range
 	reply  chan fetched
-	// ahead is a memory account. It is used by requests that read ahead, or that cover several partitions or token ranges. If this account
-	// is refused memory, the scan asks for less instead of failing.
+	// ahead is the memory account for requests that read ahead, or that cover several partitions or token ranges. If this account is
+	// refused memory, the scan asks for less instead of failing.
 	ahead ram.Account
 }
 
@@ -213,8 +213,8 @@ func (s *scan) fetch() *answer.Answer {
 		case o.err == nil:
 		case w.ahead.Err() != nil:
 			s.narrow, s.size.most = true, 1
-		// Try again with half as many partitions or token ranges. One bad partition or range makes a replica fail the whole request,
-		// although the reader may stop before it reaches that data.
+		// Try again with half as many partitions or token ranges. A single bad one makes a replica fail the whole request. But the client
+		// may not need the bad data at all, if its read ends earlier.
 		case w.pieces > 1 && !isTimeout(o.err):
 			s.size.most = w.pieces / 2
 		// A read without a row limit, such as an aggregate, has timed out. Try again with one token range at a time. Such a read may take
@@ -327,8 +327,8 @@ type scanRows struct {
 	// end is set if the current block stops inside this partition. It is the last clustering that the block covers, and is copied from
 	// answer.Partition.End.
 	end [][]byte
-	// paid is the memory that is charged to the request for this partition's latest extra block. Extra blocks are fetched by the method
-	// named "more".
+	// paid is the memory that is charged to the request for the current extra block. A partition needs extra blocks if it does not fit
+	// into one (see scanRows.more).
 	paid ram.Tab
 	err  error
 }

@@ -16,12 +16,12 @@ type segment struct {
 	weight int64
 	// equal is set if the replicas have the same data in the segment, so that it needs no repair.
 	equal bool
-	// sources is set only if this node has almost no data in the segment. It then lists replicas that all have the same data there. A
-	// repair that only writes to this node can copy the segment from any one of them.
+	// sources lists replicas that all have the same data in the segment. It is set only if this node has almost no data there. A repair
+	// that only writes to this node can then copy the segment from any of these replicas.
 	sources []*ring.Node
 }
 
-// witness is a replica, together with the checksums that it has sent for one range in its answer to a Survey request.
+// witness holds a replica, and the checksums that the replica has sent for one range in reply to a Survey request.
 type witness struct {
 	node *ring.Node
 	profile
@@ -34,11 +34,11 @@ const sparsePart = 8
 // segments cuts a range into segments, and finds the segments that are equal on all replicas.
 //
 // Each replica has sent running checksums of the range, taken at several partition boundaries. These boundaries are called marks. The
-// range is cut at the marks of one chosen replica. The segments between two marks are equal if all replicas have both marks, and their
-// checksums between those marks agree.
+// range is cut at the marks of one chosen replica. The data between two marks count as equal if all replicas have reported both marks, and
+// have the same checksum for those data.
 //
-// If a replica has stopped early, the last segment ends where it stopped, and the second result is the remainder of the range. A repair
-// that only writes to this node (a pull) ignores the replicas that have no data in the range.
+// A replica may have stopped reading early. The last segment then ends where that replica stopped, and the second result is the remainder
+// of the range. A repair that only writes to this node (a pull) ignores the replicas that have no data in the range.
 func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) (out []segment, rest *request.KeyRange) {
 	if slices.ContainsFunc(all, func(w witness) bool { return len(w.marks) == 0 }) {
 		return []segment{{keys: keys}}, nil
@@ -102,7 +102,7 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 // have no data in the range.
 //
 // The caller passes the approximate size of the range's data in bytes. If this node has only a small fraction of that size, it is left out
-// too. The chosen replicas are then also returned as sources, from which this node can copy the rows.
+// of the comparison too. It will copy the rows instead, and the second result lists the replicas to copy from.
 func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {

@@ -9,8 +9,8 @@ import (
 )
 
 // isShort reports whether the round may combine the prepare step with the read, so that each voter sends its rows with its promise. That
-// has two conditions. All voters must know the verb PaxosRead. And a majority of the voters must be enough for a quorum read, which is not
-// the case while data move between nodes. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
+// requires two things. First, all voters must know the verb PaxosRead. Second, a majority of the voters must be enough for a quorum read,
+// which is not the case while data move between nodes. Source: org.apache.cassandra.service.paxos.PaxosPrepare.
 func (r *round) isShort() bool {
 	return !r.unanimous && !r.voterLacksPaxosRead && !r.c.peerLacksPaxosRead() && r.p.Other() == nil &&
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
@@ -28,8 +28,8 @@ func (r *round) question() []byte {
 
 func (r *round) readHere() ([]byte, error) { return r.c.local.Answer(r.ctx, nil, r.rd) }
 
-// look tries to serve a serial read without a ballot, which writes nothing and disturbs no other round. That is safe if a majority shows
-// that no round is open and returns the same rows. Otherwise the read goes on as a normal round.
+// look tries to serve a serial read without a ballot. Such a read writes nothing and disturbs no other Paxos round. It is safe if a
+// majority of the voters have no unfinished round and return the same rows. Otherwise the read goes on as a normal Paxos round.
 func (r *round) look() {
 	r.looked, r.ballot = true, paxos.Ballot{}
 	r.ask(messaging.PaxosRead, r.question(), func(s *votes) {

@@ -12,8 +12,8 @@ import (
 
 const (
 	mostPieces = math.MaxInt32
-	// mostKeys is the largest number of partitions that a scan requests in one round trip. A replica can look them up one after the other
-	// well within a timeout, even on a cold disk.
+	// mostKeys is the largest number of partitions that a scan requests in one round trip. A replica can look up this many partitions in
+	// sequence and stay well within the timeout, even on a cold disk.
 	mostKeys = 256
 	// mostTested roughly limits how many rows the replicas test against filters in one round trip of a scan. Testing that many rows takes
 	// much less time than a timeout.
@@ -32,8 +32,8 @@ type sizer struct {
 
 	// These two fields count the live rows and the blocks that have arrived.
 	rows, blocks int
-	// expected is an estimate of what this read would return from the whole ring. The field "held" estimates how many rows the filters
-	// would have to test in the whole ring. Both are 0 before the first request.
+	// expected estimates what this read would return if it covered the whole ring. The field "held" estimates how many rows the filters
+	// would then have to test. Both are 0 before the first request.
 	expected yield
 	held     float64
 	// begun is true once the method "guess" has made the first estimate.
@@ -42,15 +42,16 @@ type sizer struct {
 
 // yield is the size of a read's result if the read covered the whole ring. It is measured in live rows and in bytes.
 type yield struct {
-	read        uint32 // the hash of the read, without its position
+	read        uint32 // identifies the read: its hash, without the paging position
 	rows, bytes float64
 }
 
 // yields caches the estimated result sizes of recent range reads, so that their next pages can use them.
 type yields [256]atomic.Pointer[yield]
 
-// limit returns the RowLimit for the scan's next requests. The reader may go on after it has received as many rows as it asked for. It
-// must then have dropped some rows, and may drop more. So the limit grows in that case.
+// limit returns the RowLimit for the scan's next requests. Normally that is the number of rows that are still missing. But the consumer of
+// the scan may keep reading after it has received all the rows that it asked for. It must then have discarded some rows, and may discard
+// more. So the limit grows in that case.
 func (z *sizer) limit() int {
 	switch n := z.rd.RowLimit; {
 	case n == 0:
@@ -153,8 +154,8 @@ func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, f
 	}
 }
 
-// needsMore reports whether the reader is likely to need the block after this one. A reader without a row limit may stop anywhere, so it
-// is expected to go on only after it has consumed a whole block.
+// needsMore reports whether the consumer of the scan is likely to need the block after this one. Without a row limit, the consumer may
+// stop anywhere. So the answer is then true only from the second block on, when the consumer has already used up a whole block.
 func (z *sizer) needsMore(block *answer.Answer) bool {
 	if z.rd.RowLimit == 0 {
 		return z.blocks > 1
@@ -163,8 +164,7 @@ func (z *sizer) needsMore(block *answer.Answer) bool {
 	return z.rows < z.rd.RowLimit && (n == 0 || block.Partitions[n-1].Whole)
 }
 
-// hasSmallPartitions reports whether the table's partitions are so small that a page is likely to reach beyond the partition in which it
-// begins.
+// hasSmallPartitions reports whether the table's partitions are so small that a page of results probably spans more than one.
 func (c *Coordinator) hasSmallPartitions(rd *request.Read) bool {
 	held := c.held(rd.Table)
 	return held.Partitions > 0 && held.Rows/held.Partitions < int64(rd.RowLimit/2)

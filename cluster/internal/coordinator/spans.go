@@ -71,8 +71,8 @@ func endOf(p *ring.Placement) float64 {
 	return 1
 }
 
-// fewSpans is a threshold for the function endOf, which guesses the partitioner from a ring's tokens. It guesses only if the ring has more
-// token ranges than this. In a smaller ring, all tokens may lie in the first half by chance.
+// fewSpans is a threshold for the function endOf. That function guesses the partitioner by checking whether all tokens lie in the first
+// half of the ring. It does so only if the ring has more token ranges than fewSpans, because a few tokens may lie there by chance.
 const fewSpans = 8
 
 // sameNodes reports whether two lists contain the same nodes, in any order. Both lists must come from the same placement.

@@ -97,8 +97,8 @@ func (b *block) speculateLocked() {
 	})
 }
 
-// add records a read's latency. The delay is also recomputed after reads 1, 2, 4 and so on, and when the policy
-// changes.
+// add records a read's latency. From time to time it recomputes the delay of speculative retries: periodically, after reads 1, 2, 4 and so
+// on, and when the policy changes.
 func (p *pace) add(took time.Duration, policy string) {
 	h, n := p.took.Load(), p.reads.Add(1)
 	h.Add(took.Microseconds())

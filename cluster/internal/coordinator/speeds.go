@@ -24,8 +24,8 @@ type speed struct {
 // smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// A request that has failed or got no answer is recorded with a latency of at least slowAnswer. The constant "asleep" is the average
-// latency at which a node counts as unresponsive. Reads choose such a node last, even after the nodes of other data centers.
+// slowAnswer is the least latency that is recorded for a request that has failed or got no answer. A node counts as unresponsive when its
+// average latency reaches the constant "asleep". Reads choose such a node last, even after the nodes of other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond
 	asleep     = slowAnswer / 5
@@ -56,7 +56,7 @@ func (c *Coordinator) order(nodes []*ring.Node) {
 		n          *ring.Node
 		far, speed int
 	}
-	var room [8]place // enough for most, without an allocation
+	var room [8]place // usually large enough, which saves an allocation
 	places := room[:0]
 	for _, n := range nodes {
 		micros := c.speeds.of(n.ID).micros.Load()
@@ -80,8 +80,8 @@ func (c *Coordinator) order(nodes []*ring.Node) {
 	}
 }
 
-// bucket returns the binary logarithm of a latency. Nodes are sorted by it, so that similar latencies count as equal and the order is
-// still consistent.
+// bucket returns the binary logarithm of a latency. Nodes are sorted by this value, so that similar latencies count as equal. Unlike a
+// comparison with a tolerance, this gives a consistent sort order.
 func bucket(micros int64) int {
 	n := 0
 	for ; micros > 0; micros >>= 1 {

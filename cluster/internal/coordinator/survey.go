@@ -58,12 +58,13 @@ type mark struct {
 const (
 	// The weight of data is roughly their size in bytes. Each partition and each row adds rowWeight, and each cell adds cellWeight.
 	rowWeight, cellWeight = 128, 16
-	// A survey reports a checksum after every usualWeight bytes of data on average, and at the latest after mostWeight. The data between
-	// two checksums therefore fit into one answer, unless they end with a large partition.
+	// These constants set the distance between two checksums in the reply to a Survey request. The distance is usualWeight bytes of data
+	// on average, and at most mostWeight. The data between two checksums therefore fit into one answer, unless they end with a large
+	// partition.
 	usualWeight, mostWeight = 256 << 10, 640 << 10
 	// maxSurveyWeight limits how many bytes of data a replica reads for one Survey request. It thus bounds the number of checksums in the
-	// reply. Each checksum comes with a partition key. Each byte of such a key counts as keyCost bytes of data, so that long keys cannot
-	// make the reply too large.
+	// reply. The reply also holds a partition key for each checksum. To keep long keys from making the reply too large, each byte of such
+	// a key counts as keyCost bytes of data.
 	maxSurveyWeight, keyCost = 256 << 20, 64
 	// leastRest is the shortest pause that a replica takes while it computes checksums. Shorter pauses are added up until they reach this
 	// length.
@@ -177,7 +178,7 @@ type surveyor struct {
 	now     func() time.Time
 	begun   time.Time
 	buf     []byte
-	spent   int64 // the weight that was read
+	spent   int64 // roughly how many bytes of data were read
 	// owed is the total length of the pauses that are due, but have not been taken yet.
 	owed time.Duration
 }
@@ -222,9 +223,9 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			if of.Since <= 0 || !counted[i].Empty() {
 				x.spent += m.weigh(&counted[i])
 			}
-			// A read with a timestamp in its field Since ignores older data. Those data do not count towards the next checksum boundary,
-			// so that boundary may be far away. If the request is out of time, an extra boundary is therefore set here, at which the
-			// replica can stop.
+			// A read with a Since timestamp skips older data. The skipped data do not bring the next checksum boundary closer, so reaching
+			// it may take long. If the request has run out of time, an extra boundary is therefore set here, at which the replica can
+			// stop.
 			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
 			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true
@@ -262,8 +263,8 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 	}
 }
 
-// pause sleeps after a step of the survey, in proportion to the time that the step took. It cuts the sleep short so that enough time is
-// left to reach the next checksum boundary and to reply.
+// pause sleeps after a step of the survey, in proportion to the time that the step took. The sleep is shortened if necessary, so that the
+// replica can still reach the next checksum boundary and reply in time.
 func (x *surveyor) pause(ctx context.Context, took time.Duration) error {
 	if x.owed += took * time.Duration(x.rest); x.owed < leastRest {
 		return ctx.Err()

@@ -24,7 +24,7 @@ type Sweep struct {
 	Preview, Pull bool
 	Only          request.RepairState
 	Tally         *Tally
-	// Threads is how many tables are repaired at a time while all replicas are near, that is, have short round trips. 0 means 1.
+	// Threads is how many tables are repaired at a time while the round trips to all replicas are short. 0 means 1.
 	Threads int
 	// Window limits the total size in bytes of the rows that are in flight to and from distant nodes. If it is 0, the sweep starts no
 	// goroutine, which the simulator requires.
@@ -52,8 +52,8 @@ type Part struct {
 }
 
 const (
-	// maxStretches and leastStretches are the upper and lower bounds for a limit that adapts while the repair runs. That limit is how many
-	// ranges one Survey request may name.
+	// maxStretches and leastStretches bound how many ranges one Survey request may name. The actual limit lies between them, and adapts
+	// while the repair runs.
 	maxStretches, leastStretches = 4096, 64
 	// surveyRows is how many live rows a replica reads at a time while it computes checksums. If Sweep.Rest is set, gentleRows is used
 	// instead, to keep the latency of clients low.
@@ -62,15 +62,15 @@ const (
 	surveyTries = 2
 )
 
-// Sweep repairs many ranges with few round trips. It first asks the replicas for checksums, in a survey, and then runs Repair on the
-// segments in which they differ. Repair also handles the ranges that could not be surveyed, including all ranges with a replica that runs
-// an older version.
+// Sweep repairs many ranges with few round trips. It first asks the replicas for checksums, with Survey requests. It then runs Repair on
+// the subranges whose checksums differ. It also runs Repair on the ranges for which it got no checksums, for example because a replica
+// runs an older version.
 func (c *Coordinator) Sweep(ctx context.Context, what *Sweep) error {
 	s := &sweep{Sweep: *what, c: c, window: newWindow(max(what.Threads, 1), what.Window), open: make([]int, len(what.Parts))}
 	if s.Tally == nil {
 		s.Tally = new(Tally)
 	}
-	// Lane is set if the operator has asked for a sequential repair, so the Window for concurrent repairs is turned off.
+	// Lane is set if the operator has asked for a sequential repair. Sweep.Window is then ignored, so no extra jobs run at once.
 	if s.Lane != nil {
 		s.window.most = 0
 	}
@@ -139,8 +139,8 @@ func (s *sweep) spawn(f func()) {
 func (s *sweep) plan() (groups []*surveyGroup) {
 	byKey, threads := map[string]*surveyGroup{}, map[schema.UUID]int{}
 	weight := int64(maxSurveyWeight)
-	// A repair that only fetches data begins with a smaller Survey request, because the link is idle until the first checksums have
-	// arrived.
+	// A repair that only fetches data starts with a smaller Survey request. Its first checksums then arrive sooner, and no data can be
+	// transferred before that.
 	if s.Pull {
 		weight /= 8
 	}
@@ -296,8 +296,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	return nil
 }
 
-// holds reports whether the group's nodes are still the replicas of the given range. To save work, it assumes so if the placement has not
-// changed. The boolean parameter forces it to look the replicas up anyway.
+// holds reports whether the group's nodes are still the replicas of the given range. If the placement has not changed, it saves the lookup
+// and returns true. The boolean parameter forces the lookup even then.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
 	r := repair{p: g.c.placed(part.Table), left: x.keys}
@@ -324,7 +324,8 @@ func (g *surveyGroup) ask(ctx context.Context, q *survey, epoch uint64) ([][]pro
 			own := *q
 			own.asIs = g.Pull
 			var b []byte
-			// This wait for a slot need not watch the context, because the requests that hold the slots end when the context is done.
+			// This wait for a free slot ignores the context. It cannot hang, because the requests that hold the slots end when the context
+			// is done.
 			g.window.own <- struct{}{}
 			defer func() { <-g.window.own }()
 			err := c.fenced(epoch, func() (err error) {

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// truncations keeps a coordinator from bringing back rows that a TRUNCATE has removed. Replicas truncate one after the other. So a row
-// could be read from a replica that has not truncated yet, and be written to a replica that has.
+// truncations keeps a coordinator from bringing back rows that a TRUNCATE has removed. The danger arises because replicas truncate one
+// after the other. A row could be read from a replica that has not truncated yet, and then be written to a replica that already has.
 type truncations struct {
 	// flying holds two counters of running writes. New writes are added to flying[turn%2], so that the method Land can wait for the other
 	// counter to reach 0.
@@ -32,8 +32,8 @@ type truncations struct {
 
 // truncated holds the truncations of one table.
 type truncated struct {
-	// open holds the truncations that are under way. The key is the time that a truncation's coordinator has assigned to it, which
-	// identifies the truncation. The value is the deadline at which this node stops waiting for that truncation to end.
+	// open holds the truncations that are under way. Each is identified by a time that its coordinator has assigned, which is the map's
+	// key. The value is a deadline, after which this node stops waiting for the truncation to end.
 	open map[int64]time.Time
 	// begun is when the latest truncation began.
 	begun time.Time
@@ -75,8 +75,8 @@ func (c *Coordinator) Admit(ctx context.Context, ms []request.Mutation, cl cql.C
 	}
 }
 
-// StopsWrites reports whether a truncation currently blocks the writes to a table. If the caller intends to write after a false result, it
-// must call Depart first. A truncation that begins later then waits for the write.
+// StopsWrites reports whether a truncation currently blocks the writes to a table. A caller that wants to write must call Depart before it
+// calls StopsWrites. A truncation that begins after the check then waits for the write.
 func (c *Coordinator) StopsWrites(table schema.UUID) bool {
 	t := &c.truncations
 	if !t.begun.Load() {
@@ -146,9 +146,8 @@ func (c *Coordinator) TruncationGuard() func(table schema.UUID) bool {
 	return func(table schema.UUID) bool { return c.truncating(table, since) }
 }
 
-// truncating is called for rows of a table that were read after the given time. It reports whether those rows may predate a truncation. If
-// the caller intends to write the rows after a false result, it must call Depart first. A truncation that begins later then waits for the
-// write.
+// truncating reports whether rows that were read from a table after the given time may predate a truncation. A caller that wants to write
+// those rows must call Depart before this check. A truncation that begins after the check then waits for the write.
 func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 	t := &c.truncations
 	t.mu.Lock()
@@ -163,7 +162,8 @@ func (c *Coordinator) truncating(table schema.UUID, since time.Time) bool {
 			return true
 		}
 	}
-	// The table may also have been emptied by a DROP, or by a node whose older version truncates without BeginTruncation.
+	// The table may also have been emptied without a call of BeginTruncation. That happens in a DROP, and in a TRUNCATE whose coordinator
+	// runs an older version.
 	at := c.emptied(table)
 	return at > 0 && c.made().Sub(time.UnixMilli(at)) < c.clock.Now().Sub(since)
 }

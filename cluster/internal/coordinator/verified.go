@@ -19,8 +19,7 @@ type verified struct {
 	ofRows bool
 	// resumed is the key of the partition inside which this page begins. It is nil once that partition has been read.
 	resumed []byte
-	// early is a map of re-reads of partitions on which the replicas disagreed. These reads were sent in advance, before the reader
-	// reached their partitions.
+	// early holds second reads that were sent in advance, by partition. A partition needs a second read if the replicas disagreed on it.
 	early map[*answer.Partition]*scan
 	part  row.Partition
 	rows  verifiedRows
@@ -47,8 +46,8 @@ func (v *verified) Next() *row.Partition {
 				return nil
 			}
 			v.rows = verifiedRows{v: v, key: first.Key, found: &v.found.rows}
-			// A merge keeps deleted counters, so the reader needs the partition's deletion to leave them out. A counter partition that
-			// continues in a later block is therefore read again, to get that deletion.
+			// A counter partition is also read again if it continues in a later block. Merging keeps deleted counters, so the reader needs
+			// the partition's tombstone to leave them out. The second read supplies that tombstone.
 			if p := v.found.rows.p; p.Doubted || v.rd.Table.Counter && !p.Whole {
 				first = v.again(p)
 			}
@@ -152,7 +151,7 @@ func (v *verified) Close() {
 type verifiedRows struct {
 	v     *verified
 	key   []byte
-	found *scanRows // the candidates; nil for a resumed partition
+	found *scanRows // the rows that the search has found; nil if the page begins inside this partition
 	// again is the most recent re-read of the partition. The field "rows" holds the rows of that read that have not been returned yet.
 	again *scan
 	rows  row.Unfiltereds

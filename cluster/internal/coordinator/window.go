@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// window limits how many subranges a repair works on at once. Each subrange is one job. While all nodes have short round trips, one job
-// runs for each thread. With a distant node, enough jobs run to keep the link full. The limit then grows until answers are delayed by more
-// than one extra round trip.
+// window limits how many jobs a repair runs at once. A job repairs one subrange. While all nodes have short round trips, one job runs for
+// each thread. With a distant node, enough jobs run to keep the link full. The limit then grows until answers queue up, which shows as a
+// delay of more than one extra round trip.
 type window struct {
 	threads int
 	// most is the upper limit for the window's size, in bytes. If it is 0, the repair treats all nodes as if they had short round trips.
@@ -26,10 +26,9 @@ type window struct {
 	// size is roughly how many bytes of data the running repair jobs may cover in total. The field "used" is how many bytes they cover
 	// now.
 	size, used int64
-	// These two fields count the running repair jobs, and the replica groups whose checksums are being compared.
+	// These two fields count the running repair jobs, and the replica sets whose checksums are being compared.
 	jobs, groups int
-	// surveyed has a counter for each other node. It counts the replica groups that include the node and whose checksums are being
-	// compared.
+	// surveyed counts, for each other node, how many comparisons of checksums currently involve that node.
 	surveyed map[schema.UUID]int
 	trips    map[schema.UUID]time.Duration // the shortest round trip to each node
 	// longest is the round trip to the most distant node, which is the largest value in the map "trips".
@@ -40,8 +39,7 @@ type window struct {
 }
 
 const (
-	// farTrip is a threshold for round trips. A node counts as far if its round trip is at least this long. Waiting for such a node takes
-	// longer than the work on a segment.
+	// farTrip is the round trip from which a node counts as far. Waiting for such a node takes longer than repairing one subrange.
 	farTrip = 5 * time.Millisecond
 	// leastWindow is the smallest size of the window. It is the size of one answer, which any link must be able to carry within a timeout.
 	leastWindow = 1 << 20

@@ -142,9 +142,9 @@ func isUnapplied(err error) bool {
 	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
 }
 
-// PartlyApplied returns the client's error for a write that may have been applied in part, while another part has failed with the given
-// error. Overloaded and Unavailable are turned into a WriteFailure. These two errors would tell the client that nothing was applied. The
-// client would then repeat the write, even if it is a counter increment.
+// PartlyApplied returns the client's error for a write that has failed in one part, but may have been applied in another. It turns
+// Overloaded and Unavailable into a WriteFailure, because these two errors tell the client that nothing was applied. The client would then
+// repeat the write, even if it is a counter increment.
 func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
 	if !isUnapplied(err) {
 		return err
@@ -182,8 +182,8 @@ type writing struct {
 	body []byte // the mutations as they are sent
 	// made is the creation time that is stored with the hints for this write (see Coordinator.made).
 	made time.Time
-	// shared is set if the write also goes to other replicas, to their hints, or to a batch log. If the local replica then refuses the
-	// write, the client must not get the error Overloaded, because that error means that no node has the write.
+	// shared is set if the write also goes to other replicas, to their hints, or to a batch log. The client must then not get the error
+	// Overloaded if the local replica refuses the write. That error would mean that no node has the write.
 	shared bool
 	// decided is set if a majority has accepted the write in Paxos. The next proposer would commit the write, so it already meets the
 	// level ANY.
@@ -239,7 +239,7 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 	} else if self {
 		w.end(c.self, c.applyHere(p, ms))
 	}
-	w.end(nil, nil) // everybody was asked
+	w.end(nil, nil) // all replicas have been asked
 }
 
 // applyHere applies the mutations of startWrite on the local replica.
@@ -308,9 +308,9 @@ func (w *writing) end(n *ring.Node, err error) {
 	done(out)
 }
 
-// hintsRefusal reports whether a replica that has refused the write gets a hint. That happens only at the level ANY, for which a hint is
-// enough. A node stores no hints for itself. It also stores none if the replica does not know the table, because a hint for a dropped
-// table could never be delivered. Source: StorageProxy.mutate.
+// hintsRefusal reports whether to store a hint for a replica that has refused the write. That is done only at the level ANY, where a hint
+// counts as success. A node stores no hints for itself. It also stores none if the replica does not know the table, because a hint for a
+// dropped table could never be delivered. Source: StorageProxy.mutate.
 func (w *writing) hintsRefusal(n *ring.Node, err error) bool {
 	return err != nil && w.acks.Consistency == cql.Any && !w.decided && !w.c.isSelf(n) &&
 		messaging.FailureOf(err).Reason != cql.ReasonIncompatibleSchema
