@@ -3,5 +3,5 @@
 // Go's sockets never block, but package net treats each system call as if it might. That wakes the runtime's monitor thread, which then
 // polls every 20 µs and hands processors to other threads. On the nodes of a cluster, this overhead takes about a tenth of the time.
 //
-// The package also makes a connection that always has data to read yield to the other connections.
+// The package also keeps a busy connection from starving the others: such a connection yields from time to time.
 package socket

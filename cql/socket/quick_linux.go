@@ -48,7 +48,7 @@ type direction struct {
 	b      []byte
 	n      int
 	errno  syscall.Errno
-	waited bool // some try found the socket not ready
+	waited bool // the socket was not ready at some attempt
 }
 
 func (d *direction) call(trap, fd, flags uintptr) (done bool) {
@@ -109,8 +109,8 @@ const monitorNap = 10 * time.Millisecond
 
 var napBounded atomic.Bool
 
-// keepMonitor wakes the Go runtime's monitor thread from time to time, because that thread preempts long requests. In an idle process the
-// monitor sleeps until the next timer. Only an ordinary system call wakes it earlier, and the raw calls of this package do not.
+// keepMonitor wakes the Go runtime's monitor thread from time to time. That thread is needed to preempt long requests. In an idle process
+// it sleeps until the next timer, or until an ordinary system call wakes it. The raw system calls of this package do not wake it.
 func keepMonitor() {
 	if napBounded.Load() || napBounded.Swap(true) {
 		return

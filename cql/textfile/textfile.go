@@ -1,5 +1,5 @@
-// Package textfile reads text as people save it: with a byte order mark, in UTF-16 or UTF-32, with CRLF or CR as line
-// ends. It does not check that other text is UTF-8.
+// Package textfile reads text files in the forms in which editors save them. A file may have a byte order mark, may be in UTF-16 or
+// UTF-32, and may have CRLF or CR as line ends. Any other text is assumed to be UTF-8, and is not checked.
 package textfile
 
 import (
@@ -56,7 +56,7 @@ func (r *reader) Read(p []byte) (int, error) {
 // detect determines the encoding and skips the byte order mark. It waits for no more bytes than it needs, because the input may be a pipe.
 func (r *reader) detect() {
 	r.unit = 1
-	head, _ := r.in.Peek(2) // Read meets the error again
+	head, _ := r.in.Peek(2) // Read gets the same error again
 	if len(head) < 2 {
 		return
 	}

@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// Murmur3 implements Murmur3Partitioner: the first half of the 128-bit hash with seed 0. Like Java, it sign-extends the
-// tail bytes. Source: org.apache.cassandra.utils.MurmurHash.hash3_x64_128.
+// Murmur3 implements Murmur3Partitioner. A token is the first half of the key's 128-bit hash with seed 0. As in Cassandra, the hash
+// sign-extends the bytes after the last full block. Source: org.apache.cassandra.utils.MurmurHash.hash3_x64_128.
 type Murmur3 struct{}
 
 const signBit = 1 << 63
@@ -78,8 +78,8 @@ func (Murmur3) Share(r Range) float64 { return share(r) }
 // At implements Partitioner. It never returns the lowest token, which belongs to no partition key.
 func (Murmur3) At(r Range, part float64) Token { return Token{Prefix: max(at(r, part, 0), 1)} }
 
-// at returns the prefix of a token within r. The parameter part gives the token's position as a fraction of r, between 0 and 1. The
-// parameter bits says how many upper bits of the 64-bit prefix the partitioner leaves unused.
+// at returns the 64-bit prefix of a token within r. The second parameter gives the token's position as a fraction of r, between 0 and 1.
+// The third says how many upper bits of the prefix the partitioner leaves unused.
 func at(r Range, part float64, bits uint) uint64 {
 	mask := uint64(math.MaxUint64) >> bits
 	size := (r.End.Prefix - r.Start.Prefix) & mask

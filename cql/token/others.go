@@ -9,8 +9,8 @@ import (
 	"math/rand/v2"
 )
 
-// RandomPartitioner implements Cassandra's RandomPartitioner: the absolute value of the key's MD5 as a signed 128-bit
-// number, which is between 0 and 2^127. Token.Rest holds its 16 bytes, big-endian.
+// RandomPartitioner implements Cassandra's RandomPartitioner. It reads the key's MD5 hash as a signed 128-bit number, and takes the
+// absolute value. So a token is between 0 and 2^127. Token.Rest holds its 16 bytes, big-endian.
 type RandomPartitioner struct{}
 
 // ByteOrdered implements Cassandra's ByteOrderedPartitioner: the token is the key. Token.Rest holds the key.

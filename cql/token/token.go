@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Token is a position on the ring. For every partitioner, tokens are compared by Prefix and then by Rest. For Murmur3,
-// the prefix is the signed token with its top bit flipped, and Rest is empty. For the others, the prefix holds the
-// first eight bytes of the value, big-endian and padded with zeros, and Rest the whole value.
+// Token is a position on the ring. For every partitioner, tokens are compared by Prefix and then by Rest. For Murmur3, Prefix is the
+// signed token with its top bit flipped, and Rest is empty. For the other partitioners, Rest holds the token's whole value. Prefix then
+// holds the first eight bytes of that value, big-endian and padded with zeros.
 type Token struct {
 	Prefix uint64
 	Rest   string
@@ -46,9 +46,9 @@ func (r Range) Contains(t Token) bool {
 type Partitioner interface {
 	// Class returns the full Java class name, as in system.local.partitioner.
 	Class() string
-	// Token returns the token of a serialized partition key. It does not keep key.
+	// Token returns the token of a serialized partition key. It keeps no reference to the key.
 	Token(key []byte) Token
-	// Min returns the lowest token. With Murmur3 and Random, no non-empty key has it.
+	// Min returns the lowest token. With Murmur3 and RandomPartitioner, only an empty key can have this token.
 	Min() Token
 	// Max returns the highest token that a key can have.
 	Max() Token
@@ -63,7 +63,7 @@ type Partitioner interface {
 	Random(r *rand.Rand) Token
 	// Share returns the fraction of the ring that r covers, between 0 and 1.
 	Share(r Range) float64
-	// At returns a token within r. The parameter part gives the token's position as a fraction of r, between 0 and 1.
+	// At returns a token within r. The second parameter gives the token's position as a fraction of r, between 0 and 1.
 	At(r Range, part float64) Token
 }
 

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// defaultsText lists the default settings, one name and value per line. "null" is null, and two quotes are an empty
-// string. Source: system_views.settings of Cassandra 5.0.6.
+// defaultsText lists the default settings, with one name and value on each line. The word null stands for a null value, and a pair of
+// quotes stands for an empty string. Source: system_views.settings of Cassandra 5.0.6.
 //
 //go:embed defaults.txt
 var defaultsText string

@@ -20,8 +20,8 @@ var (
 	ColumnIndexSize    = declare(Setting{Name: "column_index_size", Default: -1, Least: 1, Most: math.MaxInt32 >> 10, Unit: "KiB"})
 )
 
-// Setting describes a setting that can be changed at run time. The setting's value is an integer. If the upper bound, the field Most, is
-// 1, the value stands for a boolean.
+// Setting describes a setting that can be changed at run time. The setting's value is an integer. A setting whose upper bound is 1 is a
+// boolean.
 type Setting struct {
 	Name                 string
 	Default, Least, Most int
@@ -55,7 +55,7 @@ func (s *Setting) Text(value int) string {
 	return strconv.Itoa(value) + s.Unit
 }
 
-// Values holds the settings that were given. It may be nil.
+// Values holds the settings that the operator has configured, with their values. It may be nil.
 type Values map[*Setting]int
 
 // Of returns the value that was given for s, raised to s.Least if it is lower. If no value was given, it returns the default.

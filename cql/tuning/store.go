@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Store holds the settings of a running node that differ from its configuration. It is safe for concurrent use.
+// Store holds the current values of the settings that can change while a node runs. It is safe for concurrent use.
 type Store struct {
 	mu       sync.Mutex // guards the rest, and is held while a watcher runs
 	values   Values

@@ -96,9 +96,9 @@ func AppendTextMap(dst []byte, m map[string]string) []byte {
 	return dst
 }
 
-// AllElements returns the elements of a collection, which share v's memory. The parameter width is 1 for a list or a set. It is 2 for a
-// map, whose keys and values then alternate. If v is malformed, AllElements returns an error along with the elements that it has decoded
-// so far.
+// AllElements returns the elements of a collection, which share v's memory. Pass a width of 1 for a list or a set. Pass 2 for a map, whose
+// keys and values then alternate in the result. If v is malformed, AllElements returns an error along with the elements that it has
+// decoded so far.
 func AllElements(v []byte, width int) ([][]byte, error) {
 	n, rest, err := Elements(v)
 	elems := make([][]byte, 0, min(n, len(rest)/4/width)*width)
@@ -111,7 +111,7 @@ func AllElements(v []byte, width int) ([][]byte, error) {
 	return elems, err
 }
 
-// Texts returns the entries of a list<text> or set<text>; null has none.
+// Texts returns the entries of a list<text> or set<text>. For a null value it returns no entries.
 func Texts(v []byte) (texts []string, err error) {
 	if v == nil {
 		return nil, nil

@@ -7,9 +7,9 @@ import (
 	"math"
 )
 
-// Compare orders two values of t as Cassandra sorts them. The result is negative, 0 or positive. Null comes before
-// empty, and empty before all others. For native types it does not allocate, except for very long decimals. It never
-// fails: invalid values also have a defined order.
+// Compare orders two values of t as Cassandra sorts them. The result is negative, 0 or positive. Null sorts first, and an empty value
+// sorts second. For native types Compare does not allocate, except for very long decimals. It never fails: invalid values also have a
+// defined order.
 //
 // Source: the compareCustom methods of org.apache.cassandra.db.marshal.
 func (t *Type) Compare(a, b []byte) int {
@@ -175,7 +175,7 @@ func compareTimeuuid(a, b []byte) int {
 // most significant bits first.
 func reorderTime(high uint64) uint64 { return high<<48 | high<<16&0xffff00000000 | high>>32 }
 
-// compareMalformed orders two values of which at least one has a wrong length. Those with a wrong length come first.
+// compareMalformed orders two values, at least one of which has the wrong length for its type. A value with the wrong length sorts first.
 func compareMalformed(a, b []byte, length int) int {
 	if (len(a) == length) != (len(b) == length) {
 		if len(b) == length {
@@ -186,8 +186,8 @@ func compareMalformed(a, b []byte, length int) int {
 	return bytes.Compare(a, b)
 }
 
-// compareElements orders collections element by element, then by the number of elements. For a map, the parameter types holds the key type
-// and the value type, which are used in turn.
+// compareElements orders collections element by element, and then by the number of elements. For a map, the first parameter holds the key
+// type and the value type, which are used in turn.
 func compareElements(types []*Type, a, b []byte) int {
 	nA, restA, errA := Elements(a)
 	nB, restB, errB := Elements(b)

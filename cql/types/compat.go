@@ -1,7 +1,7 @@
 package types
 
-// IsValueCompatibleWith reports whether every value of prev is also a value of t with the same meaning; the order may
-// differ. Then a term of type prev can be assigned to t. Source: AbstractType.isValueCompatibleWith.
+// IsValueCompatibleWith reports whether every value of type prev is also a value of type t, with the same meaning. The two types may sort
+// their values differently. If the result is true, a term of type prev can be assigned to t. Source: AbstractType.isValueCompatibleWith.
 func (t *Type) IsValueCompatibleWith(prev *Type) bool {
 	if t.Equal(prev) {
 		return true
@@ -80,8 +80,8 @@ func fieldsCompatible(t, prev []*Type, rule func(t, prev *Type) bool) bool {
 	return true
 }
 
-// IsSerializationCompatibleWith reports whether data written with type prev can be read with t, so that a column of
-// type prev that was dropped can be added again with type t. Source: AbstractType.isSerializationCompatibleWith.
+// IsSerializationCompatibleWith reports whether data that were written with type prev can be read with type t. If so, a dropped column of
+// type prev can be added again with type t. Source: AbstractType.isSerializationCompatibleWith.
 func (t *Type) IsSerializationCompatibleWith(prev *Type) bool {
 	lenT, fixedT := t.FixedLen()
 	lenPrev, fixedPrev := prev.FixedLen()

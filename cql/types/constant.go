@@ -32,7 +32,7 @@ func (k ConstKind) String() string { return constNames[k] }
 // overloaded functions. Source: org.apache.cassandra.cql3.AssignmentTestable.TestResult.
 type Assignability uint8
 
-// The degrees, worst first.
+// These are the values of Assignability, from the worst fit to the best.
 const (
 	NotAssignable Assignability = iota
 	WeaklyAssignable

@@ -7,22 +7,22 @@ import (
 	"math/bits"
 )
 
-// A BigDecimal is Unscaled * 10^-Scale, like Java's BigDecimal. Its encoding is the scale as an int, then the unscaled
-// value as a varint. Decimals with equal values and different scales are equal in order but have different bytes.
+// BigDecimal is the number Unscaled * 10^-Scale, like Java's BigDecimal. It is encoded as the scale (an int), followed by the unscaled
+// value (a varint). Two decimals with the same value but different scales compare as equal, although their bytes differ.
 type BigDecimal struct {
 	Unscaled *big.Int
 	Scale    int32
 }
 
-// Printing, rescaling and parsing a large number take quadratic time, so these operations have limits. maxNumberBytes is the length of the
-// longest varint that is printed or rescaled, whether it stands alone or within a decimal. maxNumberDigits is the length of the longest
-// text that is parsed as a number. Deviation: Cassandra has no limits. Longer values can still be stored and returned.
+// Printing, rescaling and parsing a large number take quadratic time, so these operations have limits. maxNumberBytes limits the length of
+// a varint that is printed or rescaled, including the varint inside a decimal. maxNumberDigits limits the length of a text that is parsed
+// as a number. Longer values can still be stored and returned. Deviation: Cassandra has no limits.
 const (
 	maxNumberBytes  = 16 << 10
 	maxNumberDigits = 39456
 )
 
-// ParseVarintBytes decodes a varint: big-endian two's complement of any length. No bytes mean 0.
+// ParseVarintBytes decodes a varint, which is a big-endian two's complement number of any length. An empty value is 0.
 func ParseVarintBytes(v []byte) *big.Int {
 	n := new(big.Int)
 	if len(v) > 0 && v[0] >= 0x80 {
@@ -127,8 +127,8 @@ func magnitude(v []byte) uint64 {
 	return uint64(n)
 }
 
-// compareSmall orders two positive decimals: first by the position of their first digit, then by their digits with a
-// common scale.
+// compareSmall orders two positive decimals. It first compares their orders of magnitude. If these are equal, it brings both numbers to
+// the same scale and compares their digits.
 func compareSmall(a uint64, scaleA int64, b uint64, scaleB int64) int {
 	digitsA, digitsB := decimalDigits(a), decimalDigits(b)
 	if c := cmp.Compare(int64(digitsA)-scaleA, int64(digitsB)-scaleB); c != 0 {

@@ -30,8 +30,7 @@ type durationBuilder struct {
 	last                int // index of the last unit, -1 before the first
 }
 
-// add adds one part of a duration, such as 3h. The parameter digits is the number as text, and the parameter unit is an index into
-// durationUnits.
+// add adds one part of a duration, such as 3h. It takes the number as text, and the unit as an index into durationUnits.
 func (b *durationBuilder) add(digits string, unit int) error {
 	u := durationUnits[unit]
 	n, err := strconv.ParseInt(digits, 10, 64)
@@ -112,7 +111,8 @@ func (b *durationBuilder) standard(s string) (ok bool, err error) {
 		err = b.add(s[:i], unit)
 		s = s[i+size:]
 	}
-	// If the loop stopped at an error, the rest of the text is only checked for its format. The format decides which error the user gets.
+	// If the loop has stopped at an error, the rest of the text is only checked for its format. That check decides whether the user gets
+	// the loop's error, or an error about the format.
 	return s == "" || isStandard(s), err
 }
 
@@ -196,7 +196,8 @@ func (d DurationValue) Append(dst []byte) []byte {
 	months, days, nanos := d.Months, d.Days, d.Nanos
 	if d.IsNegative() {
 		dst = append(dst, '-')
-		// Negating the lowest possible integer overflows, so that value stays negative. appendUnit then leaves it out, as Cassandra does.
+		// Negating the lowest possible integer overflows, so that value stays negative. appendUnit skips negative values, so that part of
+		// the duration is not printed. Cassandra does the same.
 		months, days, nanos = max(months, -months), max(days, -days), max(nanos, -nanos)
 	}
 	dst = appendUnit(dst, int64(months/12), "y")

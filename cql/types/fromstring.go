@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// FromString parses a value of t, as used in quoted CQL constants, JSON strings and JSON map keys. An empty s is the
-// empty value if t has one. Blobs are hexadecimal without 0x. Tuples use the format of AppendText; collections, UDTs
-// and vectors have no such format. The error is an InvalidRequest with Cassandra's text.
+// FromString parses a value of type t from text. Such texts occur in quoted CQL constants, JSON strings and JSON map keys. An empty text
+// gives the empty value, if t has one. Blobs are hexadecimal without 0x. Tuples have the format of AppendText. Collections, UDTs and
+// vectors cannot be parsed this way. The error is an InvalidRequest with Cassandra's text.
 //
 // Source: the fromString methods of org.apache.cassandra.db.marshal.
 func (t *Type) FromString(s string) ([]byte, error) {
@@ -124,7 +124,7 @@ func valueOr(v []byte, err error) ([]byte, error) {
 	return v, nil
 }
 
-// parseInt parses a signed number that must fit into the given number of bits. The parameter name is the Java type that the error message
+// parseInt parses a signed number that must fit into the given number of bits. The last parameter is the Java type that the error message
 // mentions.
 func parseInt(s string, bits int, name string) (int64, error) {
 	n, err := strconv.ParseInt(s, 10, bits)
@@ -157,7 +157,7 @@ func ParseDecimal(s string) (d BigDecimal, ok bool) {
 	mantissa, exponent := s, int64(0)
 	if i := strings.IndexAny(s, "eE"); i >= 0 {
 		mantissa = s[:i]
-		// An exponent beyond 32 bits is always out of range. It may be long because of leading zeros.
+		// An exponent that needs more than 32 bits is always out of range. But its text may be long merely because of leading zeros.
 		n, err := strconv.ParseInt(s[i+1:], 10, 64)
 		if err != nil || n > math.MaxInt32 || n < -math.MaxInt32 {
 			return BigDecimal{}, false

@@ -28,7 +28,8 @@ func parseInet(s string) ([]byte, error) {
 	return nil, cql.Invalidf("Unable to make inet address from '%s'", s)
 }
 
-// trimHexGroups removes leading zeros from groups of more than four digits in an IPv6 address, which Java allows.
+// trimHexGroups shortens the groups of an IPv6 address that have more than four digits, by removing leading zeros. Java accepts such long
+// groups.
 func trimHexGroups(s string) string {
 	groups := strings.Split(s, ":")
 	for i, g := range groups {
@@ -64,8 +65,8 @@ func parseIPv4(s string) ([]byte, bool) {
 	return binary.BigEndian.AppendUint32(nil, uint32(addr)), true
 }
 
-// appendInet appends an address of 4 or 16 bytes in Java's format: IPv6 as eight groups without abbreviation, an
-// IPv4-mapped address as IPv4.
+// appendInet appends an address of 4 or 16 bytes in Java's format. An IPv6 address is printed as eight groups, without abbreviation. An
+// IPv4-mapped address is printed as IPv4.
 func appendInet(dst, v []byte) []byte {
 	if a, ok := netip.AddrFromSlice(v); ok {
 		if a = a.Unmap(); a.Is4() {

@@ -59,7 +59,7 @@ func (t *Type) printJava(b *strings.Builder, inFrozen bool) {
 	b.WriteString(nativeClasses[t.Kind])
 	if len(t.Elems) > 0 || t.Kind == Tuple || t.Kind == UDT {
 		b.WriteByte('(')
-		// A vector is always frozen. It has no FrozenType itself, but its elements do.
+		// A vector is always frozen. Its own name is not wrapped in FrozenType, but the name of its element type can be.
 		t.printJavaParameters(b, inFrozen || t.Frozen && t.Kind != Vector)
 		b.WriteByte(')')
 	}
@@ -99,9 +99,9 @@ func IsReversedName(s string) bool {
 	return ok && strings.HasPrefix(strings.TrimSpace(rest), "(")
 }
 
-// ParseJavaName parses a Java class name, with or without packages. It drops ReversedType, because the order belongs to
-// the column (IsReversedName). A Cassandra class without a CQL name gives a Custom type. Any other unknown class is a
-// ConfigurationException, and invalid syntax a SyntaxException. Source: org.apache.cassandra.db.marshal.TypeParser.
+// ParseJavaName parses a Java class name, with or without packages. It drops a ReversedType wrapper, because the sort order is a property
+// of the column (see IsReversedName). A Cassandra class without a CQL name gives a Custom type. Any other unknown class causes a
+// ConfigurationException. Invalid syntax causes a SyntaxException. Source: org.apache.cassandra.db.marshal.TypeParser.
 func ParseJavaName(s string) (*Type, error) {
 	p := &nameParser{s: s}
 	t, err := p.javaType(0)
@@ -117,8 +117,9 @@ func ParseJavaName(s string) (*Type, error) {
 const (
 	// maxTypeDepth is the maximum nesting depth of parsed types, because later code processes them recursively.
 	maxTypeDepth = 64
-	// maxJavaDepth limits the nesting of types that are written as Java class names. It is high because the header of an SSTable spells
-	// out user types and adds wrappers such as FrozenType. That header must be readable for every type that a schema has ever accepted.
+	// maxJavaDepth limits the nesting of types that are written as Java class names. The limit is high, because the parser must be able to
+	// read the SSTable header of every type that a schema has ever accepted. Such a header nests more deeply than CQL does: it spells out
+	// user types, and adds wrappers such as FrozenType.
 	maxJavaDepth = 2048
 )
 
@@ -126,7 +127,7 @@ const (
 type nameParser struct {
 	s string
 	i int
-	// opaque is the nesting depth of the classes without a CQL name that are being parsed.
+	// opaque counts how many classes without a CQL name enclose the current position.
 	opaque int
 }
 

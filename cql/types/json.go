@@ -5,9 +5,9 @@ import (
 	"unicode/utf8"
 )
 
-// AppendJSON appends v in the form that SELECT JSON and to_json return. Null, NaN and the infinities become null. An empty value that has
-// no meaning for its type becomes "". A blob becomes "0x...", and a timestamp has a blank before the time. Invalid values are appended as
-// blobs. Source: the toJSONString methods of org.apache.cassandra.db.marshal.
+// AppendJSON appends v in the form that SELECT JSON and to_json return. Null, NaN and the infinities become null. An empty value becomes
+// "" if its type gives it no meaning. A blob becomes "0x...". A timestamp has a blank between the date and the time. Invalid values are
+// appended as blobs. Source: the toJSONString methods of org.apache.cassandra.db.marshal.
 func (t *Type) AppendJSON(dst, v []byte) []byte {
 	if v == nil {
 		return append(dst, "null"...)
@@ -58,7 +58,7 @@ func (t *Type) isNotFinite(v []byte) bool {
 	return f-f != 0
 }
 
-// appendJSONBlob appends an invalid value.
+// appendJSONBlob appends v as a JSON string of the form "0x...". It is used for invalid values.
 func appendJSONBlob(dst, v []byte) []byte { return append(appendHex(append(dst, '"'), v), '"') }
 
 // appendJSONArray appends a list, set or vector.

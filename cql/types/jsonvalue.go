@@ -116,7 +116,8 @@ func (t *Type) numberFromJSON(decoded any) (v []byte, ok bool, err error) {
 	case Bigint:
 		return AppendInt64(nil, n), isInt, nil
 	case Timestamp:
-		// Cassandra accepts a Java Long but not an Integer, so it refuses milliseconds within 24 days of 1970-01-01.
+		// Cassandra accepts a timestamp only if its JSON decoder returns a Java Long. A number that fits into 32 bits becomes an Integer
+		// instead. So times within 24 days of 1970-01-01 are refused.
 		return AppendInt64(nil, n), isInt && n != int64(int32(n)), nil
 	case Float:
 		return AppendFloat32(nil, float32(f)), true, nil
@@ -124,7 +125,7 @@ func (t *Type) numberFromJSON(decoded any) (v []byte, ok bool, err error) {
 	return AppendFloat64(nil, f), true, nil
 }
 
-// blobFromJSON converts "0x...".
+// blobFromJSON converts a JSON string of the form "0x..." to a blob.
 func blobFromJSON(decoded any) ([]byte, error) {
 	s, ok := decoded.(string)
 	if !ok {

@@ -76,7 +76,7 @@ func (t *Type) measureParts(v []byte) Measure {
 	return m
 }
 
-// Size is about the length of the type's description in a message, with all user types spelled out.
+// Size estimates how many bytes the description of this type takes in a protocol message, with all user types spelled out.
 func (t *Type) Size() int {
 	n := 8 + len(t.Keyspace) + len(t.Name) + len(t.Class)
 	// A vector type is sent as its Java class name, which is long.

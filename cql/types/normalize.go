@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Normalize validates v and returns it in the form in which it is stored. In that form, sets and maps are sorted and have no duplicates,
-// at every depth at which Cassandra sorts them. If a map has several equal keys, the first key and the last value are kept. If v is
-// already in stored form, it is returned unchanged.
+// Normalize validates v and returns it in the form in which it is stored. In that form, sets and maps are sorted and have no duplicates.
+// That includes nested sets and maps, wherever Cassandra sorts them. If a map has several equal keys, the first key and the last value are
+// kept. If v is already in stored form, it is returned unchanged.
 //
 // Unlike Validate, Normalize accepts null elements if v itself is a list, as Cassandra does for frozen lists. It also converts the empty
 // elements of that list to null, if an empty value has no meaning for the element type.
@@ -33,7 +33,7 @@ func (t *Type) Normalize(v []byte) ([]byte, error) {
 	return t.canonical(t.emptyToNull(v)), nil
 }
 
-// emptyToNull replaces the empty elements of a valid list by null if empty has no meaning for their type.
+// emptyToNull replaces the empty elements of a valid list by null. It does so only if an empty value has no meaning for the element type.
 func (t *Type) emptyToNull(v []byte) []byte {
 	if !t.Elems[0].EmptyIsNull() {
 		return v
@@ -131,8 +131,8 @@ func (t *Type) canonicalElements(v []byte) []byte {
 	return t.AppendCollection(make([]byte, 0, len(v)), elems)
 }
 
-// sortEntries sorts the elements of a set or the entries of a map. The parameter width is 1 for a set. It is 2 for a map, whose keys and
-// values then alternate in elems. If several keys are equal, the first key and the last value are kept.
+// sortEntries sorts the elements of a set or the entries of a map. Pass a width of 1 for a set. Pass 2 for a map, whose keys and values
+// then alternate in elems. If several keys are equal, the first key and the last value are kept.
 func sortEntries(key *Type, elems [][]byte, width int) [][]byte {
 	starts := make([]int, len(elems)/width)
 	for i := range starts {

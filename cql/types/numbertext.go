@@ -8,8 +8,8 @@ import (
 )
 
 // appendFloat appends f like Java 17's Float.toString (if size is 32) or Double.toString (if size is 64). Numbers from 0.001 up to 10^7
-// are printed without an exponent. There is at least one digit after the point, and otherwise there are only as many digits as are needed
-// to identify f. The exception is a whole number below 2^63, which is printed with all digits that its mantissa determines.
+// are printed without an exponent. There is always at least one digit after the point. Apart from that, the text has only as many digits
+// as are needed to identify f. A whole number below 2^63 is an exception: it is printed with all the digits that its mantissa determines.
 func appendFloat(dst []byte, f float64, size int) []byte {
 	switch {
 	case f != f:
@@ -87,8 +87,8 @@ func wholeDigits(n uint64, size int) (digits string, exponent int) {
 	return strings.TrimRight(digits, "0"), len(digits) - 1 + drop
 }
 
-// AppendText appends d like Java's BigDecimal.toString: without an exponent if the scale is not negative and the first
-// digit is at most six places after the point.
+// AppendText appends d like Java's BigDecimal.toString. The text has an exponent if the scale is negative, or if the first digit lies more
+// than six places after the point.
 func (d BigDecimal) AppendText(dst []byte) []byte {
 	if d.Scale == 0 {
 		return d.Unscaled.Append(dst, 10)

@@ -88,7 +88,7 @@ func (p *nameParser) userType(udt func(ks, name string) *Type, ks, name string) 
 	return nil, cql.Invalidf("Unknown type %s", name)
 }
 
-// ident parses a name. It is in lower case unless it has double quotes.
+// ident parses a name. The name is converted to lower case, unless it is in double quotes.
 func (p *nameParser) ident() (name string, quoted, ok bool) {
 	if p.take('"') {
 		name, ok = p.until('"')
@@ -98,7 +98,7 @@ func (p *nameParser) ident() (name string, quoted, ok bool) {
 	return name, false, name != ""
 }
 
-// until returns the text up to the next quote. Two quotes mean one in the text.
+// until returns the text up to the closing quote. A doubled quote stands for one quote in the text.
 func (p *nameParser) until(quote byte) (string, bool) {
 	var b strings.Builder
 	for ; p.i < len(p.s); p.i++ {

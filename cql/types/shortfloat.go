@@ -29,7 +29,7 @@ func parseShortFloat(s string) (f float32, ok bool) {
 	// The float64 quotient is off by at most two units in the last place. That can change the rounding to float32 only if the quotient is
 	// very close to the midpoint between two float32 values.
 	x := float64(digits) / math.Pow10(decimals)
-	const middle = 1 << 28 // a double has 29 bits more
+	const middle = 1 << 28 // a float64 has 29 more mantissa bits than a float32
 	if rest := math.Float64bits(x) % (2 * middle); rest >= middle-4 && rest <= middle+4 {
 		return 0, false
 	}

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// wellFormed reports whether v has a valid length for the native type t and is not too long to print. Other values are
-// printed as blobs.
+// wellFormed reports whether v has a valid length for the native type t, and is not too long to print. A value that fails this test is
+// printed as a blob.
 func (t *Type) wellFormed(v []byte) bool {
 	switch t.Kind {
 	case Boolean, Tinyint:
@@ -35,9 +35,9 @@ func (t *Type) wellFormed(v []byte) bool {
 // appendHex appends v in hexadecimal with 0x.
 func appendHex(dst, v []byte) []byte { return hex.AppendEncode(append(dst, "0x"...), v) }
 
-// AppendText appends v as returned by CAST(v AS text), and as keys are shown in warnings: strings without quotes, blobs
-// and collections in hexadecimal, tuples with colons between their fields. Null and empty values append nothing.
-// Invalid values are appended in hexadecimal. Source: AbstractType.getString.
+// AppendText appends v in the form that CAST(v AS text) returns. Warnings show keys in this form too. Strings have no quotes, blobs and
+// collections are hexadecimal, and tuples have colons between their fields. Null and empty values append nothing. Invalid values are
+// appended in hexadecimal. Source: AbstractType.getString.
 func (t *Type) AppendText(dst, v []byte) []byte {
 	if len(v) == 0 {
 		return dst

@@ -28,7 +28,8 @@ var zoneRegions = map[string]string{
 	"UYT": "America/Montevideo", "GST": "Atlantic/South_Georgia",
 }
 
-// plainRegions lists the regions without a continent that Java accepts, each between blanks.
+// plainRegions lists the time zone names that Java accepts although they have no continent as a prefix. Each name has a blank on both
+// sides.
 const plainRegions = " Cuba Egypt Eire EST5EDT CST6CDT MST7MDT PST8PDT GB GB-Eire GMT0 Greenwich Hongkong Iceland Iran Israel Jamaica Japan " +
 	"Kwajalein Libya MET NZ NZ-CHAT Navajo PRC Poland Portugal ROK Singapore Turkey UCT Universal W-SU Zulu "
 
@@ -168,7 +169,7 @@ func (c civil) inZone(zone string) (ms int64, ok bool) {
 	return t.UnixMilli(), true
 }
 
-// inLocation interprets a date and a time of day as a wall-clock time in loc. The parameter local holds them as if they were in UTC. If
+// inLocation interprets a date and a time of day as a wall-clock time in loc. The first parameter holds them as if they were in UTC. If
 // that wall-clock time occurs twice because clocks are set back, inLocation returns the first occurrence. If the time is skipped because
 // clocks are set forward, the result is later by the length of the gap. Source: java.time.ZonedDateTime.ofLocal.
 func inLocation(local time.Time, loc *time.Location) time.Time {
@@ -181,7 +182,8 @@ func inLocation(local time.Time, loc *time.Location) time.Time {
 		return local.Add(time.Duration(-offset) * time.Second)
 	}
 	t := time.Date(local.Year(), local.Month(), local.Day(), local.Hour(), local.Minute(), local.Second(), local.Nanosecond(), loc)
-	// The clocks skip this local time. The later of the two candidates is the one that uses the offset from before the change.
+	// This local time does not exist, because the clocks are set forward over it. Return the later of the two candidates, which uses the
+	// UTC offset from before the change.
 	if other := at(t); !other.Equal(t) {
 		if other.After(t) {
 			return other
@@ -222,7 +224,7 @@ func parseZone(s string) (*time.Location, bool) {
 		region = name
 	}
 	if len(name) > len("Etc/GMT") && strings.HasPrefix(name, "Etc/GMT") {
-		return nil, false // Java parses Etc/GMT and fails at the rest
+		return nil, false // Java reads Etc/GMT as the zone, and fails at the text after it
 	}
 	if region == "" {
 		return nil, false
@@ -249,7 +251,7 @@ func parseOffset(s string) (*time.Location, bool) {
 }
 
 // appendTimestamp appends a time, given in Unix milliseconds, as text in UTC. The given separator, a T or a blank, stands between the date
-// and the time of day. Years before 1 are printed as years BC, so year 0 is 0001.
+// and the time of day. Years before year 1 are printed as years BC, so year 0 is printed as 0001.
 func appendTimestamp(dst []byte, ms int64, separator byte) []byte {
 	t := time.UnixMilli(ms).UTC()
 	year := t.Year()

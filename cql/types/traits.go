@@ -33,8 +33,8 @@ func (t *Type) AllowsEmpty() bool {
 	return true
 }
 
-// EmptyIsNull reports whether an empty value of t counts as null in text, casts and functions. It is valid, but has no
-// meaning, unlike an empty string. Source: AbstractType.isEmptyValueMeaningless.
+// EmptyIsNull reports whether an empty value of type t counts as null in text, casts and functions. Such a value is valid but has no
+// meaning, as with an empty int. An empty string, by contrast, is a normal value. Source: AbstractType.isEmptyValueMeaningless.
 func (t *Type) EmptyIsNull() bool {
 	switch t.Kind {
 	case Boolean, Int, Bigint, Counter, Varint, Decimal, Float, Double, Timestamp, Inet, UUID, Timeuuid:

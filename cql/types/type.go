@@ -1,7 +1,7 @@
-// Package types implements the CQL types: validating, comparing, parsing and printing values, as text and as JSON.
-// Everywhere in the server, from the protocol to the disk, a value is a []byte in its wire encoding. It is decoded only
-// to compare, compute or print it. A nil value is null; an empty one is Cassandra's "empty" if the type allows it.
-// Source: org.apache.cassandra.db.marshal, org.apache.cassandra.serializers.
+// Package types implements the CQL types: validating, comparing, parsing and printing values, as text and as JSON. Everywhere in the
+// server, from the protocol to the disk, a value is a []byte in its wire encoding. It is decoded only to compare, compute or print it. A
+// nil slice is null. A slice of length zero is Cassandra's "empty" value, if the type allows one. Source: org.apache.cassandra.db.marshal,
+// org.apache.cassandra.serializers.
 package types
 
 import (
@@ -52,8 +52,8 @@ type Type struct {
 	// Frozen says that a collection or UDT is stored as one cell. It is always true for tuples and vectors, and false
 	// for native types.
 	Frozen bool
-	// Elems holds the element types: one for a list, set or vector, two for a map (key, value), one per field for a
-	// tuple or UDT.
+	// Elems holds the element types. A list, set or vector has one. A map has two, for its keys and its values. A tuple or UDT has one for
+	// each field.
 	Elems []*Type
 	// Dim is the number of elements of a vector.
 	Dim int
@@ -125,8 +125,8 @@ func (k Kind) String() string { return kindNames[k] }
 // IsCollection reports whether t is a list, set or map.
 func (t *Type) IsCollection() bool { return t.Kind == List || t.Kind == Set || t.Kind == Map }
 
-// IsMultiCell reports whether a column of type t has one cell for each element or field, which is so for non-frozen
-// collections and UDTs. Source: AbstractType.isMultiCell.
+// IsMultiCell reports whether a column of type t has one cell for each element or field. That is the case for non-frozen collections and
+// UDTs. Source: AbstractType.isMultiCell.
 func (t *Type) IsMultiCell() bool { return (t.IsCollection() || t.Kind == UDT) && !t.Frozen }
 
 // Freeze returns t with all nested types frozen, or t itself if they already are.

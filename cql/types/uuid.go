@@ -31,7 +31,7 @@ func AppendUUIDText(dst, u []byte) []byte {
 	return dst
 }
 
-// parseUUIDValue parses a uuid or timeuuid, whichever t is.
+// parseUUIDValue parses a value of type t, which is either uuid or timeuuid.
 func (t *Type) parseUUIDValue(s string) ([]byte, error) {
 	u, ok := ParseUUID(s)
 	switch {
@@ -74,8 +74,8 @@ func TimeuuidTicks(u []byte) int64 {
 	return int64(reorderTime(binary.BigEndian.Uint64(u))&(1<<60-1)) - gregorianOffset
 }
 
-// TimeuuidMillis returns the time of a version 1 UUID of 16 bytes in Unix milliseconds. Like Cassandra, it first rounds
-// down to microseconds, and then toward 1970.
+// TimeuuidMillis returns the time of a version 1 UUID of 16 bytes, in Unix milliseconds. Like Cassandra, it first rounds down to whole
+// microseconds. It then truncates to milliseconds, which rounds toward 1970.
 func TimeuuidMillis(u []byte) int64 {
 	micros := (TimeuuidTicks(u)+gregorianOffset)/10 - gregorianOffset/10
 	return micros / 1000

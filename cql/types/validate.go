@@ -6,12 +6,11 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Validate checks that v is a valid value of t. The error is an InvalidRequest with Cassandra's text. Null (a nil v) is
-// valid. Collections need not be sorted. Null elements are invalid at any depth, but null fields are valid. It does not
-// allocate memory according to counts in v. A counter is checked as a bigint.
+// Validate checks that v is a valid value of t. The error is an InvalidRequest with Cassandra's text. Null (a nil v) is valid. Collections
+// need not be sorted. Null elements are invalid at any depth, but null fields are valid. A large element count in v cannot make Validate
+// allocate memory. A counter is checked as a bigint.
 //
-// Source: the serializers' validate methods, org.apache.cassandra.serializers; TupleType, UserType and
-// VectorType.validate.
+// Source: the serializers' validate methods, org.apache.cassandra.serializers; TupleType, UserType and VectorType.validate.
 func (t *Type) Validate(v []byte) error {
 	if v == nil {
 		return nil
@@ -91,7 +90,8 @@ func utf8Java(v []byte) bool {
 	return true
 }
 
-// lenientLen returns the length of the sequence at the start of v if only Cassandra accepts it, otherwise 0.
+// lenientLen checks whether v begins with a byte sequence that is invalid UTF-8, but that Cassandra accepts. It returns the length of that
+// sequence, or 0 if there is none.
 func lenientLen(v []byte) int {
 	size := 0
 	switch b := v[0]; {
@@ -149,7 +149,7 @@ func (t *Type) validateLength(v []byte) error {
 	return cql.Invalidf(text, len(v))
 }
 
-// validateCollection checks a list, set or map. Null elements are allowed only if the parameter nulls is true.
+// validateCollection checks a list, set or map. Null elements are allowed only if the boolean parameter is true.
 func (t *Type) validateCollection(v []byte, nulls bool) error {
 	n, rest, err := Elements(v)
 	if err != nil {
@@ -180,7 +180,7 @@ func (t *Type) validateCollection(v []byte, nulls bool) error {
 // errShort returns the error for a collection that ends too early.
 func (t *Type) errShort() error { return cql.Invalidf("Not enough bytes to read a %s", t.Kind) }
 
-// validateFields checks a tuple or UDT. Fields can be missing at the end, but there must not be more than in the type.
+// validateFields checks a tuple or UDT. The value may lack fields at the end, but it must not have more fields than the type.
 func (t *Type) validateFields(v []byte) error {
 	for i, e := range t.Elems {
 		if len(v) == 0 {

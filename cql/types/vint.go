@@ -2,8 +2,8 @@ package types
 
 import "math/bits"
 
-// AppendUnsignedVint appends n in Cassandra's variable-length encoding of 1 to 9 bytes. The number of leading one bits
-// in the first byte is the number of bytes that follow, big-endian. Source: org.apache.cassandra.utils.vint.VIntCoding.
+// AppendUnsignedVint appends n in Cassandra's variable-length encoding of 1 to 9 bytes. The first byte begins with as many one bits as
+// there are further bytes. The number is big-endian. Source: org.apache.cassandra.utils.vint.VIntCoding.
 func AppendUnsignedVint(dst []byte, n uint64) []byte {
 	size := UnsignedVintLen(n)
 	if size == 1 {

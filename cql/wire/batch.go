@@ -12,8 +12,8 @@ const (
 	BatchCounter
 )
 
-// BatchItem is a statement in a BATCH: its Text, or the ID of a prepared statement. All slices share memory with the
-// body or the Batch.
+// BatchItem is a statement in a BATCH. It has either the statement's Text, or the ID of a prepared statement. All its slices share memory
+// with the message body or with the Batch.
 type BatchItem struct {
 	Prepared bool
 	Text     []byte
@@ -21,7 +21,7 @@ type BatchItem struct {
 	Values   []Value
 }
 
-// Batch is a BATCH message. It can be reused. In its QueryParams, Values, Names and the paging fields are always empty.
+// Batch is a BATCH message. It can be reused. Its QueryParams never have bound values, names or paging fields.
 type Batch struct {
 	Type  BatchType
 	Items []BatchItem
@@ -30,7 +30,7 @@ type Batch struct {
 	values []Value // the values of all items, one after another
 }
 
-// batchItemSize is the minimum size of a batch item: kind, an empty id, no values.
+// batchItemSize is the minimum size of a batch item in bytes. Such an item has its kind, an empty id, and no values.
 const batchItemSize = 5
 
 // Decode decodes the body of a BATCH into b, which can be reused. Values are positional: like Cassandra, it ignores the

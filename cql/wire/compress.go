@@ -73,8 +73,8 @@ func appendLZ4Block(dst, src []byte) []byte {
 	return append(append(dst, byte(n)), src...)
 }
 
-// largePools hold memory for large decompressed bodies, with one pool for each power of two from 256 KiB to 16 MiB.
-// Allocating it for each body would keep the garbage collector busy and delay requests on other connections.
+// largePools holds buffers for large decompressed bodies, with one pool for each power of two from 256 KiB to 16 MiB. Allocating a new
+// buffer for each body would keep the garbage collector busy, and delay requests on other connections.
 var largePools [largeBits - smallBits + 1]sync.Pool
 
 const smallBits, largeBits = 18, 24
@@ -110,9 +110,9 @@ func roomFor(b []byte, size int) []byte {
 	return b
 }
 
-// Touch writes to every page of b, so that the operating system maps the memory now. That takes milliseconds for the largest messages. The
-// page faults would otherwise happen while copying or decompressing, which the garbage collector cannot interrupt, so the whole process
-// would have to wait.
+// Touch writes to every page of b, so that the operating system maps the memory now. That takes milliseconds for the largest messages.
+// Without Touch, the page faults would happen during a copy or a decompression. The garbage collector cannot interrupt those, so the whole
+// process would have to wait.
 func Touch(b []byte) {
 	const page = 4 << 10
 	for i := 0; i < len(b); i += page {

@@ -5,8 +5,8 @@ import (
 	"hash/crc32"
 )
 
-// crc24Table holds the steps of the segment headers' CRC24 for each byte value. Source: org.apache.cassandra.net.Crc
-// (init 0x875060, polynomial 0x1974F0B).
+// crc24Table is the lookup table for the CRC24 of segment headers, with one entry for each byte value. Source:
+// org.apache.cassandra.net.Crc (init 0x875060, polynomial 0x1974F0B).
 var crc24Table = func() (t [256]uint32) {
 	for i := range t {
 		c := uint32(i) << 16

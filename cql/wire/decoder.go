@@ -29,7 +29,8 @@ type Fault struct {
 	Close  bool
 	// Version is the version of the faulty message if it is supported, else 0.
 	Version cql.Version
-	// Legacy is 1 or 2 if the answer needs the 8-byte header of that version (AppendLegacyError), else 0.
+	// Legacy is 1 or 2 if the client speaks that protocol version, and 0 otherwise. The answer to such a client needs the old 8-byte
+	// header (see AppendLegacyError).
 	Legacy cql.Version
 	// Usual is true for an error that even a correct client can cause. For example, drivers that support DataStax Enterprise first try
 	// that product's protocol versions 65 and 66.
@@ -39,18 +40,18 @@ type Fault struct {
 // Error returns the message of the answer.
 func (f *Fault) Error() string { return f.Err.Message }
 
-// Decoder decodes envelopes from a stream of bytes that its caller reads. It checks versions, directions, opcodes,
-// lengths and checksums, unpacks v5 segments, assembles large messages, and decompresses. It does no I/O. It never
-// allocates more than twice the bytes received plus, for compressed input, MaxFrame.
+// Decoder decodes envelopes from a stream of bytes that its caller reads. It checks versions, directions, opcodes, lengths and checksums,
+// unpacks v5 segments, assembles large messages, and decompresses. It does no I/O. It never allocates more than twice the number of bytes
+// received. For compressed input it may allocate MaxFrame bytes more.
 //
 // After ErrMore the caller must provide more input and call again. Need returns the minimum length of the input.
 type Decoder struct {
-	// KeepPayloads fills Envelope.Payload.
+	// KeepPayloads makes the decoder store a request's custom payload in Envelope.Payload.
 	KeepPayloads bool
 	// Responses makes the decoder accept responses instead of requests, for clients.
 	Responses bool
-	// MaxFrame is the maximum frame size in bytes, 0 for DefaultMaxFrame. In v3 and v4 it includes the header; in v5 it
-	// is the size of the body.
+	// MaxFrame is the maximum frame size in bytes. 0 means DefaultMaxFrame. In v3 and v4 the size includes the header. In v5 it covers
+	// only the body.
 	MaxFrame int
 	// Limited restricts a connection that has not logged in to the small bodies of a handshake.
 	Limited bool
@@ -58,9 +59,9 @@ type Decoder struct {
 	Oldest cql.Version
 	// Channel identifies the connection in checksum errors.
 	Channel string
-	// Reserve is an optional callback. The decoder calls it before its buffers grow to n bytes in total, if n exceeds ReserveFrom. The
-	// callback may block, and it ends the connection by returning false. The decoder's owner should account for the memory that the method
-	// Held reports, and for the bodies of envelopes whose field Copied is set.
+	// Reserve is an optional callback that accounts for the decoder's memory. The decoder calls it before its buffers grow to n bytes in
+	// total, if n exceeds ReserveFrom. The callback may block. If it returns false, the connection ends. The decoder's owner should count
+	// both the memory that Held reports and the bodies of envelopes that have Copied set.
 	Reserve func(n int) bool
 
 	version     cql.Version // 0 until STARTUP is accepted
@@ -90,7 +91,7 @@ func (d *Decoder) Need() int { return max(d.need, 1) }
 // Held returns the total capacity of the decoder's buffers, in bytes.
 func (d *Decoder) Held() int { return cap(d.large) + cap(d.scratch) }
 
-// InFrame reports whether an incomplete message was partly consumed from the input.
+// InFrame reports whether the decoder has consumed part of a message, and is waiting for the rest.
 func (d *Decoder) InFrame() bool { return len(d.large) > 0 || d.skip > 0 || d.dropped > 0 }
 
 // Abandon hands the buffer with the last envelope's body over to the caller, so that the decoder never reuses it. This is needed only for
@@ -116,9 +117,9 @@ func (d *Decoder) maxFrame() int {
 	return DefaultMaxFrame
 }
 
-// Next decodes the next envelope from the given bytes, and also returns how many bytes it consumed. The error is ErrMore or a *Fault.
-// Unless the Fault's field Close is set, the faulty message has been skipped and decoding can go on. The bodies of this envelope and of
-// later ones may point into the consumed bytes, so the caller must not change those bytes until Next returns ErrMore.
+// Next decodes the next envelope from the given bytes, and also returns how many bytes it consumed. The error is ErrMore or a *Fault. If
+// the Fault does not have Close set, the faulty message has been skipped and decoding can go on. The bodies of this envelope and of later
+// ones may point into the consumed bytes. So the caller must not change those bytes until Next returns ErrMore.
 func (d *Decoder) Next(in []byte) (e Envelope, n int, err error) {
 	if d.skip > 0 {
 		n = min(len(in), d.skip)
@@ -159,10 +160,11 @@ func (d *Decoder) more(need int) error {
 	return ErrMore
 }
 
-// fatal returns a fault without a stream that closes the connection.
+// fatal returns a Fault that closes the connection. The Fault has no stream id.
 func fatal(err *cql.Error) *Fault { return &Fault{Err: err, Close: true} }
 
-// fromStream decodes an envelope without a segment: in v3, v4, and in v5 before READY.
+// fromStream decodes an envelope that is not wrapped in a segment. That is the format of v3 and v4, and of v5 until the connection is
+// READY.
 func (d *Decoder) fromStream(in []byte) (e Envelope, n int, err error) {
 	if len(in) == 0 {
 		return e, 0, d.more(1)
@@ -206,9 +208,9 @@ func (d *Decoder) skipBody(in []byte, h Header, f *Fault) (Envelope, int, error)
 	return Envelope{}, len(in), d.more(1)
 }
 
-// checkVersion returns a Fault if the message at the start of in has a protocol version that is not accepted. Like Cassandra, it needs
-// only the first byte, because an old client or a client of another protocol may never send a complete header. If the stream id has
-// already arrived, the answer uses it.
+// checkVersion returns a Fault if the next message has a protocol version that is not accepted. Like Cassandra, it needs only the first
+// byte. An old client, or a client of another protocol, may never send a complete header. If the stream id has already arrived, the answer
+// uses it.
 func (d *Decoder) checkVersion(in []byte) *Fault {
 	v := cql.Version(in[0] & 0x7f)
 	if v.Supported() && v >= d.Oldest {
@@ -383,7 +385,7 @@ func (d *Decoder) reserve(n int) *cql.Error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: "Not enough memory for a large message"}
 }
 
-// gather adds a part of a large message. The parts may even split the message's header.
+// gather adds one segment's part of a message that spans several segments. Even the message's header may be split between two parts.
 func (d *Decoder) gather(part []byte) (done bool, err error) {
 	if d.dropped > 0 {
 		if len(part) > d.dropped {

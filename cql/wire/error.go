@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// AppendError appends the body of an ERROR for clients with version v. Codes and fields that v does not have are
-// replaced by the closest ones that it has. If a code needs a Detail that is missing or of the wrong type, it is sent
-// as a server error, because a client would misread the body.
+// AppendError appends the body of an ERROR for a client with protocol version v. Error codes and fields that this version lacks are
+// replaced by their closest equivalents. Some codes need a Detail. If that Detail is missing or has the wrong type, the error is sent as a
+// server error, because a client would misread the body.
 //
 // Source: ErrorMessage.getBackwardsCompatibleException and its codec.
 func AppendError(dst []byte, v cql.Version, err *cql.Error) []byte {
@@ -88,14 +88,14 @@ func AppendError(dst []byte, v cql.Version, err *cql.Error) []byte {
 	return dst
 }
 
-// timeoutText returns the message of a timeout that replaces an error unknown to the client's version. Source:
-// RequestTimeoutException.
+// timeoutText returns the message for a timeout error. Such an error is sent in place of an error that the client's protocol version
+// lacks. Source: RequestTimeoutException.
 func timeoutText(received int) string {
 	return fmt.Sprintf("Operation timed out - received only %d responses.", received)
 }
 
-// appendFailures appends the failed replicas: in v5 a map of addresses to reasons, in v4 only their number, in v3
-// nothing.
+// appendFailures appends the replicas that have failed. In v5 it appends a map from their addresses to the reasons. In v4 it appends only
+// their number, and in v3 nothing.
 func appendFailures(dst []byte, v cql.Version, list []cql.Failure) []byte {
 	if v < cql.V4 {
 		return dst
@@ -179,8 +179,8 @@ func DecodeError(body []byte, v cql.Version) (e *cql.Error, err error) {
 	return e, nil
 }
 
-// maxFailures limits the number of failed replicas in a v4 error body. v4 sends only their number, so the size of the body does not limit
-// what the decoder allocates for them.
+// maxFailures limits the number of failed replicas in a v4 error body. v4 sends only that number, and the decoder allocates an entry for
+// each replica. Without the limit, a small body could cause a huge allocation.
 const maxFailures = 1 << 16
 
 func readFailures(r *Reader, v cql.Version) []cql.Failure {

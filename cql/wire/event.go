@@ -44,7 +44,7 @@ const (
 	TargetAggregate = "AGGREGATE"
 )
 
-// Event is an EVENT message or, if it is a SchemaChange, the result of DDL.
+// Event is an EVENT message. An Event of the type SchemaChange also serves as the result of a DDL statement.
 type Event struct {
 	Type   EventType
 	Change string
@@ -65,8 +65,9 @@ func AppendEvent(dst []byte, v cql.Version, e *Event) []byte {
 	return AppendInet(AppendString(dst, e.Change), e.Address)
 }
 
-// appendSchemaChange appends the common part of event and result. v3 does not know functions, so its clients are told
-// that the keyspace was updated, followed by an empty name. Source: Event.SchemaChange.serializeEvent.
+// appendSchemaChange appends the description of a schema change, which is the same in an EVENT and in a RESULT. v3 does not know
+// functions. So for a change of a function, v3 clients get an update of the keyspace, followed by an empty name. Source:
+// Event.SchemaChange.serializeEvent.
 func appendSchemaChange(dst []byte, v cql.Version, e *Event) []byte {
 	function := e.Target == TargetFunction || e.Target == TargetAggregate
 	if function && v < cql.V4 {

@@ -80,7 +80,8 @@ const HeaderSize = 9
 // EventStream is the stream id of events.
 const EventStream int16 = -1
 
-// Header is an envelope's header: version and direction byte, flags byte, stream [short], opcode byte, length [int].
+// Header is the header of an envelope. On the wire it has one byte for the version and the direction, and one byte for the flags. The
+// stream id follows as a [short], the opcode as a byte, and the length as an [int].
 type Header struct {
 	Version  cql.Version
 	Response bool // direction bit
@@ -118,13 +119,14 @@ func putHeader(b []byte, h Header) {
 	binary.BigEndian.PutUint32(b[5:], uint32(h.Length))
 }
 
-// Envelope is a received message: its header, and its body after decompression and without a request's custom payload.
-// Body shares memory with the decoder's input or, if Copied is true, with the decoder itself (see Decoder.Abandon).
+// Envelope is a received message, with its header and its body. The body is decompressed, and a request's custom payload is removed from
+// it. If Copied is false, Body shares memory with the decoder's input. If Copied is true, Body lies in the decoder's own buffer (see
+// Decoder.Abandon).
 type Envelope struct {
 	Header
 	Body   []byte
 	Copied bool
-	// Payload is a request's custom payload as it was sent, if the Decoder has KeepPayloads.
+	// Payload is a request's custom payload as it was sent. It is set only if Decoder.KeepPayloads is true.
 	Payload string
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// ColumnSpec describes a result column or bind marker. Keyspace and Table are only used if the Metadata does not have
-// common ones.
+// ColumnSpec describes a result column or a bind marker. Its Keyspace and Table are used only if the Metadata has no keyspace and table
+// for all columns.
 type ColumnSpec struct {
 	Keyspace, Table, Name string
 	Type                  *types.Type
@@ -28,8 +28,8 @@ type Metadata struct {
 	id      atomic.Pointer[[16]byte]
 }
 
-// NewMetadata returns the description of columns, which it does not copy. If all belong to one table, that is only sent
-// once.
+// NewMetadata returns the Metadata for the given columns. It does not copy the slice. If all columns belong to one table, the table's name
+// is sent only once.
 func NewMetadata(columns []ColumnSpec) *Metadata {
 	md := &Metadata{Columns: columns}
 	if len(columns) == 0 {
@@ -58,13 +58,13 @@ const (
 	rowsMetadataChanged = 0x08
 )
 
-// RowsOptions holds the metadata of a ROWS result besides the columns.
+// RowsOptions holds the parts of a ROWS result's metadata other than the column descriptions.
 type RowsOptions struct {
 	// SkipMetadata omits the descriptions of the columns. In v5 it is ignored if NewMetadataID is set.
 	SkipMetadata bool
 	// PagingState is the start of the next page, or nil if there is none.
 	PagingState []byte
-	// NewMetadataID tells a v5 client that its column metadata is outdated; nil if it is not.
+	// NewMetadataID tells a v5 client that its column metadata are outdated. It is nil if they are up to date.
 	NewMetadataID []byte
 }
 
@@ -118,9 +118,9 @@ func (md *Metadata) columns(v cql.Version) []byte {
 	return b
 }
 
-// MetadataID returns the id of a result with these columns, which is an MD5 hash. For each column, the hashed data hold the column's name,
-// a zero byte, the Java class of its type, and two zero bytes. If md is nil, as for a statement without rows, the id is the MD5 of an
-// empty text. Source: ResultSet.ResultMetadata.computeResultMetadataId.
+// MetadataID returns the id of a result with these columns, which is an MD5 hash. Each column adds its name, a zero byte, the Java class
+// of its type, and two zero bytes to the hash. If md is nil, as for a statement without rows, the id is the MD5 of an empty text. Source:
+// ResultSet.ResultMetadata.computeResultMetadataId.
 func MetadataID(md *Metadata) [16]byte {
 	if md == nil {
 		return md5.Sum(nil)

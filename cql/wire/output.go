@@ -6,8 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// Output collects envelopes for one write. In v3 and v4 they are written one after another, each with a compressed body
-// if agreed on; in v5 they are packed into segments. It is not safe for concurrent use.
+// Output collects envelopes for one write. In v3 and v4 they are written one after another, and each body is compressed if the connection
+// uses compression. In v5 they are packed into segments. An Output is not safe for concurrent use.
 //
 // To write a message, append its body to the result of Begin and pass that to End:
 //
@@ -54,8 +54,8 @@ func (o *Output) Clear(keep int) {
 	o.seg = -1
 }
 
-// CopyTo makes dst a copy of o, without the unfinished message after the last Begin. Another goroutine may be appending to that message
-// meanwhile.
+// CopyTo makes dst a copy of o. The copy leaves out the unfinished message that the last call of Begin has started. Another goroutine may
+// be appending to that message meanwhile.
 func (o *Output) CopyTo(dst *Output) {
 	dst.compression, dst.framed, dst.seg = o.compression, o.framed, o.seg
 	dst.b, dst.raw = append(dst.b[:0], o.b...), append(dst.raw[:0], o.raw...)
@@ -122,8 +122,8 @@ func (o *Output) Add(envelope []byte) {
 	}
 }
 
-// Single returns the only envelope in o, in the form that Add accepts. It returns nil unless o holds exactly one envelope, which fits into
-// a segment. The result is valid until the next call.
+// Single returns the only envelope in o, in the form that Add accepts. It returns nil if o does not hold exactly one envelope, or if the
+// envelope does not fit into a segment. The result is valid until the next call.
 func (o *Output) Single() []byte {
 	b := *o.cur()
 	if o.framed {

@@ -80,8 +80,8 @@ func AppendInetAddr(dst []byte, a netip.Addr) []byte {
 	return append(append(dst, 16), b[:]...)
 }
 
-// Value is a bound value, which shares the memory of the request's body; nil means null. Unset means that the value was
-// sent as "not set" (from v4 on), and Bytes are nil.
+// Value is a bound value. Its Bytes share the memory of the request's body, and are nil for null. Unset is true if the value was sent as
+// "not set", which is possible from v4 on. Bytes is then nil too.
 type Value struct {
 	Bytes []byte
 	Unset bool

@@ -27,7 +27,7 @@ const (
 type QueryParams struct {
 	Consistency cql.Consistency
 	Flags       QueryFlags
-	// Values are the bound values. Names has the same length if they are named, and is otherwise empty.
+	// Values are the bound values. If the values are named, Names holds the name of each. Otherwise Names is empty.
 	Values []Value
 	Names  []string
 	// PageSize is 0 if not given. A negative value disables paging.
@@ -119,7 +119,7 @@ func (p *QueryParams) readValues(r *Reader, v cql.Version) {
 	}
 }
 
-// flags returns p.Flags with the bits for all fields that are set, so clients need not set these flags.
+// flags returns p.Flags, and adds the flag of each field that has a value. So clients need not set these flags themselves.
 func (p *QueryParams) flags(v cql.Version) QueryFlags {
 	f := p.Flags
 	set := func(on bool, bit QueryFlags) {
@@ -237,15 +237,15 @@ func (p *Prepare) Append(dst []byte, v cql.Version) []byte {
 	return AppendString(AppendInt(dst, prepareKeyspace), p.Keyspace)
 }
 
-// Execute is an EXECUTE message. ID and ResultMetadataID (v5, else nil) share the memory of the body.
+// Execute is an EXECUTE message. ID and ResultMetadataID share the memory of the body. ResultMetadataID is nil before v5.
 type Execute struct {
 	ID               []byte
 	ResultMetadataID []byte
 	QueryParams
 }
 
-// Decode decodes the body of an EXECUTE into e, which can be reused. It does not allocate if e has held as many values
-// before.
+// Decode decodes the body of an EXECUTE into e, which can be reused. It allocates only if the message has more values than e has ever
+// held.
 func (e *Execute) Decode(body []byte, v cql.Version) error {
 	e.reset()
 	r := NewReader(body)

@@ -139,13 +139,12 @@ func (r *Reader) LongString() []byte {
 	return r.utf8(r.take(int(r.Int()), longStringText))
 }
 
-// utf8 sets an error with Cassandra's text if b is not UTF-8. Only some of the bytes are shown, to keep the answer
-// small.
+// utf8 sets an error with Cassandra's text if b is not valid UTF-8. The error quotes only some of the bytes, to keep the answer small.
 func (r *Reader) utf8(b []byte) []byte {
 	if utf8.Valid(b) {
 		return b
 	}
-	for { // Cassandra shows the bytes from the first invalid one on
+	for { // as in Cassandra, the quoted bytes begin at the first invalid one
 		c, n := utf8.DecodeRune(b)
 		if c == utf8.RuneError && n <= 1 {
 			break
@@ -191,8 +190,8 @@ func (r *Reader) Value(version cql.Version) Value {
 	return Value{}
 }
 
-// count reads a [short] number of elements, and checks that the rest of the body can hold that many. The parameter size is the minimum
-// length of one element. The string parameter names an element's first field for the error message.
+// count reads a [short] number of elements, and checks that the rest of the body can hold that many. The integer parameter is the minimum
+// length of one element. The string parameter names an element's first field, for the error message.
 func (r *Reader) count(size int, what string) int {
 	n := int(r.Short())
 	if n*size > r.Len() {

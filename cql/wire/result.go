@@ -37,11 +37,11 @@ type Prepared struct {
 	// ResultMetadataID is sent in v5; see MetadataID.
 	ResultMetadataID [16]byte
 	// Variables describes the bind markers. For each column of the partition key, PartitionKey holds the index of the marker that binds
-	// the column. PartitionKey is empty if one of these columns has no marker, and in protocol versions before v4.
+	// the column. PartitionKey is empty if one of these columns has no marker. It is always empty in protocol versions before v4.
 	Variables    *Metadata
 	PartitionKey []uint16
-	// Result describes the columns of the rows. It is nil if the statement returns none, or if they are only known
-	// after execution.
+	// Result describes the columns of the rows. It is nil if the statement returns no rows, or if the columns are known only after
+	// execution.
 	Result *Metadata
 }
 

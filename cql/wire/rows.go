@@ -52,8 +52,8 @@ func (w *RowsWriter) Count() int { return int(w.count) }
 // Size returns the size of the result so far in bytes.
 func (w *RowsWriter) Size() int { return len(w.Buf) - w.start }
 
-// Finish writes the row count and returns the buffer. If the paging state became known only while the rows were written, pass it here
-// instead of in RowsOptions, and Finish inserts it before the rows. A nil pagingState inserts nothing, as is right for the last page.
+// Finish writes the row count and returns the buffer. The paging state is often known only after the rows were written. In that case, pass
+// it here instead of in RowsOptions, and Finish inserts it before the rows. Pass nil for the last page.
 func (w *RowsWriter) Finish(pagingState []byte) []byte {
 	setInt(w.Buf, w.countAt, w.count)
 	if pagingState == nil {

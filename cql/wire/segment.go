@@ -23,8 +23,8 @@ const (
 	trailerSize     = 4
 )
 
-// segmentHeader is the header of a v5 segment. The field wire is the size of the payload as it is sent. The field raw is the payload's
-// size after decompression, or 0 if the payload is not compressed.
+// segmentHeader is the header of a v5 segment. It holds two sizes of the payload. The field "wire" is the size as sent. The field "raw" is
+// the size after decompression, or 0 if the payload is not compressed.
 type segmentHeader struct {
 	wire, raw     int
 	selfContained bool
@@ -56,8 +56,8 @@ func putSegmentHeader(b []byte, h segmentHeader, lz4 bool) {
 	b[n], b[n+1], b[n+2] = byte(c), byte(c>>8), byte(c>>16)
 }
 
-// decodeSegmentHeader decodes the segment header at the start of b, which must be complete. The error has Cassandra's text. That text
-// begins with the connection's id, which the parameter channel supplies.
+// decodeSegmentHeader decodes the segment header at the start of b. The header must be complete. An error has Cassandra's text, which
+// begins with the connection's id. The last parameter supplies that id.
 func decodeSegmentHeader(b []byte, lz4 bool, channel string) (h segmentHeader, err *cql.Error) {
 	n := headerSizeOf(lz4) - 3
 	var v uint64
@@ -91,8 +91,8 @@ func checkPayload(b []byte, n int, channel string) *cql.Error {
 
 // AppendSegment appends a payload of at most MaxPayload bytes as one segment, compressed if lz4 is set.
 //
-// Deviation: with lz4 the payload is always sent as an LZ4 block if that fits, even if it is a few bytes longer than
-// the payload. The Python driver miscalculates the length of an uncompressed payload if a read ends within it.
+// Deviation: with lz4, the payload is sent as an LZ4 block even if the block is a few bytes longer than the payload, as long as it fits.
+// This avoids a bug in the Python driver, which miscalculates the length of an uncompressed payload that arrives in several reads.
 func AppendSegment(dst, payload []byte, selfContained, lz4 bool) []byte {
 	at, size := len(dst), headerSizeOf(lz4)
 	dst = append(dst, make([]byte, size)...)

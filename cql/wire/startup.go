@@ -38,9 +38,8 @@ var cassandraVersion = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(\d+)\.\d+(\.\w+(\.\w+)?)?(-[-.\w]+)?([.+][.\w]+)?$`)
 })
 
-// DecodeStartup decodes the body of a STARTUP and makes the same checks as Cassandra, in the same order and with the
-// same texts. If it returns an error, Options is nil if the body is malformed, and otherwise still has the client's
-// options. Source: StartupMessage.
+// DecodeStartup decodes the body of a STARTUP. It makes the same checks as Cassandra, in the same order and with the same error texts.
+// Even after an error, the result has the client's options, unless the body is malformed. Source: StartupMessage.
 func DecodeStartup(body []byte, v cql.Version) (Startup, error) {
 	r := NewReader(body)
 	if n := r.count(4, shortStringText); n > maxStartupOptions {

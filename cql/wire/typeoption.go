@@ -32,7 +32,7 @@ var nativeOptions = [...]nativeOption{
 		cql.V5},
 }
 
-// appendType appends t as an [option], which does not include whether it is frozen. Source:
+// appendType appends t as an [option]. That encoding does not say whether the type is frozen. Source:
 // org.apache.cassandra.transport.DataType.
 func appendType(dst []byte, v cql.Version, t *types.Type) []byte {
 	switch t.Kind {
@@ -64,7 +64,7 @@ func appendType(dst []byte, v cql.Version, t *types.Type) []byte {
 	return AppendString(AppendShort(dst, optionCustom), t.JavaName())
 }
 
-// typeText names a type option in the error for an incomplete body.
+// typeText is what the error for an incomplete body calls a missing [option].
 const typeText = "a type option"
 
 // maxTypeDepth is the maximum nesting depth of a type in a peer's message.

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// largeBody is the decompressed size, in bytes, above which this file's code decompresses a body in place of the libraries. The libraries
-// use assembler code, which neither the scheduler nor the garbage collector can interrupt. The largest bodies take up to ten milliseconds,
-// and requests on other connections would have to wait that long.
+// largeBody is a threshold for the decompressed size of a body, in bytes. A larger body is decompressed by the code in this file, and not
+// by the LZ4 or Snappy library. The libraries use assembler code, which neither the scheduler nor the garbage collector can interrupt. The
+// largest bodies take up to ten milliseconds, and requests on other connections would have to wait that long.
 const largeBody = 1 << 20
 
-// Decompression pauses after every unpackStep bytes, to let others run.
+// unpackStep is how many bytes are decompressed between two pauses. The pauses let other goroutines run.
 const unpackStep = 256 << 10
 
 // unpacked is a buffer that is being filled with decompressed data.
@@ -18,14 +18,14 @@ type unpacked struct {
 	b    []byte // has the final length
 	n    int    // bytes written so far
 	last int    // position of the last pause
-	// These two fields describe a match that has not been copied yet. The field offset says how many bytes back the match's source lies,
-	// and the other field is the match's length. The copy is delayed because a long run consists of many short matches with the same
-	// offset, which can be copied as one.
+	// These two fields describe a match that has not been copied yet. The first says how many bytes back the match's source lies, and the
+	// second is the match's length. The copy is delayed so that consecutive matches with the same offset can be copied as one. A long run
+	// of equal bytes consists of many such matches.
 	offset, more int
 }
 
-// yield lets other goroutines run after every unpackStep bytes. It sleeps instead of calling runtime.Gosched, because Gosched neither
-// polls the network nor releases the processor to other processes when no other goroutine is ready.
+// yield lets other goroutines run after every unpackStep bytes. It sleeps instead of calling runtime.Gosched. If no other goroutine is
+// ready, Gosched returns at once, without polling the network or giving the processor to other processes.
 func (u *unpacked) yield() {
 	if u.n-u.last >= unpackStep {
 		u.last = u.n
@@ -33,9 +33,9 @@ func (u *unpacked) yield() {
 	}
 }
 
-// short is the length, in bytes, up to which a literal or a match of a compressed block takes a fast path. Most literals and matches are
-// that short. If the buffers have room, the fast path always copies exactly this many bytes. The excess bytes are overwritten by the next
-// literal or match.
+// short is the length limit, in bytes, for the fast path that copies a literal or a match of a compressed block. Most literals and matches
+// are that short. If the buffers have room, the fast path always copies exactly this many bytes. The excess bytes are overwritten by the
+// next literal or match.
 const short = 16
 
 // literal appends the first n bytes of src. ok is false if src is too short or the buffer is full.

@@ -1,5 +1,5 @@
-// Package workers provides a goroutine pool. The stack of a reused goroutine has already grown to the size that requests need. In a new
-// goroutine, growing the stack would take longer than most requests.
+// Package workers provides a goroutine pool. Reusing a goroutine saves time, because its stack has already grown to the size that requests
+// need. A new goroutine would have to grow its stack first, and that takes longer than most requests.
 package workers
 
 import (
@@ -17,7 +17,7 @@ type Pool struct {
 	mu     sync.Mutex // guards the fields below
 	closed bool
 	idle   []chan func() // waiting goroutines; the last one is used first, because its memory is still in the processor's cache
-	spare  int           // the minimum length of idle since the last check
+	spare  int           // the lowest number of idle goroutines since the last check
 	timed  bool          // a check is scheduled
 }
 
