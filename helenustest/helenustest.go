@@ -29,7 +29,7 @@ const maxNodes = 9
 // patience is the timeout for starting a node. It is long enough for a busy machine.
 const patience = time.Minute
 
-// Option changes what Start starts.
+// Option is an option for Start.
 type Option func(*options)
 
 type options struct {
@@ -177,7 +177,7 @@ func (o *output) end() {
 	o.to = nil
 }
 
-// leastLevel returns the lowest level to log. It is higher for benchmarks, whose log is always printed.
+// leastLevel returns the lowest level to log. The level is higher for benchmarks, because package testing always prints their log.
 func leastLevel(t testing.TB) slog.Level {
 	if _, ok := t.(*testing.B); ok {
 		return slog.LevelWarn
