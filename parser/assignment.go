@@ -12,8 +12,8 @@ import (
 //	assignment = column ( "=" ( term [ "+" column ] | column ("+" | "-") term | column INTEGER )
 //	                    | ("+=" | "-=") term | "[" term "]" "=" term | "." field "=" term )
 //
-// The column on the right must be the one on the left. "c INTEGER" is how the lexer splits c = c -3. Source: Parser.g,
-// columnOperation.
+// A column on the right side must be the column that is assigned. The form "column INTEGER" covers c = c -3, because the lexer reads -3
+// as one token. Source: Parser.g, columnOperation.
 func (c *cursor) assignment(a *ast.Assignment) (err error) {
 	if a.Column, err = c.columnName(); err != nil {
 		return err
@@ -96,8 +96,8 @@ func (c *cursor) combined(a *ast.Assignment) (err error) {
 	return nil
 }
 
-// wrongColumn returns the error for an assignment such as a = b + 1, whose two columns differ. The message shows the given string as the
-// correct form of the right side.
+// wrongColumn returns the error for an assignment whose two columns differ, such as a = b + 1. The given string shows what the right side
+// should look like, and becomes part of the message.
 func (c *cursor) wrongColumn(form string) error {
 	return c.refuse("Only expressions of the form X = " + form + " are supported.")
 }
@@ -143,8 +143,9 @@ func (d *deletion) Parse(lex *lexer.PeekingLexer) (err error) {
 	return err
 }
 
-// conflict returns a column that a SET clause assigns more than once, if one of these assignments replaces the whole value. Assignments to
-// elements or fields, additions and removals may be repeated. Source: Operation.RawUpdate.isCompatibleWith.
+// conflict looks for incompatible assignments in a SET clause, and returns the column concerned. A column may be assigned only once if its
+// whole value is replaced. Assignments to elements or fields, additions and removals may be repeated. Source:
+// Operation.RawUpdate.isCompatibleWith.
 func conflict(set []ast.Assignment) (string, bool) {
 	if len(set) < 2 {
 		return "", false

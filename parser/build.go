@@ -90,7 +90,7 @@ func intOrNil(v *intValue) ast.Expr {
 	return v.Expr
 }
 
-// names unwraps the grammar's names.
+// names converts the grammar's identifiers to strings.
 func names(in []ident) []string {
 	return lists.Append(nil, in, func(n ident) string { return n.Name })
 }
@@ -206,7 +206,7 @@ func (b *builder) long(v *integer, text string) string {
 	return v.Text
 }
 
-// other returns a statement that is recognised but not supported, with its text.
+// other returns the tree of a statement that is recognised but not supported. The tree holds the statement's text.
 func (b *builder) other(s *statement, text string, toks []Token) ast.Statement {
 	last := len(toks) - 1
 	for toks[last].Kind == kindSemicolon {

@@ -75,7 +75,7 @@ func (s *listStatement) tree() ast.Statement {
 	return out
 }
 
-// names returns the listed permissions, none for ALL.
+// names returns the names of the listed permissions. For ALL, the result is empty.
 func (p *permissions) names() (out []string) {
 	return lists.Append(nil, p.List, func(one permission) string { return strings.ToUpper(one.Name + one.Others) })
 }
@@ -164,7 +164,7 @@ func (b *builder) roleOptions(in []roleOption) (out ast.RoleOptions) {
 	return out
 }
 
-// texts unwraps the grammar's strings. The result is never nil.
+// texts converts the grammar's string literals to strings. The result is never nil.
 func texts(in []text) []string {
 	return lists.Map(in, func(t text) string { return t.Text })
 }
@@ -173,7 +173,7 @@ func texts(in []text) []string {
 // filterPermissions, and IResource.applicablePermissions.
 func (b *builder) permissions(p *permissions, r *resource) {
 	if p.All || r.Function != nil || r.AllFunctions != nil && r.AllFunctions.Keyspace != nil && r.AllFunctions.Keyspace.Name.Name == "system" {
-		return // errors about the functions come first, so the planner checks the permissions on a single function
+		return // the planner checks a single function, because errors about the function itself must come first
 	}
 	class, fitting := r.applicable()
 	if slices.ContainsFunc(p.List, func(one permission) bool { return strings.Contains(fitting, " "+one.Name+one.Others+" ") }) {

@@ -31,7 +31,7 @@ func (s *droppedRoutine) tree(aggregate bool) *ast.DropFunction {
 	return &ast.DropFunction{Name: s.Name.Name, Aggregate: aggregate, IfExists: s.IfExists, HasTypes: s.HasArgs, Types: typeNames(s.Args)}
 }
 
-// typeNames unwraps the grammar's types.
+// typeNames converts the grammar's types to the types of the syntax tree.
 func typeNames(list []typeName) (out []*ast.TypeName) {
 	return lists.Append(nil, list, func(t typeName) *ast.TypeName { return t.TypeName })
 }

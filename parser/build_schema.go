@@ -70,7 +70,7 @@ func (b *builder) createTable(s *createTable) *ast.CreateTable {
 	return out
 }
 
-// orderOf unwraps the grammar's clustering orders.
+// orderOf converts the grammar's clustering orders to the form of the syntax tree.
 func orderOf(list []clusteringOrder) []ast.ClusteringOrder {
 	return lists.Append(nil, list, func(o clusteringOrder) ast.ClusteringOrder {
 		return ast.ClusteringOrder{Column: o.Column.Name, Desc: o.Desc}
@@ -138,7 +138,7 @@ func (b *builder) createIndex(s *createIndex) *ast.CreateIndex {
 	return out
 }
 
-// targetKinds maps the functions around an index target to ast.IndexTarget.Kind.
+// targetKinds maps the function in an index target, such as KEYS in KEYS(c), to the value of ast.IndexTarget.Kind.
 var targetKinds = map[string]string{"VALUES": "values", "KEYS": "keys", "ENTRIES": "entries", "FULL": "full"}
 
 // alter returns the tree of an ALTER statement, or nil if it is not supported.
@@ -188,7 +188,7 @@ func (b *builder) alterTable(s *alterTable, text string) *ast.AlterTable {
 	return out
 }
 
-// renames unwraps the grammar's renames.
+// renames converts the grammar's RENAME pairs to the form of the syntax tree.
 func renames(r *alterRename) []ast.Rename {
 	return lists.Append(nil, r.Renames, func(p renamePair) ast.Rename { return ast.Rename{From: p.From.Name, To: p.To.Name} })
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// cursor reads tokens for the hand-written grammar rules. Those rules cover the syntax that the parser library participle cannot express,
-// because it always takes the first alternative that matches. A rule that fails leaves the cursor at the unexpected token and returns an
-// error, so that participle knows how far the rule got.
+// cursor reads tokens for the hand-written grammar rules. The parser library participle always takes the first alternative that matches,
+// and the hand-written rules cover the syntax that cannot be parsed that way. A rule that fails leaves the cursor at the unexpected token
+// and returns an error, so that participle knows how far the rule got.
 type cursor struct {
 	*lexer.PeekingLexer
 	// depth counts how deeply type hints and signs are nested. The lexer cannot limit this nesting, because no brackets enclose it.
@@ -57,9 +57,9 @@ func (c *cursor) expect(k Kind) error {
 	return nil
 }
 
-// unexpected is the error for an unexpected token. Its field "from" is the offset at which Cassandra's ANTLR parser would have begun to
-// select a rule, which is at the token itself or at an earlier one. Its field "want" is the only kind of token that was allowed, or
-// kindEOF if several kinds were allowed.
+// unexpected is the error for an unexpected token. Its fields help to imitate the messages of Cassandra's ANTLR parser. The field "from"
+// is the offset at which that parser would have begun to choose between rules. That is at the unexpected token or before it. The field
+// "want" is the only kind of token that was allowed, or kindEOF if several kinds were allowed.
 type unexpected struct {
 	participle.ParseError
 	token lexer.Token
@@ -93,14 +93,14 @@ type refusal struct {
 type refusalClass uint8
 
 const (
-	// refusedText means that the message is the complete error text, which comes from an action in Cassandra's grammar.
+	// refusedText marks an error whose message is complete as it stands. Such messages are copied from Cassandra's grammar.
 	refusedText refusalClass = iota
 	// refusedNumber means that an integer is out of range. The integer is part of the statement's syntax, not a CQL value. The message
 	// holds the integer's text.
 	refusedNumber
-	// refusedDepth: the statement or its tree is nested too deeply.
+	// refusedDepth means that the statement or its tree is nested too deeply.
 	refusedDepth
-	// refusedChain: too many operators or field names follow each other.
+	// refusedChain means that too many operators or field names follow each other.
 	refusedChain
 )
 
@@ -161,9 +161,9 @@ func nameText(t *lexer.Token) string {
 	return strings.ToLower(written(t))
 }
 
-// follows is called at the end of a rule, and returns an error unless the next token is in the given set. The set holds the tokens that
-// may follow the rule, and the given token is the rule's first one. Cassandra's parser looks one token ahead at the end of such rules, so
-// it reports "no viable alternative" instead of an expected token.
+// follows is called at the end of a rule. It takes the rule's first token, and the set of tokens that may follow the rule. It returns an
+// error unless the next token is in that set. The error says "no viable alternative" instead of naming an expected token, because
+// Cassandra's parser looks one token ahead at the end of such rules.
 func (c *cursor) follows(start *lexer.Token, set *kindSet) error {
 	if k := c.kind(); k != kindEOF && k != kindBroken && !c.among(set) {
 		return c.noViableFrom(start)
@@ -209,8 +209,8 @@ func (c *cursor) marker() (*ast.Marker, error) {
 	return m, nil
 }
 
-// markerKeyspace checks the tokens after a ? marker. Cassandra's grammar accepts a dot and a function call there, only to return a special
-// error. The boolean parameter is true if the marker is a selector, which may be followed by accesses to fields and elements.
+// markerKeyspace checks whether a ? marker is used as the keyspace of a function call, as in ?.f(x). Cassandra's grammar has a special
+// error for that. The boolean parameter is true if the marker is a selector, which may be followed by accesses to fields and elements.
 func (c *cursor) markerKeyspace(t *lexer.Token, fields bool) error {
 	mark := c.MakeCheckpoint()
 	if !c.accept(kindDot) {

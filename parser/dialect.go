@@ -10,8 +10,8 @@ import (
 )
 
 // The grammar rules for the syntax of Cassandra 6.0 must not change the syntax errors of the dialect 5.0. So none of these rules may
-// consume a token when the dialect is 5.0. To ensure that, each rule begins with something that never matches in 5.0: a word from the list
-// addedWords, or the empty rule "six", which only tests the dialect.
+// consume a token when the dialect is 5.0. To ensure that, each rule begins with something that never matches in 5.0. That is either a
+// word from the list addedWords, or the empty rule "six", which only tests the dialect.
 
 // addedWords holds the token values for the words that the dialect 6.0 adds. These words are not reserved, and can still be used as names.
 var addedWords = strings.Fields("#BETWEEN #CHECK #COMMENT #COMMENTS #SECURITY #LABEL #LABELS #FOR #COLUMN #FIELD #INDEXES #TIMEOUT #BYPASS #CACHE " +
@@ -44,8 +44,8 @@ func (c *cursor) six() bool { return c.Peek().Pos.Column >= modeSix }
 // inTransaction reports whether the text is a transaction. It is false at the end of the text.
 func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransaction }
 
-// behindAny holds the keywords that may follow any rule in the dialect 6.0, in addition to the tokens that may follow that rule in the
-// dialect 5.0.
+// behindAny holds the keywords that may follow any grammar rule in the dialect 6.0. They extend each rule's own set of following tokens,
+// which is written for the dialect 5.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
 
 // among reports whether the next token is in the given set, or begins a clause that only the dialect 6.0 has.

@@ -23,7 +23,8 @@ func kinds(text string) *kindSet {
 	return set
 }
 
-// Each of these sets holds the tokens that may follow one rule (a selector, a name, a term, a table or a type) anywhere in the grammar.
+// These sets say which tokens may follow a grammar rule, wherever the rule is used. There is one set each for a selector, a name, a term,
+// a table and a type.
 var (
 	behindSelector = kinds("EOF , ) ] } : + - * / % AS FROM ORDER PER LIMIT ALLOW")
 	behindName     = kinds("EOF , ) ] } : + - * / % AS FROM ORDER PER LIMIT ALLOW ; . [")

@@ -9,11 +9,12 @@ import (
 // root is the top rule of the grammar. The parser library participle builds the grammar from one struct per rule, and always takes the
 // first alternative that matches. Rules that cannot be expressed that way are hand-written, as types that implement participle.Parseable.
 //
-// Two conventions make participle's backtracking work. First, the lookahead is unlimited. Second, an alternative that begins by capturing
-// a token is a struct of its own. Otherwise participle would keep the captured token when a struct inside the alternative fails.
+// Two conventions make participle's backtracking work. First, the lookahead is unlimited. Second, if an alternative begins by capturing a
+// token, that alternative gets a struct of its own. Otherwise participle would not undo the capture when the rest of the alternative
+// fails.
 //
-// The field Statement is optional, because participle then always returns the error that is furthest into the text. Source: Parser.g of
-// 5.0.6.
+// The field Statement is optional, which makes participle report the error of the alternative that got furthest into the text. Source:
+// Parser.g of 5.0.6.
 type root struct {
 	Statement *statement `parser:"( @@ ';'* )?"`
 }

@@ -10,8 +10,8 @@ const (
 	basicWord
 	// nativeWord is a native type. It can be the name of a column, table or function, but not of a user type.
 	nativeWord
-	// columnWord can be the name of a column or table, but not of a function or user type. As an exception, the keyword KEY can also name
-	// a type.
+	// columnWord is the class of keywords that can name a column or a table, but not a function or a user type. As an exception, the
+	// keyword KEY can also name a type.
 	columnWord
 )
 
@@ -263,10 +263,10 @@ func hashWord(word string) uint32 {
 	return h % wordSlots
 }
 
-// wordKind returns the kind of an unquoted word: a keyword's, kindBoolean, kindFloat or kindIdent.
+// wordKind returns the token kind of an unquoted word. That is the kind of a keyword, or kindBoolean, kindFloat or kindIdent.
 func wordKind(word string) Kind { return words.kind(word) }
 
-// kind implements wordKind, also for a table that is still being filled.
+// kind returns the token kind of an unquoted word, as wordKind does. It also works while the table is still being filled.
 func (t *wordTable) kind(word string) Kind {
 	if len(word) > longestWord {
 		return kindIdent

@@ -10,7 +10,7 @@ import (
 )
 
 // These constants limit one statement. maxStatement is the maximum size of a frame body. maxTokens keeps the memory for parsing below 100
-// MiB, given that participle needs 72 bytes per token in a growing slice. maxDepth limits recursion through brackets, nested types, type
+// MiB: the parser library needs 72 bytes per token, in a slice that grows. maxDepth limits recursion through brackets, nested types, type
 // hints and signs. maxChain limits the length of chains such as "a + b + c" and "a.b.c", whose trees are as deep as the chains are long.
 //
 // Deviation: Cassandra has no such limits; deep nesting ends with a stack overflow of its thread.
@@ -38,8 +38,8 @@ type scanner struct {
 	err   *lexError
 }
 
-// lexError says where and why the lexer stopped. If its class is placedError, the line and column are added to msg for the client.
-// Otherwise msg is the complete message. An error of the class boundError reports an exceeded limit, and is not a syntax error.
+// lexError says where and why the lexer stopped. For the class placedError, the client gets msg with the line and column added. For the
+// other classes, msg is the complete message. The class boundError reports an exceeded limit instead of a syntax error.
 type lexError struct {
 	offset int
 	msg    string
@@ -144,7 +144,7 @@ func (s *scanner) fail(offset int, before, after string) Kind {
 		case r == '\r':
 			char = `\r`
 		case r > 0xffff:
-			char = "?" // ANTLR sees one half of a surrogate pair.
+			char = "?" // ANTLR would see only half of a surrogate pair, and prints it as ?.
 		default:
 			char = string(r)
 		}
@@ -229,7 +229,7 @@ func (s *scanner) nest(kind Kind, start int) {
 	case kindGT:
 		s.angles = max(0, s.angles-1)
 	case wordAnd:
-		s.angles = 0 // As in list < 5 AND ...: the angle brackets were comparisons.
+		s.angles = 0 // The open angle brackets were comparisons, as in "list < 5 AND ...".
 	}
 	if s.depth > maxDepth || s.angles > maxDepth {
 		s.err = tooDeep(start)
@@ -288,8 +288,8 @@ func (s *scanner) token(start int) Kind {
 	return s.noViable(start)
 }
 
-// pair scans an operator of one or two characters. If the operator's first character is followed by the given byte, the token has two
-// characters and the first of the given kinds. Otherwise the token has one character and the other kind.
+// pair scans an operator of one or two characters. If the first character is followed by the given byte, the token has two characters and
+// gets the kind "double". Otherwise it has one character and gets the kind "single".
 func (s *scanner) pair(start int, second byte, double, single Kind) Kind {
 	if s.at(start+1) == second {
 		s.pos = start + 2
@@ -484,8 +484,8 @@ func digitRun(text string) int {
 	return n
 }
 
-// hexRun returns the number of hexadecimal digits at the start of text, at most 9, because the first group of a UUID
-// has 8.
+// hexRun counts the hexadecimal digits at the start of text. It stops counting at 9, which is enough to recognise the 8 digits that begin
+// a UUID.
 func hexRun(text string) int {
 	n := 0
 	for n < len(text) && n < 9 && isHex(text[n]) {

@@ -6,8 +6,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Literal is a constant taken out of a statement. Text is its value without quotes and escapes, and shares the statement's memory unless
-// the constant contained doubled quotes. The syntax tree refers to a Literal by its index in Parsed.Literals, which is ast.Literal.Slot.
+// Literal is a constant that was taken out of a statement. Text is its value without quotes and escapes. Text shares the statement's
+// memory, unless the constant contained doubled quotes. The syntax tree refers to a Literal by its index in Parsed.Literals (see
+// ast.Literal.Slot).
 type Literal struct {
 	Kind ast.LiteralKind
 	Text string
@@ -19,7 +20,7 @@ var literalKinds = [...]ast.LiteralKind{
 	ast.HexLiteral,
 }
 
-// shapeMarks holds, for each kind in literalKinds, the letter that stands for such a literal in the result of Shape.
+// shapeMarks holds one letter for each entry of literalKinds. Shape writes that letter in place of a literal of that kind.
 const shapeMarks = "SIFBDUH"
 
 // literal returns the value of a literal token.

@@ -71,8 +71,8 @@ func (n *roleName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "role names", false)
 }
 
-// parse parses the name, which may have a keyspace if the boolean parameter is true. A bind marker in place of the name causes an error.
-// The string parameter says which kind of name that error mentions, such as "table names".
+// parse parses the name. The boolean parameter says whether the name may have a keyspace. A bind marker in place of the name causes an
+// error. The string parameter is what that error calls such names, for example "table names".
 func (n *qualified) parse(lex *lexer.PeekingLexer, what string, dotted bool) (err error) {
 	c := cursor{PeekingLexer: lex}
 	if !isName(c.kind()) && c.kind() != kindMarker {

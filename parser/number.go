@@ -38,8 +38,8 @@ func (s *scanner) number(start, first int) Kind {
 	return kindInteger
 }
 
-// floatLikeUUID reports whether a token that looks like the start of a UUID is really a float, such as 2293751e-2. The text at the given
-// offset must begin with eight hexadecimal digits and a dash.
+// floatLikeUUID tells a float such as 2293751e-2 from the start of a UUID, and returns true for the float. The text at the given offset
+// must begin with eight hexadecimal digits and a dash.
 func (s *scanner) floatLikeUUID(first int) bool {
 	if digitRun(s.text[first:]) != 7 || s.at(first+7)|0x20 != 'e' {
 		return false
@@ -111,7 +111,7 @@ func (s *scanner) power(e int) int {
 	return end + digitRun(s.text[end:])
 }
 
-// loop reports an exponent without digits, in the words that ANTLR uses for a loop that matched nothing.
+// loop reports an exponent without digits. The message is the one that ANTLR gives when a repetition matches nothing.
 func (s *scanner) loop(offset int) Kind {
 	return s.fail(offset, "required (...)+ loop did not match anything at character ", "")
 }

@@ -27,14 +27,14 @@ type Parsed struct {
 	Markers []string
 	// Literals holds the constants in the order of the text. ast.Literal.Slot is the index in this list.
 	Literals []Literal
-	// Shaped says that the tree can be reused for every statement that differs only in its literals (see Shape), because the tree refers
-	// to literals only by their index. It is false if the tree contains the text of a literal. That is the case for schema statements, and
-	// for type hints with a Java class or a vector dimension.
+	// Shaped says that the tree can be reused for every statement that differs only in its literals (see Shape). That is possible if the
+	// tree refers to literals only by their index. Shaped is false if the tree contains the text of a literal, as in schema statements. It
+	// is also false for a type hint with a Java class or a vector dimension.
 	Shaped bool
 }
 
-// Parse parses one statement of CQL 3.4.7, which may be followed by semicolons. Errors are *cql.Error: 0x2000 with
-// Cassandra's position and wording, 0x2200 for too many markers and for a statement beyond the limits.
+// Parse parses one statement of CQL 3.4.7, which may be followed by semicolons. Errors have the type *cql.Error. A syntax error has the
+// code 0x2000, and Cassandra's position and wording. The code is 0x2200 if the statement has too many markers or exceeds another limit.
 func Parse(text string) (*Parsed, error) { return ParseIn(cql.Dialect5, text) }
 
 // ParseIn parses one statement as Parse does, but in the given CQL dialect.

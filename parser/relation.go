@@ -129,8 +129,8 @@ func (c *cursor) restriction(r *ast.Relation) (err error) {
 	return c.compared(&r.Op, &r.Value)
 }
 
-// contained parses the text after CONTAINS, which is "[KEY] term". The word KEY counts as the keyword unless a dot follows it, because a
-// term can begin with that word only as the name of a keyspace.
+// contained parses the text after CONTAINS, which is "[KEY] term". The word KEY normally counts as the keyword. If a dot follows, it is
+// the name of a keyspace and begins the term. No other term can begin with that word.
 func (c *cursor) contained() (ast.Operator, ast.Expr, error) {
 	op := ast.Contains
 	if c.kind() == wordKey && c.ahead(1) != kindDot {

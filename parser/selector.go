@@ -8,7 +8,7 @@ import (
 )
 
 // selectClause is the grammar rule for the selection of a SELECT, "[JSON] [DISTINCT] selectors". JSON and DISTINCT can also be column
-// names. Each is treated as a keyword if the text after it can then be parsed.
+// names. The parser first tries each word as a keyword. If the text after it then fails to parse, the word is taken as a column name.
 type selectClause struct {
 	json, distinct bool
 	items          []ast.SelectItem
@@ -91,8 +91,8 @@ func (s *selectItems) Parse(lex *lexer.PeekingLexer) (err error) {
 //	sign     = "-" sign | base { "." field | "[" element or slice "]" }
 //	base     = column | literal | marker | call | "(" type ")" base | "(" selector {"," selector} ")" | list | set | map
 //
-// Here {a: b} is always a Map with Column keys. The planner decides whether it is a user type. Source: Parser.g,
-// unaliasedSelector and below.
+// In a selector, {a: b} is always parsed as a Map whose keys are columns. The planner decides later whether it is really a value of a
+// user type. Source: Parser.g, unaliasedSelector and below.
 type selector struct{ ast.Expr }
 
 // Parse implements participle.Parseable.
@@ -137,8 +137,8 @@ func (c *cursor) selectedSign() (ast.Expr, error) {
 	return c.modified(base)
 }
 
-// modified parses the field accesses, element accesses and slices that follow the given selector. If these are incomplete, or if the next
-// token cannot follow a selector, it leaves the cursor unchanged and returns the given selector.
+// modified parses the field accesses, element accesses and slices that follow a selector. They may be incomplete, or be followed by a
+// token that cannot follow a selector. In both cases modified leaves the cursor unchanged, and returns the given selector as it is.
 func (c *cursor) modified(base ast.Expr) (ast.Expr, error) {
 	mark := c.MakeCheckpoint()
 	e, err := c.modifiers(base)
@@ -255,7 +255,7 @@ func (c *cursor) selectedColumn() (ast.Expr, error) {
 		if !isName(c.kind()) {
 			return nil, c.noViableFrom(start)
 		}
-		if !isFunctionName(c.kind()) { // ks.ttl can only be a field.
+		if !isFunctionName(c.kind()) { // In ks.ttl, the word ttl cannot name a function, so it is a field.
 			c.LoadCheckpoint(mark)
 			return &ast.Column{Name: nameText(start)}, nil
 		}
@@ -274,8 +274,8 @@ func (c *cursor) selectedColumn() (ast.Expr, error) {
 }
 
 // selectedHint tries to parse a selector with a type hint, (type)x. A type hint takes priority over a selector in parentheses: in (a)[1],
-// the name a is a type. If there is no type hint, selectedHint returns nil and leaves the cursor unchanged. It returns an error only if no
-// other reading of the tokens could succeed either.
+// the name a is a type. If there is no type hint, selectedHint returns nil and leaves the cursor unchanged. It returns an error only if
+// the tokens cannot be parsed in any other way either.
 func (c *cursor) selectedHint() (ast.Expr, error) {
 	mark, depth := c.MakeCheckpoint(), c.depth
 	c.Next()
@@ -327,8 +327,8 @@ func (c *cursor) selectedCall() (ast.Expr, error) {
 	return e, err
 }
 
-// countOfConstant converts a count of a constant other than null, such as count(1), to count(*), which has the same meaning. Source:
-// org.apache.cassandra.cql3.selection.Selectable.WithFunction.Raw; tested with 5.0.6.
+// countOfConstant rewrites a call such as count(1) as count(*), which has the same meaning. It does so for any constant argument except
+// null. Source: org.apache.cassandra.cql3.selection.Selectable.WithFunction.Raw; tested with 5.0.6.
 func countOfConstant(call *ast.Call) {
 	if call.Func.Name != "count" || call.Func.Keyspace != "" && call.Func.Keyspace != "system" || len(call.Args) != 1 {
 		return

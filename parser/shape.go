@@ -14,8 +14,9 @@ import (
 // Statements with the same shape have the same tree except for the texts of literals. A literal's index in lits is its Slot in the tree.
 // So plans can be cached by shape if Parsed.Shaped is set.
 //
-// Many languages print a vector as a list that mixes integers and floats. In such a list, every number but the first becomes $N. This is
-// safe because all these numbers are assigned to the same type, which must accept both kinds.
+// Many languages print a vector as a list that mixes integers and floats. Vectors of equal length could then have different shapes. So in
+// such a list, every number but the first becomes $N. This is safe because all these numbers are assigned to the same type, which must
+// accept both kinds.
 //
 // Shape does not allocate if dst and lits are large enough and no string has doubled quotes. For a long statement, it charges the memory
 // of the tokens to the given memory account, which may be nil. Shape fails if that charge is refused, and otherwise returns the same
@@ -74,18 +75,18 @@ func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Lit
 	}
 }
 
-// shapeBytes is the memory that Shape charges for each token. It covers the token's part of the shape, its Literal, and the caller's
-// copies of both. Shape charges in advance for a group of tokens, and chargeEvery is the size of that group.
+// shapeBytes is the memory that Shape charges for each token. It covers the token's text in the result, its Literal, and the caller's
+// copies of both. Shape charges in advance, for chargeEvery tokens at a time.
 const shapeBytes, chargeEvery = 96, 1024
 
 // numberList follows the tokens of a statement to find lists of numbers.
 type numberList struct {
-	from             int // where the tokens after the bracket begin in the shape; 0 outside of such a list
+	from             int // the offset in Shape's output just after the list's opening bracket; 0 outside of a list
 	integers, floats bool
 }
 
-// see must be called for each token, before the token is appended to the statement's shape. At the end of a list that mixes integers and
-// floats, it rewrites the list in the shape: every number but the first gets the placeholder $N.
+// see must be called for each token, before Shape appends the token to its output. At the end of a list that mixes integers and floats,
+// see rewrites that list in the output. Every number but the first then has the placeholder $N.
 func (l *numberList) see(kind Kind, shape []byte) {
 	switch kind {
 	case kindInteger:
@@ -131,7 +132,8 @@ func lower(word []byte) {
 	}
 }
 
-// WithoutLiterals returns a statement with a ? for each literal, and without comments. It ends before an invalid token.
+// WithoutLiterals returns the text of a statement without comments, and with a ? in place of each literal. If the text has an invalid
+// token, the result ends before that token.
 func WithoutLiterals(text string) string {
 	toks, _ := lex(text, nil)
 	var b strings.Builder

@@ -2,9 +2,9 @@ package parser
 
 import "strings"
 
-// snippet returns the part of the statement around an unexpected token, and shows that token in brackets. The unexpected token is
-// toks[bracket]. The snippet begins ten tokens before it. The snippet ends two tokens after it, or with toks[last] if that comes earlier.
-// Blanks count as tokens. As in Cassandra, the length of strings and quoted names is counted without quotes. Source:
+// snippet returns the part of the statement around an unexpected token, toks[bracket], and shows that token in brackets. The snippet
+// begins ten tokens before the unexpected one. It ends two tokens after it, or with toks[last] if that comes earlier. Blanks count as
+// tokens. As in Cassandra, the length of strings and quoted names is counted without quotes. Source:
 // org.apache.cassandra.cql3.ErrorCollector.
 func snippet(text string, toks []Token, bracket, last int) string {
 	t := toks[bracket]
@@ -23,7 +23,7 @@ func snippet(text string, toks []Token, bracket, last int) string {
 	to, end := int(t.Start)+shownLength(text, t), int(t.End)
 	for i, after := bracket+1, 2; after > 0 && i <= last; after-- {
 		if i == len(toks) {
-			return "" // Cassandra shows nothing this close to the end.
+			return "" // Cassandra shows no snippet so close to the end of the statement.
 		}
 		if int(toks[i].Start) == end {
 			to, end = int(toks[i].Start)+shownLength(text, toks[i]), int(toks[i].End)

@@ -1,8 +1,9 @@
 package parser
 
 // SplitBatch splits the text of a batch into pieces, so that the plan of each piece can be cached separately. It returns the text of the
-// batch without its statements, and the text of each statement. It returns no statements unless the text looks like a batch with at least
-// two statements and no ? marker. It does not check the syntax: the batch is valid only if all pieces parse.
+// batch without its statements, and the text of each statement. The text must look like a batch with at least two statements, and must
+// have no ? marker. Otherwise no statements are returned. SplitBatch does not check the syntax: the batch is valid only if all pieces
+// parse.
 func SplitBatch(text string) (empty string, statements []string) {
 	s, err := newScanner(text)
 	if err != nil {

@@ -6,11 +6,12 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// definition makes our lexer available to the parser library participle. The Type of a token is its Kind. The Value is its text or, for a
-// keyword, the word in upper case, which no name or literal can equal.
+// definition makes our lexer available to the parser library participle. A token's Type is its Kind, and its Value is its text. The Value
+// of a keyword is the word in upper case, which no name or literal can equal.
 //
-// The token's Pos is reused to carry data for the hand-written rules. Offset is the token's position in the text. Line is the slot of a
-// literal. Filename is the original spelling of a keyword. Column is the parsing mode, which gives the dialect.
+// The fields of the token's Pos are reused to carry data for the hand-written rules. Offset is the token's position in the text. Line is a
+// literal's index among the statement's literals. Filename is the original spelling of a keyword. Column is the parsing mode, which gives
+// the dialect.
 type definition struct{}
 
 // Symbols implements lexer.Definition.
@@ -72,7 +73,7 @@ func (s *stream) Next() (lexer.Token, error) {
 	return out, nil
 }
 
-// slotOf returns the slot of a literal token.
+// slotOf returns the index of a literal token among the statement's literals.
 func slotOf(t *lexer.Token) int { return t.Pos.Line }
 
 // written returns a word as written in the statement.

@@ -70,8 +70,8 @@ func (c *cursor) term() (ast.Expr, error) {
 }
 
 // sumGoesOn reports whether the next token is a plus or minus that continues the current term. In "SET c = v + c", the plus belongs to the
-// assignment and not to the term v. That case is recognised by the two tokens after the plus: a column name, and then a comma or WHERE.
-// Cassandra's parser looks equally far ahead for every term.
+// assignment and not to the term v. In that case the plus is followed by a column name, and then by a comma or WHERE. Cassandra's parser
+// also looks at these two tokens, in every term.
 func (c *cursor) sumGoesOn() (bool, error) {
 	if c.kind() != kindPlus {
 		return c.kind() == kindMinus, nil
@@ -196,9 +196,9 @@ func (c *cursor) tuple(item func(*cursor) (ast.Expr, error)) ([]ast.Expr, error)
 	return c.items(item, kindRParen)
 }
 
-// hintFollows reports whether the next parenthesis starts a type hint, as opposed to enclosing terms. A term cannot refer to a column, so
-// a name in the parenthesis must be a type unless it is a function call. A string in the parenthesis names a type only if a value follows
-// the closing parenthesis.
+// hintFollows reports whether the next parenthesis starts a type hint, such as (int)x, as opposed to enclosing terms. A term cannot refer
+// to a column. So a name in the parentheses must be a type, unless it begins a function call. A string in the parentheses names a type
+// only if a value follows the closing parenthesis.
 func (c *cursor) hintFollows() bool {
 	k := c.ahead(1)
 	if k == kindString {

@@ -65,10 +65,12 @@ var spelling = [firstKeyword]string{
 	kindGT: ">", kindGE: ">=", kindNEQ: "!=",
 }
 
-// isLiteral reports whether a token of kind k is replaced in a statement's shape. NULL is a keyword.
+// isLiteral reports whether a token of kind k is a literal, which Shape replaces by a placeholder. NULL does not count, because it is a
+// keyword.
 func (k Kind) isLiteral() bool { return k >= kindString && k <= kindHex }
 
-// String returns the text of a punctuation mark, a keyword in upper case, or ANTLR's name of any other kind.
+// String returns the name of the kind. For a punctuation mark that is its text, and for a keyword it is the word in upper case. Any other
+// kind has the name that ANTLR gives it.
 func (k Kind) String() string {
 	if k < firstKeyword {
 		return spelling[k]

@@ -15,14 +15,15 @@ func beginsTransaction(text string, toks []Token) bool {
 	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
 }
 
-// transactionRoot is the top rule for a transaction. Its field is optional, because participle then always returns the error that is
-// furthest into the text.
+// transactionRoot is the top grammar rule for a transaction. Its field is optional, which makes the parser library report the error of the
+// alternative that got furthest into the text.
 type transactionRoot struct {
 	Statement *transactionStatement `parser:"( @@ ';'* )?"`
 }
 
-// transactionStatement is the grammar rule for "BEGIN TRANSACTION ... COMMIT TRANSACTION". APPLY is accepted in place of COMMIT, because
-// after BEGIN the cqlsh of Cassandra 5.0 keeps reading input until it sees the word APPLY. Source: Parser.g of 6.0, batchTxnStatement.
+// transactionStatement is the grammar rule for "BEGIN TRANSACTION ... COMMIT TRANSACTION". APPLY is accepted in place of COMMIT, for the
+// sake of Cassandra 5.0's cqlsh. After BEGIN, that shell keeps reading input until it sees the word APPLY. Source: Parser.g of 6.0,
+// batchTxnStatement.
 type transactionStatement struct {
 	Timeout *durationValue   `parser:"'BEGIN' '#TRANSACTION' ( 'USING' '#TIMEOUT' @@ )?"`
 	Lets    []letClause      `parser:"@@*"`
@@ -184,7 +185,7 @@ func (c *cursor) written() (ast.Expr, error) {
 //	test = reference ( comparison term | IS [ NOT ] NULL ) | term comparison reference
 type test struct{ ast.Test }
 
-// mirrored maps an operator to the one that holds with both sides exchanged.
+// mirrored maps each operator to its mirror image, which gives the same result when the operands are swapped. For example, < becomes >.
 var mirrored = map[ast.Operator]ast.Operator{ast.EQ: ast.EQ, ast.NEQ: ast.NEQ, ast.LT: ast.GT, ast.LE: ast.GE, ast.GT: ast.LT, ast.GE: ast.LE}
 
 // Parse implements participle.Parseable.

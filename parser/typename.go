@@ -69,7 +69,8 @@ func (c *cursor) typeName() (*ast.TypeName, error) {
 	return c.userType()
 }
 
-// given returns the name of a native type or Java class in the form that Cassandra prints when it rejects frozen<> around that type.
+// given formats the name of a native type or Java class for an error message. The message is Cassandra's refusal of frozen<> around such a
+// type.
 func given(t *ast.TypeName) string {
 	if t.Class == "" || strings.Contains(t.Class, ".") {
 		return t.String()

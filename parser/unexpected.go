@@ -10,7 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// answer returns ANTLR's message: line and column of the token, the problem, and the part of the statement around it.
+// answer returns the error for the client, worded as ANTLR words it. The message has the token's line and column, the problem, and the
+// part of the statement around the token.
 func (u *unexpected) answer(text string, toks []Token) error {
 	at := tokenAt(toks, u.token.Pos.Offset)
 	what, msg := "<EOF>", "line 0:-1 "
@@ -51,7 +52,7 @@ func tokenAt(toks []Token, offset int) int {
 	return sort.Search(len(toks), func(i int) bool { return int(toks[i].Start) >= offset })
 }
 
-// atEnd reports whether the token follows a complete statement.
+// atEnd reports whether the unexpected token comes after a complete statement.
 func (u *unexpected) atEnd() bool { return u.Msg == behindStatement }
 
 // behindStatement is the message for a token after a complete statement.
@@ -68,9 +69,9 @@ func (k Kind) expected() string {
 	return "'" + k.String() + "'"
 }
 
-// described converts an error of the parser library participle into an *unexpected. participle's message names a single expected token,
-// because participle considers only the last alternative of a rule. Where Cassandra's parser has several alternatives, the conversion
-// leaves out the expected token.
+// described converts an error of the parser library participle into an *unexpected. The library considers only the last alternative of a
+// rule, so its message names a single expected token. Cassandra's parser names no token where several are allowed. In those places the
+// conversion drops the expected token.
 func described(e *participle.UnexpectedTokenError, toks []Token) *unexpected {
 	u := &unexpected{participle.ParseError{Pos: e.Unexpected.Pos}, e.Unexpected, e.Unexpected.Pos.Offset, kindEOF}
 	at := tokenAt(toks, u.from)
@@ -78,7 +79,7 @@ func described(e *participle.UnexpectedTokenError, toks []Token) *unexpected {
 		return u
 	}
 	if toks[0].Kind.opensMany() && at == 1 {
-		u.from = int(toks[0].Start) // Statements such as CREATE are distinguished starting with their first word.
+		u.from = int(toks[0].Start) // Cassandra's parser chooses among the CREATE statements, for example, from the first word on.
 		return u
 	}
 	_, want, ok := strings.Cut(e.Message(), "(expected ")

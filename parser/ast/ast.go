@@ -14,7 +14,8 @@ type Statement interface {
 // Name is the optionally qualified name of a table, type, index or function. Keyspace is "" if not given.
 type Name struct{ Keyspace, Name string }
 
-// Expr is a term or a selector: a literal, a marker, a column, a call, an operation or a constructor.
+// Expr is a term or a selector. It can be a literal, a marker, a column, a call, an operation, or a collection, tuple or user type
+// literal.
 type Expr interface{ expr() }
 
 // LiteralKind is the kind of a constant, named as in Cassandra's error messages. Source:
@@ -34,8 +35,8 @@ const (
 )
 
 // Literal is a constant. Text is its value without quotes and escapes, and without 0x for a hex literal. Slot is its index among the
-// statement's literals. This index lets a cached plan use the literals of another statement that differs only in its literals. A null has
-// Slot -1, because a cached plan treats NULL as a keyword.
+// statement's literals. With that index, a cached plan can look up the constant in any statement that differs only in its literals. NULL
+// has the Slot -1, because it counts as a keyword and is never looked up.
 type Literal struct {
 	Kind LiteralKind
 	Text string
@@ -89,8 +90,8 @@ type Set struct{ Items []Expr }
 // Map is {k: v}.
 type Map struct{ Keys, Values []Expr }
 
-// Tuple is (a, b). With one item it can also be an expression in parentheses. The planner decides that from the type of the column or
-// parameter that receives the value.
+// Tuple is (a, b). With one item it can also be a plain expression in parentheses. The planner decides between the two by the type of the
+// column or parameter that receives the value.
 type Tuple struct{ Items []Expr }
 
 // UDT is {field: v}.
@@ -166,7 +167,7 @@ const (
 	IsNull  // only in transactions
 )
 
-// Relation is a relation of a WHERE clause.
+// Relation is one condition of a WHERE clause.
 type Relation struct {
 	// Columns lists the columns on the left side. There can be more than one only if the field Token or the field Multi is set.
 	Columns []string
@@ -238,8 +239,8 @@ type Update struct {
 	If       []Condition
 }
 
-// Delete is a DELETE statement. Columns lists the columns, elements and fields to delete, and is empty if whole rows are deleted. Its
-// entries do not use the fields Op and Value.
+// Delete is a DELETE statement. Columns lists the columns, elements and fields to delete, and is empty if whole rows are deleted. The
+// entries of that list leave Op and Value unset.
 type Delete struct {
 	Table    Name
 	Columns  []Assignment
@@ -288,7 +289,7 @@ type Select struct {
 	Included, Excluded []Name
 }
 
-// Property is an entry of WITH: a simple value (Text) or a map. Values keep the text as written, without quotes.
+// Property is an entry of a WITH clause. Its value is either simple or a map. Values keep their text as written, without quotes.
 type Property struct {
 	Name string
 	// Value is a *Literal, or a *Column for an unquoted word; nil if the property is a map.
@@ -368,7 +369,7 @@ const (
 	AlterMask     // ALTER c MASKED WITH
 	AlterDropMask // ALTER c DROP MASKED
 	AlterDropCompact
-	AlterChecks // ALTER c CHECK, and without Checks ALTER c DROP CHECK
+	AlterChecks // ALTER c CHECK; if Checks is empty, ALTER c DROP CHECK
 )
 
 // Rename is one pair "old TO new" in a RENAME clause.
@@ -457,7 +458,7 @@ type DropType struct {
 // IndexTarget is the target of CREATE INDEX. Kind is "", "values", "keys", "entries" or "full".
 type IndexTarget struct{ Kind, Column string }
 
-// CreateIndex is CREATE INDEX. Name can be empty, and has no Keyspace.
+// CreateIndex is CREATE INDEX. The index's Name can be empty, and never has a keyspace.
 type CreateIndex struct {
 	Name        string
 	IfNotExists bool

@@ -20,8 +20,9 @@ type CopyTable struct {
 	With                      []Property
 }
 
-// Note is COMMENT ON or, if Label is set, SECURITY LABEL ON. The field On holds the kind of object: KEYSPACE, TABLE, COLUMN, TYPE or
-// FIELD. If the object is a keyspace, its name is in Of.Keyspace. Part names the column or field. Text is nil for NULL.
+// Note is a COMMENT ON statement or, if Label is set, a SECURITY LABEL ON statement. The field On holds the kind of object: KEYSPACE,
+// TABLE, COLUMN, TYPE or FIELD. If the object is a keyspace, its name is in Of.Keyspace. The field Part names the column or field. The
+// field Text is nil if the statement says IS NULL.
 type Note struct {
 	Label    bool
 	Provider string

@@ -21,7 +21,8 @@ type CreateAggregate struct {
 	Initial                Expr
 }
 
-// DropFunction is DROP FUNCTION or DROP AGGREGATE. HasTypes says that it has parentheses, which may be empty.
+// DropFunction is DROP FUNCTION or DROP AGGREGATE. HasTypes is true if the statement has a list of argument types in parentheses, even an
+// empty one.
 type DropFunction struct {
 	Name                          Name
 	Aggregate, IfExists, HasTypes bool

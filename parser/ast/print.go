@@ -10,10 +10,10 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// printer writes CQL that parses to the same tree, except for the slots of literals.
+// printer writes a syntax tree as CQL. Parsing the output gives the same tree, except that Literal.Slot may differ.
 type printer struct {
 	strings.Builder
-	// selecting is set within selectors, where additional names need quotes.
+	// selecting is set while the printer writes a selector. More names need quotes there than elsewhere.
 	selecting bool
 }
 
@@ -73,7 +73,7 @@ func idents(names []string) string {
 	return p.String()
 }
 
-// notTypes lists the words that must be quoted as the name of a user type, although they can name a column without quotes. They are the
+// notTypes lists words that need quotes when they name a user type, although they need none when they name a column. The list has the
 // native types, some functions, and reserved names.
 const notTypes = ` ascii bigint blob boolean counter decimal double duration float inet int smallint text timestamp tinyint uuid
 	varchar varint timeuuid date time ttl count writetime maxwritetime cast json distinct byte complex enum interval macaddr
@@ -237,7 +237,7 @@ func (p *printer) constructor(e Expr) {
 	case *Field:
 		p.expr(e.Of)
 		if _, number := e.Of.(*Literal); number {
-			p.WriteByte(' ') // Write 5 .f, because 5. is a number.
+			p.WriteByte(' ') // Write "5 .f", because "5." would be read as a number.
 		}
 		p.words(".", ident(e.Name))
 	case *Element:

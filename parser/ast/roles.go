@@ -22,11 +22,12 @@ type Role struct {
 	Options RoleOptions // empty for DROP
 }
 
-// RoleOptions are the options of a role in a statement. Nil and false mean that an option is not given.
+// RoleOptions are the options of a role in a statement. An option that the statement does not give is nil or false.
 type RoleOptions struct {
 	Password, HashedPassword *string
 	Superuser, Login         *bool
-	// Options says that OPTIONS is given. None of Cassandra's role managers accepts its content.
+	// Options is true if the statement has an OPTIONS clause. The clause's content is not kept, because none of Cassandra's role managers
+	// accepts it.
 	Options bool
 	// Datacenters restricts the data centers in which the role can log in. CIDRs restricts the networks from which it can log in. A list
 	// that is empty but not nil means ALL.

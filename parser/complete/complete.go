@@ -1,5 +1,5 @@
-// Package complete suggests how the beginning of a statement may continue. It asks the parser which keywords are accepted at that
-// position, so the suggestions never lag behind the grammar. Names come from the server's schema.
+// Package complete suggests how an unfinished statement may continue. It asks the parser which keywords are accepted at the cursor, so the
+// suggestions always match the grammar. Names come from the server's schema.
 package complete
 
 import (
@@ -44,7 +44,7 @@ func (c *Completer) Complete(ctx context.Context, before, after string) (word st
 	}
 	found := map[string]bool{}
 	for _, keyword := range p.keywords(word) {
-		if word != "" && word == strings.ToLower(word) { // what was typed keeps its case
+		if word != "" && word == strings.ToLower(word) { // offer lower case if the user has typed lower case
 			keyword = strings.ToLower(keyword)
 		}
 		found[keyword+" "] = true
@@ -78,8 +78,8 @@ func statementOf(tokens []script.Token, end int) (last []script.Token, transacti
 	return tokens[from:], transaction
 }
 
-// place is the position in a statement at which a word is to be completed. The field "tokens" holds the statement's tokens before that
-// word, and the field "text" holds their text. The field "all" holds the tokens on both sides of the cursor.
+// place is the position in a statement at which a word is to be completed. It holds the statement's tokens before that word, and their
+// text. The field "all" holds the tokens on both sides of the cursor.
 type place struct {
 	*Completer
 	tokens, all []script.Token

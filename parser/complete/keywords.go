@@ -34,7 +34,7 @@ func (p *place) keywords(word string) []string {
 	return slices.DeleteFunc(slices.Clone(listed), unwanted)
 }
 
-// transactionKeywords returns the words of a transaction that are outside of its SELECTs and writes.
+// transactionKeywords returns the keywords of a transaction's own syntax, which surrounds its SELECTs and writes.
 func (p *place) transactionKeywords() []string {
 	switch {
 	case len(p.tokens) == 0:
@@ -82,7 +82,8 @@ func allKeywords() (words []string) {
 }
 
 // accepted filters the given keywords, and keeps the ones that can continue the statement. Where a name is allowed, the parser accepts
-// most keywords as names. So at such a position, a keyword is kept only if it allows a continuation that an ordinary name does not.
+// most keywords as names, and suggesting all of them would be useless. At such a position, a keyword is kept only if it acts as a keyword.
+// The test is whether some word can follow it that cannot follow an ordinary name.
 func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })
@@ -98,7 +99,7 @@ func (p *place) accepted(words []string) []string {
 
 const anyName = "x"
 
-// viable reports whether text is a statement, or fails only at its end.
+// viable reports whether the text is a valid statement, or the beginning of one.
 func viable(text string) bool {
 	_, err := parser.Parse(text)
 	return err == nil || strings.HasPrefix(err.Error(), "line 0:-1 ")

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/script"
 )
 
-// names returns the names that may stand here, quoted where they must be.
+// names returns the names that may come next in the statement. They are quoted where necessary.
 func (p *place) names(ctx context.Context) []string {
 	keyspace, at := "", *p
 	if n := len(p.tokens); n >= 2 && p.follows(".") {
