@@ -68,10 +68,9 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	return p, nil
 }
 
-// JoinBatch assembles the plan of a batch from plans that were made separately. The first parameter is the plan of the same batch without
-// any statements, and the second holds the plan of each statement. The third is stored in BatchPlan.Slots. JoinBatch returns nil if the
-// batch is invalid, or if it uses bind markers or user functions. It also returns nil if a statement has USING TIMEOUT or involves masked
-// columns.
+// JoinBatch assembles the plan of a batch from plans that were made separately. It takes the plan of the same batch without any
+// statements, the plan of each statement, and the value for BatchPlan.Slots. JoinBatch returns nil if the batch is invalid, or if it uses
+// bind markers or user functions. It also returns nil if a statement has USING TIMEOUT or involves masked columns.
 func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	head, ok := empty.Body.(*BatchPlan)
 	if !ok || len(empty.Markers) > 0 {

@@ -6,8 +6,8 @@ import (
 	"github.com/helenusdb/helenus/planner/function"
 )
 
-// Code that computes a value must first charge Env.Memory for it. The memory counts as used until the caller rewinds Env.Memory to an
-// earlier mark.
+// Code that computes a value must first charge the value's size to Env.Memory. That memory counts as used until the caller resets
+// Env.Memory to an earlier level.
 
 const (
 	// sliceBytes is the size of a slice header.
@@ -15,11 +15,12 @@ const (
 	// partBytes is the memory that is charged for each element when a value is split into its elements. It allows for the growth of the
 	// slice that holds them.
 	partBytes = 2 * sliceBytes
-	// smallValue is the size in bytes up to which a value is too small to be worth measuring for the memory account.
+	// smallValue is a size in bytes. A value of at most this size is not measured for the memory account, because that would not be worth
+	// the time.
 	smallValue = 256
 )
 
-// chargeJoined charges the memory for joining values into one value, of which the given number of copies will exist.
+// chargeJoined charges the memory for joining several values into one. The last parameter says how many copies of the result will exist.
 func (env *Env) chargeJoined(values [][]byte, copies int) error {
 	n := 0
 	for _, v := range values {

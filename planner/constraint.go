@@ -37,8 +37,8 @@ func (all Constraints) Test(c *schema.Column, v []byte, env *Env) error {
 	return nil
 }
 
-// constrain prepares the constraints of an INSERT or UPDATE, and refuses what could leave a NOT NULL column without a
-// value.
+// constrain prepares the constraints that an INSERT or UPDATE must check. It refuses a statement that could leave a NOT NULL column
+// without a value.
 func (m *ModificationPlan) constrain() error {
 	for _, c := range m.Table.AllColumns() {
 		written := func(o Operation) bool { return o.Column == c }

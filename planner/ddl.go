@@ -25,9 +25,8 @@ type SchemaPlan struct {
 // UsePlan is the body of USE.
 type UsePlan struct{ Keyspace string }
 
-// TruncatePlan is the body of TRUNCATE. The field Refusal, if not nil, is an error that is returned when the statement is executed rather
-// than when it is prepared. The field Forgets is true for a virtual table that shows cached roles or permissions. Truncating such a table
-// only clears those caches.
+// TruncatePlan is the body of TRUNCATE. If Refusal is not nil, the statement can be prepared, but executing it returns that error. The
+// flag Forgets is true for a virtual table that shows cached roles or permissions. Truncating such a table only clears those caches.
 type TruncatePlan struct {
 	Table   *schema.Table
 	Refusal error
@@ -216,7 +215,7 @@ func properties(list []ast.Property) []schema.Property {
 	return out
 }
 
-// typeRef converts a type for package schema; nil stays nil.
+// typeRef converts a type of the syntax tree to the form that package schema uses. It returns nil for nil.
 func typeRef(t *ast.TypeName) *schema.TypeRef {
 	if t == nil {
 		return nil

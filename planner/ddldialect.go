@@ -29,8 +29,8 @@ func (s *scope) note(st *ast.Note) (_ definition, err error) {
 	return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.SetNote(n, def) }, err
 }
 
-// dialectNeeds returns the permissions that a schema statement requires, if only the dialect 6.0 has that statement. It returns nil for
-// any other statement.
+// dialectNeeds returns the permissions for the schema statements that exist only in the dialect 6.0. It returns nil for any other
+// statement.
 func (s *scope) dialectNeeds(st ast.Statement) []auth.Need {
 	switch st := st.(type) {
 	case *ast.CopyTable:

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Guard checks the guardrails that depend only on the text of a statement. Clients share plans, so it must be called
-// for every request.
+// Guard checks the guardrails that depend only on the text of a statement. It must be called for every request, and not just once for each
+// plan, because different clients share a plan.
 func (p *Plan) Guard(g *guardrail.Guard) error {
 	if g == nil {
 		return nil
@@ -79,8 +79,8 @@ func (r *Restrictions) intersects() bool {
 	return (len(r.other) > 1 || static && len(r.filters) > 1) && r.needsFiltering()
 }
 
-// guardProduct applies the guardrail that limits how many combinations of key values a statement has. It runs before the combinations are
-// built. Like Cassandra, it checks the limit after each column and counts duplicates.
+// guardProduct applies the guardrail that limits the cartesian product of the key values in a statement. It runs before the product is
+// built. Like Cassandra, it checks the limit after each column, and counts duplicates too.
 func guardProduct(list []*restriction, what string, env *Env) error {
 	product := int64(1)
 	for _, x := range list {

@@ -60,9 +60,9 @@ func withIndexes(t *schema.Table, keep func(*schema.Index) bool) *schema.Table {
 	return &copied
 }
 
-// applyHints makes a validated SELECT use the indexes that its hints include. One read can use either any number of storage-attached
-// indexes, or a single index of another kind. So applyHints takes the first included index, and plans the WHERE clause again with only the
-// indexes that can be combined with that one.
+// applyHints makes a validated SELECT use the indexes that its hints include. One read can use any number of storage-attached indexes, or
+// else a single index of another kind. So applyHints starts from the first included index, and keeps only the indexes that can be combined
+// with it. It then plans the WHERE clause again.
 func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o whereOptions) (err error) {
 	if h.included != nil {
 		first := h.included[0]
@@ -80,8 +80,8 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	if p.Nearest == nil || o.table == s.table {
 		return nil
 	}
-	// In a vector search the replicas choose the nearest rows, so the coordinator cannot filter afterwards. The hints must therefore
-	// neither exclude the vector index nor change which index serves a filter.
+	// In a vector search the replicas choose the nearest rows, so they must apply all filters too. The hints must therefore keep the
+	// vector index, and must leave each filter with the same index.
 	whole := *p.Where
 	whole.Table = s.table
 	for i := range whole.filters {
@@ -95,8 +95,8 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	return nil
 }
 
-// uses reports whether the statement uses the index x. If the statement gives its partition key, a classic index counts as used as soon as
-// an index supports one of the restrictions.
+// uses reports whether the statement uses the index x. There is a special case for a statement that gives its partition key. A classic
+// secondary index then counts as used if any index supports one of the restrictions.
 func (p *SelectPlan) uses(x *schema.Index) bool {
 	w := p.Where
 	switch {

@@ -76,8 +76,8 @@ func (s *scope) insertJSON(m *ModificationPlan, st *ast.Insert) error {
 	return err
 }
 
-// Bind decodes the text for one execution and returns an Env with the values of the plan's terms. Source:
-// org.apache.cassandra.cql3.Json.parseJson.
+// Bind decodes the JSON text for one execution. It returns an Env that also holds the decoded column values, and the plan's terms must be
+// evaluated in that Env. Source: org.apache.cassandra.cql3.Json.parseJson.
 func (j *JSONInsert) Bind(env *Env) (*Env, error) {
 	text, unset, err := j.Value.Eval(env)
 	if err != nil {
@@ -124,9 +124,9 @@ func (j *JSONInsert) Bind(env *Env) (*Env, error) {
 	return &bound, nil
 }
 
-// columnsOfJSON returns the values of a JSON object by column name, and the list of these names. If several keys mean the same column, a
-// key that is spelled differently from the column's name overrides the key with the exact spelling. So the column i gets the value 2 in
-// both {"i": 1, "I": 2} and {"I": 2, "i": 1}. Source: JsonUtils.handleCaseSensitivity.
+// columnsOfJSON returns the values of a JSON object by column name, and the list of these names. Several keys may mean the same column,
+// because keys are converted to lower case. A key that needs this conversion then wins over the key with the exact spelling. So the column
+// i gets the value 2 in both {"i": 1, "I": 2} and {"I": 2, "i": 1}. Source: JsonUtils.handleCaseSensitivity.
 func columnsOfJSON(o *types.JSONObject) (given map[string]any, names []string) {
 	given = make(map[string]any, len(o.Keys))
 	for i, key := range o.Keys {

@@ -22,8 +22,8 @@ type Masks struct {
 	// Copied names the masked columns whose values a transaction writes elsewhere. The client needs the permission UNMASK for such a
 	// write.
 	Copied []string
-	// OfKey is the mask of a primary key column, or nil if no such column is masked. If it is set, paging states and warnings must not
-	// reveal a row's key.
+	// OfKey is the mask of some masked primary key column, or nil if no such column is masked. If it is set, paging states and warnings
+	// must not reveal a row's key.
 	OfKey   *schema.Mask
 	maskers map[schema.ColumnID]*masker
 }
@@ -64,7 +64,8 @@ func newMasker(k *schema.Keyspace, c *schema.Column) *masker {
 	return m
 }
 
-// usersOf returns the user functions with the given name in the keyspace k. It returns nil if k is nil or its name is not ks.
+// usersOf returns the user-defined functions that have the given name in the keyspace k. It returns nil if k is nil, or if k is not the
+// keyspace named ks.
 func usersOf(k *schema.Keyspace, ks, name string) []*function.Function {
 	if k == nil || k.Name != ks {
 		return nil

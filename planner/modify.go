@@ -43,9 +43,10 @@ type ModificationPlan struct {
 	Masks *Masks
 	// Constraints is nil if the table has none.
 	Constraints Constraints
-	// Refusal, if not nil, is an error that is returned when the statement is executed rather than when it is prepared.
+	// Refusal is an error that is deferred until execution. If it is not nil, the statement can be prepared, but executing it returns this
+	// error.
 	Refusal error
-	// Forgets says that the statement modifies a virtual table that shows cached roles or permissions. Such a statement writes nothing,
+	// Forgets is true if the statement modifies a virtual table that shows cached roles or permissions. Such a statement writes nothing,
 	// but makes the node read the roles again.
 	Forgets bool
 }
@@ -171,8 +172,8 @@ func (s *scope) finish(m *ModificationPlan) error {
 }
 
 // compact completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell in the table's
-// one regular column. If the statement does not write that column, there are two cases. For a hidden column, an empty cell is added. For a
-// column that the user declared, the statement fails at execution.
+// one regular column. If that column is hidden, compact adds an empty cell. If the user has declared the column and the statement does not
+// write it, the statement fails at execution.
 func (m *ModificationPlan) compact() {
 	if !m.Table.Compact.IsDense() || m.Verb == Delete || len(m.Regular) > 0 {
 		return
@@ -195,8 +196,7 @@ func remembersRoles(t *schema.Table) bool {
 	return t != nil && t.Virtual && strings.HasSuffix(t.Name, "_cache_keys")
 }
 
-// validate makes the checks that follow after the whole statement, or batch, is prepared. Source:
-// ModificationStatement.validate.
+// validate makes the checks that run only after the whole statement or batch is prepared. Source: ModificationStatement.validate.
 func (m *ModificationPlan) validate() error {
 	t := m.Table
 	switch {

@@ -21,14 +21,14 @@ const (
 	OpPrepend                   // prepends elements to a list
 	OpAdd                       // adds elements to a set or entries to a map
 	OpDiscard                   // removes elements from a set or keys from a map, given as a set
-	OpDiscardList               // removes all list elements that equal one in Value; reads the list
-	OpSetIndex                  // sets element Key of a list; reads the list
-	OpSetKey                    // sets entry Key of a map
-	OpSetField                  // sets field Field of a user type
+	OpDiscardList               // removes all list elements that occur in Value; reads the list
+	OpSetIndex                  // sets the list element at the index Key; reads the list
+	OpSetKey                    // sets the map entry whose key is Key
+	OpSetField                  // sets the user type's field with the number Field
 	OpDelete                    // deletes a whole column
-	OpDeleteIndex               // deletes element Key of a list; reads the list
-	OpDeleteKey                 // deletes element Key of a set or entry Key of a map
-	OpDeleteField               // deletes field Field of a user type
+	OpDeleteIndex               // deletes the list element at the index Key; reads the list
+	OpDeleteKey                 // deletes the set element Key, or the map entry whose key is Key
+	OpDeleteField               // deletes the user type's field with the number Field
 	OpIncrement                 // adds Value to a counter
 	OpDecrement                 // subtracts Value from a counter
 	OpCompute                   // adds Value to a number or text, or subtracts it; reads the column
@@ -219,8 +219,8 @@ func (s *scope) subtraction(a *ast.Assignment, c *schema.Column, conditional boo
 	recv := specOf(c)
 	recv.Type = types.SetOf(c.Type.Elems[0], false)
 	v, err := s.term(a.Value, recv)
-	// Refuse a value with a type hint, such as (set<int>){1}. Cassandra refuses it too, because its comparison of the hinted type with the
-	// expected type always fails here.
+	// Refuse a value with a type hint, such as (set<int>){1}. Cassandra refuses such a value too, because its type check always fails at
+	// this point.
 	if _, hint := a.Value.(*ast.TypeHint); hint || err != nil {
 		err = cql.Invalidf("Value for a map substraction has to be a set, but was: '%s'", termText(a.Value))
 	}

@@ -65,7 +65,7 @@ func (n *Nearest) check(p *SelectPlan, st *ast.Select) error {
 }
 
 // besideNearest returns the restrictions that a vector search must test on its rows. These are all restrictions except the ones that
-// select partitions or slices.
+// select partitions or clustering ranges.
 func (r *Restrictions) besideNearest() []*restriction {
 	list := slices.Clone(r.other)
 	if r.KeyRange || r.clusteringFilters() {
@@ -74,7 +74,7 @@ func (r *Restrictions) besideNearest() []*restriction {
 	return slices.DeleteFunc(list, func(x *restriction) bool { return x == nil })
 }
 
-// searchesPartitionKey reports whether storage-attached indexes serve all restrictions on the partition key. Cassandra refuses such
+// searchesPartitionKey reports whether every restriction on the partition key can use a storage-attached index. Cassandra refuses such
 // restrictions in a vector search, but Helenus supports them.
 func (r *Restrictions) searchesPartitionKey() bool {
 	return !slices.ContainsFunc(r.partition, func(x *restriction) bool { return x != nil && r.attachedTo(x) == nil })
@@ -87,7 +87,8 @@ func (r *Restrictions) lacksIndex(x *restriction) bool {
 	})
 }
 
-// isFilter reports whether the restriction x needs ALLOW FILTERING in a vector search. A relation on several columns never does.
+// isFilter reports whether the restriction x needs ALLOW FILTERING in a vector search. The result is always false for a relation on
+// several columns.
 func (r *Restrictions) isFilter(x *restriction) bool {
 	return len(x.columns) == 1 && r.attachedTo(x) == nil
 }
@@ -111,8 +112,8 @@ func (n *Nearest) Query(env *Env) ([]byte, error) {
 	return v, nil
 }
 
-// errNoDirection is the error for a vector that is zero or nearly zero, and so has no direction. Such a vector can neither be written to
-// nor searched in an index with cosine similarity.
+// errNoDirection is the error for a vector that is zero or nearly zero, and so has no direction. An index with cosine similarity can
+// neither store such a vector nor search for it.
 var errNoDirection = cql.Invalidf("Zero and near-zero vectors cannot be indexed or queried with cosine similarity")
 
 // directed wraps a vector that is written to a column whose index uses cosine similarity. It rejects a vector without a direction.
@@ -142,8 +143,8 @@ func (m *ModificationPlan) direct() {
 	}
 }
 
-// Similarity returns the similarity of a row's vector to the query, as a float. It is nil if the row has no vector, or
-// one without a direction.
+// Similarity returns the similarity between a row's vector and the query vector, encoded as a float. The result is nil if the row has no
+// vector, or if its vector is zero or nearly zero and so has no direction.
 func (n *Nearest) Similarity(v, query []byte) []byte {
 	if v == nil {
 		return nil

@@ -37,7 +37,7 @@ func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 			return needs, nil
 		}
 		switch st.(type) {
-		// These statements get here only if the object that they name does not exist, and then need no permission.
+		// These statements reach this case only if the object that they name does not exist. They then need no permission.
 		case *ast.AlterView, *ast.DropView, *ast.DropIndex, *ast.Other:
 			return nil, nil
 		}
@@ -51,7 +51,7 @@ func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 	return nil, cql.Unauthorizedf("No permission is defined for this statement")
 }
 
-// readResource returns the resource for which reading t requires a permission: for a view, that is its base table.
+// readResource returns the resource on which a client needs a permission in order to read t. For a view, that resource is the base table.
 func readResource(t *schema.Table) auth.Resource {
 	if t.View != nil {
 		return auth.Table(t.Keyspace, t.View.BaseName)
@@ -73,8 +73,8 @@ func (m *ModificationPlan) needs(out []auth.Need) []auth.Need {
 	return out
 }
 
-// schemaNeed returns the permission for a schema change. ok is false if it concerns an index or view that does not
-// exist.
+// schemaNeed returns the permission that a schema change requires. The boolean result is false if the statement names an index or a view
+// that does not exist.
 func (s *scope) schemaNeed(st ast.Statement) (n auth.Need, ok bool) {
 	keyspace := func(p auth.Permission, ks string) (auth.Need, bool) {
 		return auth.Need{Permission: p, On: auth.Keyspace(ks)}, true

@@ -30,14 +30,14 @@ const (
 // *TransactionPlan, *SchemaPlan, *UsePlan, *TruncatePlan, *DescribePlan or *AccessPlan.
 type Body interface{ planBody() }
 
-// Spec gives the name and type of a result column, a bind marker, or a "receiver". As in Cassandra, a receiver is whatever a value is
-// assigned to, such as a column, a function's parameter or an element of a collection. Source:
+// Spec gives the name and type of a result column, a bind marker, or a receiver. Cassandra uses the word receiver for anything that a
+// value is assigned to, such as a column, a function's parameter or an element of a collection. Source:
 // org.apache.cassandra.cql3.ColumnSpecification.
 type Spec struct {
 	Keyspace, Table, Name string
 	Type                  *types.Type
-	// Desc says that a result column is a clustering column in descending order, which Cassandra considers a part of
-	// its type.
+	// Desc is true if a result column is a clustering column in descending order. Cassandra treats that order as a part of the column's
+	// type.
 	Desc bool
 }
 
@@ -64,7 +64,7 @@ type Plan struct {
 	ShapeSafe bool
 	// Needs lists the permissions that the statement requires.
 	Needs []auth.Need
-	// CallsUsers says that the statement calls user functions, for which it needs Env.Calls.
+	// CallsUsers is true if the statement calls user-defined functions. Its execution then needs Env.Calls.
 	CallsUsers bool
 	// Masks is nil unless the statement can reveal a masked column.
 	Masks *Masks
@@ -74,7 +74,7 @@ type Plan struct {
 	SchemaEpoch uint64
 }
 
-// InnerTables returns the tables of the statements in a batch or a transaction. A table may come several times.
+// InnerTables returns the tables of the statements in a batch or a transaction. A table may appear several times.
 func (p *Plan) InnerTables() []*schema.Table {
 	switch body := p.Body.(type) {
 	case *BatchPlan:
@@ -93,12 +93,12 @@ type PrepareEnv struct {
 	Memory *ram.Tab
 	// UserFunctions allows CREATE FUNCTION.
 	UserFunctions bool
-	// Masking says that masks are applied.
+	// Masking is true if dynamic data masking is enabled.
 	Masking bool
 	Dialect cql.Dialect
 }
 
-// Prepare plans the statement st. The given keyspace is the session's current one, or "" if there is none. The parameter markers holds the
+// Prepare plans the statement st. The given keyspace is the session's current one, or "" if there is none. The list of strings holds the
 // name of each bind marker, which is "" for a plain ?. Errors are *cql.Error with Cassandra's text.
 func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers []string, env PrepareEnv) (*Plan, error) {
 	if env.Partitioner == nil {
@@ -147,7 +147,7 @@ type scope struct {
 	table    *schema.Table // of the current statement
 	names    []string      // names of the markers as written
 	markers  []Spec        // set by bind
-	targets  []string      // names of the columns that markers belong to, even if a marker has its own name
+	targets  []string      // for each marker, the name of the column that it belongs to, even if the marker has its own name
 	// resolved caches which function each call refers to.
 	resolved map[resolutionKey]resolution
 	// called lists the user functions that the statement calls.
@@ -255,8 +255,8 @@ type Env struct {
 	Values []Value
 	// Now is the time of the request in Unix seconds. Cells that expire by this time count as expired, and new TTLs start at this time.
 	Now int64
-	// DeletedAt is a lower bound for the deletion time of the request's tombstones, in Unix seconds. It is later than the field Now if the
-	// node's clock is behind.
+	// DeletedAt is a lower bound for the deletion time of the request's tombstones, in Unix seconds. It is later than Env.Now if the
+	// node's wall clock is behind.
 	DeletedAt int64
 	// NowMillis is the time for now() and similar functions, in Unix milliseconds. It is constant during an execution.
 	NowMillis int64
@@ -264,7 +264,7 @@ type Env struct {
 	Version cql.Version
 	// Partitioner computes token(). It must not be nil.
 	Partitioner token.Partitioner
-	// Functions holds what functions need from the node. It must not be nil.
+	// Functions supplies the node's services to CQL functions, such as the clock and random numbers. It must not be nil.
 	Functions *function.Env
 	// Calls runs user functions. If it is nil, calls of user functions are refused.
 	Calls *function.Calls
@@ -272,7 +272,8 @@ type Env struct {
 	Overdue func() error
 	// Unmask says that the client sees the stored values of masked columns.
 	Unmask bool
-	// Unmasked is used instead of Unmask in a transaction. It lists the tables whose masked columns the client may see unmasked.
+	// Unmasked replaces the flag Unmask in a transaction, which may span tables. It lists the tables for which the client may see the
+	// stored values of masked columns.
 	Unmasked []*schema.Table
 	// Referenced holds what a transaction has read, in the order of TransactionPlan.Sources.
 	Referenced [][]byte
@@ -282,9 +283,9 @@ type Env struct {
 	Memory *ram.Tab
 }
 
-// Term is a value that does not depend on a row: a literal, a marker, or a call with such arguments. Eval returns the
-// encoded value, nil for null; unset is true for an unset marker. The result may share memory with the Env or the plan,
-// so copy it before changing it. A Term is immutable and safe for concurrent use with different Envs.
+// Term is a value that does not depend on a row: a literal, a marker, or a call with such arguments. Eval returns the encoded value, or
+// nil for null. Its boolean result is true for an unset marker. The value may share memory with the Env or the plan, so copy it before
+// changing it. A Term is immutable, and safe for concurrent use with different Envs.
 type Term interface {
 	Type() *types.Type
 	Eval(env *Env) (v []byte, unset bool, err error)

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// Source is a column of the row that a LET has read. The field Let is the index of that LET in the transaction. If Column is nil, the
-// source is the row itself, which can only be tested for null.
+// Source identifies a column of the row that a LET has read. Its Let field is the index of that LET in the transaction. If Column is nil,
+// the source is the row itself, which can only be tested for null.
 type Source struct {
 	Let    int
 	Column *schema.Column
@@ -81,8 +81,8 @@ func (s *scope) part(r *Reference, e *ast.Reference) (err error) {
 
 func (r *Reference) ofSet() bool { return r.access == ElementOf && r.Column.Type.Kind == types.Set }
 
-// resultName returns the name of the result column for a selected reference. As in Cassandra, that name shows a field's number or a
-// constant key as bytes.
+// resultName returns the name of the result column for a reference in a transaction's SELECT. As in Cassandra, the name shows a field by
+// its number and a constant key by its bytes, both in hexadecimal.
 func (s *scope) resultName(e *ast.Reference, r *Reference) (string, error) {
 	name := e.Row + "." + e.Column
 	if r.access == FieldOf {
@@ -103,7 +103,8 @@ func (s *scope) resultName(e *ast.Reference, r *Reference) (string, error) {
 // Stored returns the value without any mask, or nil.
 func (r *Reference) Stored(env *Env) ([]byte, error) { return r.partOf(env.Referenced[r.index], env) }
 
-// Shown returns the value as the client may see it. env.Unmask must be set for the table of the reference.
+// Shown returns the value as the client may see it, with any mask applied. The caller must first set env.Unmask according to the client's
+// permission on the reference's table.
 func (r *Reference) Shown(env *Env) ([]byte, error) {
 	v, err := r.Masks.Apply(r.Column, env.Referenced[r.index], env)
 	if err != nil {

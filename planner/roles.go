@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// AccessPlan is the body of a statement about roles, permissions or identities, which package access executes. On and
-// Permissions are set for GRANT, REVOKE and LIST permissions. On is "" for LIST without a resource.
+// AccessPlan is the body of a statement about roles, permissions or identities. Package access executes it. The fields On and Permissions
+// are set for the statements that grant, revoke or list permissions. For a LIST without a resource, the field On is "".
 type AccessPlan struct {
 	Statement   ast.Statement
 	On          auth.Resource
@@ -44,7 +44,7 @@ func (s *scope) prepareAccess(st ast.Statement) (p *AccessPlan, ok bool, err err
 	return nil, false, nil
 }
 
-// resource returns the resource in a statement, with the keyspace in use if none is given.
+// resource converts the resource that a statement names. If the statement gives no keyspace, the session's current keyspace is used.
 func (s *scope) resource(r *ast.Resource) (auth.Resource, error) {
 	switch r.Kind {
 	case ast.AllKeyspaces:
@@ -82,7 +82,8 @@ func (s *scope) resource(r *ast.Resource) (auth.Resource, error) {
 // errBuiltin is the error for GRANT and REVOKE on built-in functions.
 var errBuiltin = cql.Invalidf("Altering permissions on builtin functions is not supported")
 
-// functionResource returns the resource of a function. Everybody can use the built-in ones.
+// functionResource returns the resource that stands for a function. It returns an error for a built-in function, because everybody may use
+// those.
 func (s *scope) functionResource(r *ast.Resource) (auth.Resource, error) {
 	ks := r.Name.Keyspace
 	switch {

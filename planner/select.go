@@ -11,20 +11,20 @@ import (
 // Source: org.apache.cassandra.cql3.statements.SelectStatement.
 type SelectPlan struct {
 	Where *Restrictions
-	// Fetch lists what to read from each row. Columns holds the ids of the regular and static columns in Fetch, or is nil if all columns
-	// of the table are read.
+	// Fetch lists the data to read from each row. Columns holds the ids of the regular and static columns in that list. Columns is nil if
+	// all columns of the table are read.
 	Fetch   []Fetch
 	Columns []schema.ColumnID
 	// Direct maps each result cell to its index in Fetch. If Direct is nil, the selectors in the field Items compute the cells.
 	Direct []int
 	Items  []Selector
-	// Visible is the number of cells that are returned. Further cells are only for sorting.
+	// Visible is the number of cells in each row that the client gets. Any further cells are only for sorting.
 	Visible int
 	// Aggregates holds the aggregate functions in Items, by number.
 	Aggregates []*Aggregate
 	checked    []*callSelector // calls whose constant arguments are validated even if there are no rows
-	// Group is set if rows are grouped. That is the case with GROUP BY, and with an aggregate but no GROUP BY, where all rows form one
-	// group.
+	// Group is set if rows are grouped. That is the case with GROUP BY. It is also the case for an aggregate without GROUP BY, where all
+	// rows form one group.
 	Group *Grouping
 
 	Distinct bool
@@ -49,8 +49,8 @@ type SelectPlan struct {
 	Analyze   bool
 
 	allowFiltering, intersects bool // for guardrails
-	// leavesCells is true if the statement skips some or all cells of a multi-cell column. AppendSpans then returns the ranges of cells
-	// that it does read.
+	// leavesCells is true if some multi-cell column of the table is not read in full. AppendSpans then returns the ranges of cells that
+	// the statement needs.
 	leavesCells bool
 }
 

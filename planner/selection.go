@@ -43,8 +43,8 @@ type selected struct {
 	alias string
 }
 
-// selectables holds the items of a SELECT clause, and resolves the names in each item only when the item is first used. The delay
-// reproduces the order of Cassandra's errors: before it checks the WHERE clause, Cassandra resolves only as many items as it needs.
+// selectables holds the items of a SELECT clause. It resolves the names in an item only when the item is first used. This delay makes
+// errors appear in the same order as in Cassandra, which resolves only the items that it needs before it checks the WHERE clause.
 type selectables struct {
 	s     *scope
 	items []ast.SelectItem // empty for *
@@ -77,7 +77,7 @@ func (l *selectables) any(f func(*schema.Column) bool) (bool, error) {
 	return found, nil
 }
 
-// onlyStatics reports whether a selection reads static columns and otherwise only the partition key. Source:
+// onlyStatics reports whether a selection reads at least one static column, and nothing but static columns and the partition key. Source:
 // SelectStatement.selectOnlyStaticColumns.
 func (l *selectables) onlyStatics() (bool, error) {
 	if !l.s.table.HasStatics() || l.s.table.Compact == schema.StaticCompact {
@@ -364,7 +364,7 @@ func (x *termSelectable) build(b *selectionBuilder, expected *types.Type) (Selec
 type hintSelectable struct {
 	s    *scope
 	typ  *types.Type
-	text string // of the type
+	text string // the type as it is printed
 	of   selectable
 }
 

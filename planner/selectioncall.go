@@ -18,8 +18,8 @@ type callSelectable struct {
 	s    *scope
 	fn   *function.Function
 	args []selectable
-	// op is the operator that the call stands for, even if the statement calls the operator's function by name, as in _add(a, b). It is 0
-	// for other functions. A minus with one argument is a negation.
+	// op is the operator that the call stands for, or 0 for an ordinary function. It is also set if the statement calls an operator's
+	// function by name, as in _add(a, b). A minus with one argument is a negation.
 	op byte
 	// star says that the call is count(*).
 	star bool
@@ -151,7 +151,7 @@ func (s *scope) functionArg(x selectable, refused *error) function.Arg {
 		Assignable: func(t *types.Type) types.Assignability {
 			m, err := x.assignable(s.named("", t))
 			if err != nil && *refused == nil {
-				_, *refused = x.assignable(s.named(x.name(), t)) // only an error needs the name, which is slow to print
+				_, *refused = x.assignable(s.named(x.name(), t)) // printing the name is slow, so the test is repeated with the name only after an error
 			}
 			return m
 		},
@@ -207,7 +207,7 @@ func isMarker(x selectable) bool {
 	return false
 }
 
-// countsRows reports whether a call is count(*), or count with a constant, which is the same.
+// countsRows reports whether a call counts rows. That is the case for count(*), and for count with a constant argument.
 func countsRows(e *ast.Call) bool {
 	if e.Star {
 		return true

@@ -69,8 +69,8 @@ type elementSelectable struct {
 }
 
 // exactType returns the type of the selected element. For a list it returns timeuuid, the type of the list's cell paths, as Cassandra
-// does. Selecting an element of a list is rejected later, when the selector is built. But overloaded functions are resolved before that,
-// and they use this type. Source: ElementsSelector.valueType.
+// does. Selecting an element of a list is an error, but it is detected only when the selector is built. Overloaded functions are resolved
+// before that, and they use this type. Source: ElementsSelector.valueType.
 func (x *elementSelectable) exactType() *types.Type {
 	t := x.of.exactType()
 	switch {
@@ -218,7 +218,7 @@ func (s *scope) timeSelectable(word string, arg ast.Expr) (selectable, error) {
 		return nil, err
 	}
 	x.of.columns(func(c *schema.Column) { x.column = c })
-	if x.column == nil || x.column.Type == nil { // a map literal reports a column without a type
+	if x.column == nil || x.column.Type == nil { // a map literal reports a made-up column that has no type
 		return nil, cql.Invalidf("Cannot use selection function %s on %s", word, x.of.name())
 	}
 	return x, nil
@@ -267,8 +267,8 @@ func (x *timeSelectable) build(b *selectionBuilder, _ *types.Type) (Selector, er
 		return nil, err
 	}
 	read := &columnSelector{b.read(f), x.exactType()}
-	// The writetime or TTL of an element or field would reveal which parts of a masked column exist. So hide it from clients that lack the
-	// UNMASK permission.
+	// The writetime or TTL of an element or field would reveal which parts of a masked column exist. So clients without the UNMASK
+	// permission get null instead.
 	if _, whole := x.of.(*columnSelectable); !whole && b.s.masks.covers(x.column) {
 		return unmaskedOnly{read}, nil
 	}

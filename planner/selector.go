@@ -12,7 +12,7 @@ import (
 // What is an enumeration of the data that can be read from a column: its value, or the writetimes or TTLs of its cells.
 type What uint8
 
-// The kinds: a value, or the times of its cells.
+// These are the values of the type What. They select a column's value, or the writetimes or TTLs of its cells.
 const (
 	FetchValue        What = iota
 	FetchWritetime         // bigint, microseconds; for a multi-cell column a list with one per element
@@ -20,8 +20,8 @@ const (
 	FetchTTL               // int, remaining seconds; for a multi-cell column a list
 )
 
-// Part says which part of a column a selection needs. When the column's value is read (FetchValue), the result may contain more than that
-// part.
+// Part says which part of a column a selection needs: all of it, an element, a slice or a field. A read of the column's value may return
+// more than that part.
 type Part uint8
 
 // The parts.
@@ -32,7 +32,8 @@ const (
 	PartField
 )
 
-// Fetch describes a piece of data to read from each row. Values of this type can be compared, so that the same data is read only once.
+// Fetch describes a piece of data to read from each row. The type is comparable, so that the planner can detect duplicates and read the
+// data only once.
 type Fetch struct {
 	Column *schema.Column
 	What   What
@@ -45,7 +46,7 @@ type Fetch struct {
 
 // Input is the input of selectors: a row or a group of rows.
 type Input struct {
-	// Values holds the data read for each Fetch of the plan. For a group, it holds the data of the first row.
+	// Values holds one value for each entry of SelectPlan.Fetch. For a group, the values come from the group's first row.
 	Values [][]byte
 	// Aggregates holds the results of the plan's aggregates.
 	Aggregates [][]byte
@@ -56,7 +57,7 @@ type Input struct {
 // Aggregate is an aggregate function in a selection.
 type Aggregate struct {
 	Args []Selector
-	// New starts a native aggregation. It is nil if User is set.
+	// New creates the accumulator for a built-in aggregate function. It is nil for a user-defined aggregate, which is in the field User.
 	New  func() function.Accumulator
 	User *function.User
 }

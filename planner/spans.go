@@ -23,7 +23,7 @@ func leavesCells(t *schema.Table, fetch []Fetch) bool {
 	})
 }
 
-// AppendSpans appends to dst the ranges of cells in regular columns that the selection reads. It returns nil if the selection needs all
+// AppendSpans appends the ranges of cells that the selection needs from each regular column. It returns nil if the selection needs all
 // elements of all collections.
 func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
 	if !p.leavesCells {
@@ -48,8 +48,8 @@ func (p *SelectPlan) AppendSpans(dst []row.Span, env *Env) []row.Span {
 }
 
 // fixedPath evaluates t as a bound for the range of cells to read. It does so only if t is a constant or a bind marker. Otherwise it
-// returns nil, which leaves that side of the range open. A function call is not evaluated, because it might return another value later,
-// when the selector runs. An error also gives nil, and the selector reports that error later.
+// returns nil, which leaves that side of the range open. A function call is not evaluated, because it might return a different value when
+// the selector evaluates it again. An error also gives nil, and the selector reports that error later.
 func fixedPath(t Term, env *Env) []byte {
 	switch t.(type) {
 	case *literalTerm, *markerTerm:

@@ -69,8 +69,8 @@ type nullTerm struct{ typ *types.Type }
 func (t *nullTerm) Type() *types.Type               { return t.typ }
 func (t *nullTerm) Eval(*Env) ([]byte, bool, error) { return nil, false, nil }
 
-// literalTerm is a constant. The field "text" is the constant as written in the planned statement, and the field "value" is its encoding.
-// The plan may be reused for a statement that differs only in its literals. That statement's constant is then parsed at execution.
+// literalTerm is a constant. It holds the constant's text in the statement that was planned, and the encoded value of that text. The plan
+// may be reused for a statement that differs only in its literals. That statement's constant is then parsed at execution.
 type literalTerm struct {
 	typ   *types.Type
 	kind  ast.LiteralKind

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// assignable says how well the expression e fits the type that recv expects, without preparing e. Like Cassandra, it returns only two
-// errors at this point. One is for an unknown type in a type hint. The other is for a list literal where neither a list nor a vector is
-// expected. Source: org.apache.cassandra.cql3.Term.Raw.testAssignment.
+// assignable says how well the expression e fits the type that recv expects, without preparing e. Like Cassandra, it detects only two
+// errors at this point. One is an unknown type in a type hint. The other is a list literal where neither a list nor a vector is expected.
+// Source: org.apache.cassandra.cql3.Term.Raw.testAssignment.
 func (s *scope) assignable(e ast.Expr, recv Spec) (types.Assignability, error) {
 	switch e := e.(type) {
 	case *ast.Literal:

@@ -95,8 +95,8 @@ type resolutionKey struct {
 // resolve returns the function that the call e refers to. recv is the type that the context expects for the result, or nil if that is
 // unknown. If no function has the name, resolve returns nil without an error.
 //
-// The results are cached, because deeply nested calls would otherwise take exponential time. The errors leave out the call's arguments,
-// because these are slow to print and most callers only test whether a type fits.
+// The results are cached, because deeply nested calls would otherwise take exponential time. The error messages leave out the call's
+// arguments. Printing them is slow, and most callers only test whether a type fits and drop the error.
 func (s *scope) resolve(e ast.Expr, recv *types.Type) (*function.Function, error) {
 	key := resolutionKey{e, recv}
 	if r, ok := s.resolved[key]; ok {
@@ -236,8 +236,7 @@ func (s *scope) compatibleType(e ast.Expr) *types.Type {
 	return nil
 }
 
-// isTyped reports whether e has an explicit type, which constants never do. Source:
-// AssignmentTestable.getExactTypeIfKnown.
+// isTyped reports whether e has an explicit type. A constant never has one. Source: AssignmentTestable.getExactTypeIfKnown.
 func isTyped(e ast.Expr) bool {
 	switch e.(type) {
 	case *ast.TypeHint, *ast.Call, *ast.Cast, *ast.Binary, *ast.Negate, *ast.Tuple:
@@ -246,7 +245,7 @@ func isTyped(e ast.Expr) bool {
 	return false
 }
 
-// commonType returns the first item's type if all other items can have it too, else nil.
+// commonType returns the first item's type if all other items can have that type too. Otherwise it returns nil.
 func (s *scope) commonType(items []ast.Expr) *types.Type {
 	var common *types.Type
 	for _, item := range items {

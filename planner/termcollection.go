@@ -60,8 +60,8 @@ func (t *collectionTerm) join(env *Env) ([]byte, error) {
 	return t.typ.AppendCollection(nil, elems), nil
 }
 
-// collection prepares the elements of a collection literal. If all elements are constants, it rejects nulls already at this point, as
-// Cassandra does.
+// collection prepares the elements of a collection literal. If all elements are constants, it rejects nulls now instead of at execution,
+// as Cassandra does.
 func (s *scope) collection(word string, recv Spec, items []ast.Expr, recvs ...Spec) (Term, error) {
 	t := &collectionTerm{recv.Type, make([]Term, len(items))}
 	constant := true
@@ -87,7 +87,8 @@ func (s *scope) collection(word string, recv Spec, items []ast.Expr, recvs ...Sp
 	return t, err
 }
 
-// isConstant reports whether t has the same value in every execution, apart from the texts of literals.
+// isConstant reports whether t has the same value in every execution of a statement. A literal counts as constant, although a cached plan
+// may be reused with other literals.
 func isConstant(t Term) bool {
 	switch t := t.(type) {
 	case *nullTerm, *literalTerm:
@@ -170,7 +171,7 @@ func (s *scope) listLiteral(e *ast.List, recv Spec) (Term, error) {
 func (s *scope) checkItems(word, part string, recv Spec, items []ast.Expr, spec Spec) error {
 	for _, item := range items {
 		if l, ok := item.(*ast.Literal); ok && literalFits(l, spec.Type) {
-			// Any match is enough here, and finding out how well the literal fits would be expensive.
+			// It is enough that the literal fits. Finding out how well it fits would be expensive.
 			continue
 		}
 		m, err := s.assignable(item, spec)

@@ -34,7 +34,7 @@ func appendTerm(b *strings.Builder, e ast.Expr) {
 		if e.Func.Keyspace != "" {
 			b.WriteString(types.QuoteIdent(e.Func.Keyspace) + ".")
 		}
-		if e.Func.Name == "token" { // reserved, but never quoted
+		if e.Func.Name == "token" { // token is a reserved word, but is never printed with quotes
 			b.WriteString(e.Func.Name)
 		} else {
 			b.WriteString(types.QuoteIdent(e.Func.Name))

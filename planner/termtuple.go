@@ -12,12 +12,12 @@ import (
 // isTuple reports whether a tuple literal can have type t. User types are tuples too.
 func isTuple(t *types.Type) bool { return t.Kind == types.Tuple || t.Kind == types.UDT }
 
-// componentOf returns the Spec for component i of a tuple. The parameter recv describes the whole tuple.
+// componentOf returns the Spec for component i of a tuple. It takes the Spec of the whole tuple.
 func componentOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"["+strconv.Itoa(i)+"]", recv.Type.Elems[i])
 }
 
-// fieldOf returns the Spec for field i of a user type. The parameter recv describes the whole value.
+// fieldOf returns the Spec for field i of a user type. It takes the Spec of the whole value.
 func fieldOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"."+recv.Type.Fields[i], recv.Type.Elems[i])
 }

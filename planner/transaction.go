@@ -13,7 +13,7 @@ import (
 // 6.0.
 type TransactionPlan struct {
 	Lets []Let
-	// Sources lists the columns that the transaction refers to in the rows that its LET statements read.
+	// Sources lists the values that the transaction takes from its LET statements. Each is a column of the row that a LET has read.
 	Sources []Source
 	// The fields Select and Returns determine the transaction's result. With Select, the result is the rows of that SELECT. With Returns,
 	// it is one row with the listed values. If neither is set, there are no result rows. The field Result describes the result's columns.
@@ -32,8 +32,8 @@ func (*TransactionPlan) planBody() {}
 // Let is a read of at most one row.
 type Let struct {
 	*Plan
-	// ManyRows is nil if the WHERE clause selects a single row. Otherwise the LET needs LIMIT 1, and ManyRows holds the error to return if
-	// the limit is not 1.
+	// ManyRows is nil if the WHERE clause selects a single row. Otherwise the LET must have LIMIT 1, and ManyRows is the error for any
+	// other limit.
 	ManyRows error
 }
 
@@ -240,8 +240,8 @@ func (s *scope) writes(st *ast.Transaction) error {
 			}
 			computed[o.Column] = o.Kind == OpCompute
 		}
-		// If a column with a constraint gets a computed value such as c = c + 1, a violation reveals something about the stored value. So
-		// for a masked column, the write needs the same permission as a comparison with that column.
+		// A computed write such as c = c + 1 can violate a constraint of the column, and the error then reveals something about the stored
+		// value. So if the column is masked, the write needs the same permission as a comparison with that column.
 		s.masks.noteTested(func(c *schema.Column) bool { return computed[c] && len(c.Checks) > 0 && s.masks.covers(c) })
 		s.transaction.Writes = append(s.transaction.Writes, m)
 	}
@@ -261,8 +261,8 @@ func verbAndTable(st ast.Statement) (string, ast.Name) {
 	return "DELETE", st.(*ast.Delete).Table
 }
 
-// routing returns the indexes of the bind markers by which drivers can route the transaction to a replica. These are the markers of the
-// first partition key that consists only of bind markers. The key of the SELECT is tried first, and then the keys of the writes. Like
+// routing returns the indexes of the bind markers by which drivers can route the transaction to a replica. It looks for a partition key
+// that consists only of bind markers, and takes the first one. The key of the SELECT is tried first, and then the keys of the writes. Like
 // Cassandra, routing returns nil if the transaction's markers belong to several tables.
 func (s *scope) routing() []uint16 {
 	if slices.ContainsFunc(s.markers, func(m Spec) bool { return m.Keyspace != s.markers[0].Keyspace || m.Table != s.markers[0].Table }) {

@@ -88,8 +88,7 @@ func (s *scope) initialState(e ast.Expr, t *types.Type) ([]byte, error) {
 	return s.constant(e, Spec{Keyspace: s.keyspace, Table: "--dummy--", Name: "(dummy)", Type: t}, errInitial)
 }
 
-// constant evaluates e to a value that will be stored in the schema. If e could have another value at another time, the function returns
-// the given error.
+// constant evaluates e to a value that will be stored in the schema. It returns the given error if the value of e could change over time.
 func (s *scope) constant(e ast.Expr, recv Spec, varies error) ([]byte, error) {
 	term, err := s.term(e, recv)
 	if err != nil {

@@ -85,7 +85,7 @@ func (s *scope) viewTerms(where []ast.Relation) ([]schema.ViewTerm, error) {
 		on := ast.Relation{Columns: r.Columns, Multi: r.Multi, Op: ast.IsNotNull}
 		t.Text = strings.TrimPrefix(r.String(), strings.TrimSuffix(on.String(), schema.NotNull))
 		if r.Op == ast.IsNotNull || !s.table.ByID[t.Columns[0]].IsPrimaryKey() {
-			// IS NOT NULL needs no filter, and a comparison on a column outside the primary key is rejected elsewhere.
+			// No filter is built here. IS NOT NULL needs none, and a comparison on a column outside the primary key is rejected elsewhere.
 			continue
 		}
 		var err error

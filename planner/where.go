@@ -31,7 +31,7 @@ type whereOptions struct {
 	onlyStatics    bool
 	allowFiltering bool
 	near           *Nearest // nil without ANN OF
-	// table, unless nil, is the statement's table with only the indexes that its hints allow.
+	// table is a copy of the statement's table that has only the indexes which the statement's index hints allow. It may be nil.
 	table *schema.Table
 }
 
@@ -54,8 +54,8 @@ type Restrictions struct {
 	filtered []*restriction
 
 	partition  []*restriction // by position; nil for columns without a restriction
-	token      *restriction   // on token(), else nil
-	clustering []*restriction // by position; a restriction on a tuple is at each of its columns
+	token      *restriction   // the restriction on token(), or nil
+	clustering []*restriction // by column position; a restriction on a tuple appears once for each of its columns
 	other      []*restriction // on static and regular columns, in the order of SELECT *
 	slices     []*restriction // clustering restrictions that determine slices, in order
 	likes      []filterTerm
@@ -70,7 +70,7 @@ func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) 
 	t := s.table
 	r := &Restrictions{Table: t, partition: make([]*restriction, len(t.PartitionKey)), clustering: make([]*restriction, len(t.Clustering)), near: o.near != nil}
 	anyOrder := o.allowFiltering
-	o.allowFiltering = o.allowFiltering || r.near // Nearest.check says which filters a vector search takes
+	o.allowFiltering = o.allowFiltering || r.near // a vector search has its own rules for filters, in Nearest.check
 	for i := range relations {
 		rel := &relations[i]
 		if rel.Index != nil {
@@ -165,7 +165,7 @@ func (r *Restrictions) add(x *restriction, kind whereKind, allowFiltering bool) 
 	return nil
 }
 
-// checkOrder rejects a restriction after a range on an earlier clustering column. Source:
+// checkOrder rejects a restriction on a clustering column if an earlier clustering column is restricted by a range. Source:
 // ClusteringColumnRestrictions.mergeWith.
 func (r *Restrictions) checkOrder(last, x *restriction) error {
 	was, now := last.columns[0], x.columns[0]
@@ -209,8 +209,8 @@ func (r *Restrictions) supporting(x *restriction) *schema.Index {
 	return r.attachedTo(x)
 }
 
-// attachedTo returns a storage-attached index that supports x. It returns nil unless such indexes support all parts of
-// x. Source: StorageAttachedIndex.supportsExpression.
+// attachedTo returns a storage-attached index that supports the restriction x. If x has several parts, each must be supported by such an
+// index. Otherwise the result is nil. Source: StorageAttachedIndex.supportsExpression.
 func (r *Restrictions) attachedTo(x *restriction) *schema.Index {
 	if len(x.columns) > 1 {
 		return nil
@@ -325,9 +325,9 @@ type filterTerm struct {
 	key, value Term
 	values     []Term // from IN (...)
 	marker     Term   // from IN ?
-	component  int    // component of a tuple given as a single value; -1 for none
+	component  int    // for a tuple that is given as a single value, which component to use; otherwise -1
 	strict     bool   // a null in a list is an error
-	refusal    string // error if a filter is not possible
+	refusal    string // the error message if the restriction cannot be used as a filter
 	// analyzed is the index whose analyzer turns texts into terms before they are compared, or nil.
 	analyzed *schema.Index
 	// like lists the indexes that may serve a LIKE restriction. The pattern decides which of them is used.

@@ -170,7 +170,7 @@ func (r *Restrictions) checkClustering(kind whereKind, queriable bool, o whereOp
 				missing = append(missing, r.Table.Clustering[i])
 			}
 		}
-		// A compact table allows a prefix of the clustering. The remaining clustering columns become null.
+		// A write to a compact table may give only the first clustering columns. The remaining ones become null.
 		prefix := r.Table.Compact != schema.NotCompact && r.HasClustering()
 		if len(missing) > 0 && !o.onlyStatics && !prefix {
 			return cql.Invalidf("Some clustering keys are missing: %s", columnList(missing, ", "))
@@ -248,7 +248,8 @@ func (r *Restrictions) plan() {
 			continue
 		}
 		r.slices = append(r.slices, x)
-		// Add a filter too, so that the index is used. With the slices alone, every partition would be read.
+		// The restriction also becomes a filter, because only filters make the read use an index. With the clustering slices alone, every
+		// partition would be read.
 		if r.KeyRange && r.usesIndex && r.searchable(x) {
 			single := *x
 			single.multi = false

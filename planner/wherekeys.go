@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// maxCombinations is the maximum number of value combinations if several columns have IN restrictions. Cassandra is
-// only limited by its memory.
+// maxCombinations is the maximum number of value combinations if several columns have IN restrictions. Cassandra has no such limit, apart
+// from its memory.
 const maxCombinations = 1 << 20
 
 // maxKeyBytes is the maximum length of a partition key. Source:
@@ -235,9 +235,9 @@ func (r *Restrictions) Range(env *Env) (rng request.KeyRange, ok bool, err error
 	return rng, c < 0 || c == 0 && rng.Start.Inclusive && rng.End.Inclusive, nil
 }
 
-// tokenBounds evaluates the bounds of a restriction on token(). The boolean parameter is true for a range scan. In a range scan, a bound
-// that equals the minimum token means no bound, so as an upper bound it stands for the end of the ring. The parameter is false if the
-// statement lists complete keys, which are compared with the bounds one by one. The minimum token then has no special meaning.
+// tokenBounds evaluates the bounds of a restriction on token(). The boolean parameter is true for a range scan. There the minimum token
+// means "no bound", so as an upper bound it stands for the end of the ring. The parameter is false if the statement lists complete keys.
+// Each key's token is then compared with the bounds, and the minimum token has no special meaning.
 func (r *Restrictions) tokenBounds(env *Env, ring bool) (rng request.KeyRange, err error) {
 	x := r.token
 	start, end := x.start, x.end
@@ -276,8 +276,8 @@ func tokenBound(b *bound, env *Env, ring bool) (request.KeyBound, error) {
 	return request.KeyBound{Token: t, Inclusive: b.inclusive}, nil
 }
 
-// inRange reports whether a token is between the bounds of token(). If the lower bound exceeds the upper one, the range
-// wraps around. Cassandra does that too, but only if complete keys are given. Source:
+// inRange reports whether a token is between the bounds of a restriction on token(). If the lower bound exceeds the upper one, the range
+// wraps around. Cassandra lets such a range wrap around only for statements that list complete keys. Source:
 // org.apache.cassandra.cql3.restrictions.TokenFilter.
 func inRange(r *request.KeyRange, t token.Token) bool {
 	c := t.Compare(r.Start.Token)

@@ -165,7 +165,7 @@ func (x *restriction) tuples(env *Env) ([][][]byte, error) {
 	kept := list[:0]
 	for _, v := range list {
 		if n := len(kept); n > 0 && len(kept[n-1]) <= len(v) && compareValues(x.columns, kept[n-1], v[:len(kept[n-1])]) == 0 {
-			// Skip v, because it equals the previous tuple or selects a subset of that tuple's rows.
+			// Skip v, because the previous tuple already selects all of v's rows.
 			continue
 		}
 		kept = append(kept, v)
@@ -238,7 +238,7 @@ func (x *restriction) split(w []byte) ([][]byte, error) {
 type limit struct {
 	values    [][]byte
 	inclusive bool
-	isNull    bool // null for a single column, which comes before all stored values
+	isNull    bool // the bound is null; on a single column, null sorts before all stored values
 }
 
 // evalBound evaluates one bound of a range; nil stays nil.
@@ -310,8 +310,8 @@ func edge(prefix [][]byte, l *limit) row.Bound {
 }
 
 // appendMixed appends the slices for a range of tuples whose columns are stored in different directions. It turns each of the two bounds
-// into a set of slices, and intersects the two sets. A bound has one slice for each column: that slice holds the rows that equal the bound
-// in all earlier columns, and lie on the allowed side of the bound in this column.
+// into a set of slices, and intersects the two sets. A bound gives one slice for each column. That slice holds the rows that equal the
+// bound in all earlier columns, and lie on the allowed side of the bound in this column.
 func (r *Restrictions) appendMixed(dst []row.Slice, prefix [][]byte, columns []*schema.Column, start, end *limit) []row.Slice {
 	all := []row.Slice{{Start: edge(prefix, nil), End: edge(prefix, nil)}}
 	from, to := all, all
@@ -369,8 +369,8 @@ func compareEdges(t *schema.Table, a, b row.Bound, start bool) int {
 		}
 		return 1
 	}
-	// One bound is a prefix of the other. The shorter bound lies either before or after all rows that begin with its values, depending on
-	// its side and on whether it is inclusive.
+	// One bound is a prefix of the other. The shorter bound lies either before or after all rows that begin with its values. That depends
+	// on whether it is a start or an end, and on whether it is inclusive.
 	shorter, sign := a, 1
 	if len(b.Values) < len(a.Values) {
 		shorter, sign = b, -1

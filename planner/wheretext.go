@@ -43,8 +43,8 @@ func likeIndexes(t *schema.Table, c *schema.Column) (list []*schema.Index) {
 	})
 }
 
-// likeFilter returns the filter for a LIKE pattern. It uses the first index that supports the positions of the pattern's % signs. Source:
-// org.apache.cassandra.index.sasi.conf.ColumnIndex.supports.
+// likeFilter returns the filter for a LIKE pattern. It uses the first index that supports this kind of pattern, which depends on where the
+// % signs are. Source: org.apache.cassandra.index.sasi.conf.ColumnIndex.supports.
 func (f *filterTerm) likeFilter(pattern []byte) (request.Filter, error) {
 	if err := checkLike(pattern); err != nil {
 		return request.Filter{}, err

@@ -120,8 +120,10 @@ var errDefaultPassword = cql.Invalidf("the role cassandra has its default passwo
 
 // EnsureSuperuser creates the default account if there are no roles. It returns an error if this account has its default password, unless
 // the boolean parameter allows that. The caller passes true if clients can connect only from this machine, or if the operator has allowed
-// the default password. The boolean result is false if other nodes that hold the roles did not answer. The caller must then try again
-// later. Source: CassandraRoleManager.setupDefaultRole.
+// the default password.
+//
+// The boolean result is false if other nodes that hold the roles did not answer. The caller must then try again later. Source:
+// CassandraRoleManager.setupDefaultRole.
 func (m *Manager) EnsureSuperuser(ctx context.Context, loopback bool) (done bool, err error) {
 	err = m.ensureSuperuser(ctx, loopback)
 	if e, ok := errors.AsType[*cql.Error](err); ok {
@@ -150,7 +152,8 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool) error {
 	if (!ok || r.SaltedHash == defaultPasswordHash) && !loopback {
 		return errDefaultPassword
 	}
-	// Write with timestamp 0, so that a node that starts alone does not overwrite later changes that other nodes hold.
+	// The account is written with timestamp 0. Other nodes may hold later changes of it, and a node that starts alone must not overwrite
+	// them.
 	if !ok {
 		_, err = m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, true, true, ?) USING TIMESTAMP 0",
 			[]byte(defaultSuperuser), []byte(defaultPasswordHash))

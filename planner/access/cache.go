@@ -18,14 +18,14 @@ import (
 // cache keeps what was read from system_auth, by name. A hit takes no lock. It is safe for concurrent use. Source:
 // org.apache.cassandra.auth.AuthCache.
 type cache[V any] struct {
-	// load reads the entry for a name, and returns nil if none exists. A nil result is not cached, because any client could fill the cache
-	// by trying names.
+	// load reads the entry for a name, and returns nil if none exists. A nil result is not cached. Otherwise any client could fill the
+	// cache by trying arbitrary names.
 	load   func(ctx context.Context, name string) (*V, error)
 	policy atomic.Pointer[auth.CachePolicy]
 	// wake is signalled to request a call of the method refresh.
 	wake chan<- struct{}
 
-	entries sync.Map // of *entry[V]
+	entries sync.Map // maps a name to its *entry[V]
 	loading singleflight.Group
 	mu      sync.Mutex // serialises changes of entries, and guards size
 	size    int
@@ -98,8 +98,8 @@ func (c *cache[V]) remove(name any) {
 	}
 }
 
-// refresh reloads the entries that are due. It returns how long to wait before the next call, or 0 if the next call is needed only after a
-// signal on c.wake. An entry that cannot be read stays until it expires.
+// refresh reloads the entries that are due. It returns how long to wait before the next call. A result of 0 means to wait for a signal on
+// c.wake instead. An entry that cannot be reloaded stays in the cache until it expires.
 func (c *cache[V]) refresh(ctx context.Context) time.Duration {
 	p := c.policy.Load()
 	interval := cmp.Or(p.UpdateInterval, p.Validity)

@@ -17,8 +17,7 @@ type anyCache interface {
 	setPolicy(auth.CachePolicy)
 }
 
-// caches returns all caches. The list begins with the caches that have an auth.Cache constant, so that such a constant can be used as an
-// index.
+// caches returns all caches. The caches that an auth.Cache constant names come first, and each constant is the index of its cache.
 func (m *Manager) caches() []anyCache {
 	return []anyCache{m.profiles, m.permissions, m.credentials, m.identities, m.networks}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// networks finds the CIDR groups of an address. It is immutable.
+// networks is a lookup table from an address to its CIDR groups. It is immutable.
 type networks struct {
 	groups map[netip.Prefix][]string
 	// lengths lists the prefix lengths that occur in the CIDR groups, in ascending order.
@@ -59,7 +59,8 @@ func (m *Manager) ReloadCIDRGroups(ctx context.Context) error {
 	return err
 }
 
-// CIDRGroups reads all CIDR groups. It skips entries that are not prefixes, which only a direct write can store.
+// CIDRGroups reads all CIDR groups. It skips entries that are not valid network prefixes. Such entries can only come from a direct write
+// to the table.
 func (m *Manager) CIDRGroups(ctx context.Context) (map[string][]netip.Prefix, error) {
 	rows, err := m.own.ask(ctx, "SELECT cidr_group, cidrs FROM system_auth.cidr_groups")
 	groups := map[string][]netip.Prefix{}

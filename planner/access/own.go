@@ -32,7 +32,7 @@ type ownPlan struct {
 	literals []string
 }
 
-// unset is passed as a value to leave a column unchanged.
+// unset is a special value that callers pass to leave a column unchanged.
 var unset = []byte("unset")
 
 // ask executes a statement and returns its rows, if any.
@@ -68,7 +68,7 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 // anywhere calls the given function with the consistency level cl. If cl is a local level and this data center has too few replicas, it
 // tries again with ONE or QUORUM across all data centers.
 //
-// The second try is needed because system_auth is replicated without regard to data centers at first. A data center may have no replicas
+// The second try is needed because the default replication of system_auth ignores data centers. So a data center may have no replicas
 // until the operator has changed the replication and the data have moved. The second try is safe, because a quorum of all replicas
 // overlaps every write at EACH_QUORUM.
 func anywhere(cl cql.Consistency, run func(cql.Consistency) error) error {
@@ -91,7 +91,7 @@ func isUnavailable(err error) bool {
 	return ok && e.Code == cql.CodeUnavailable
 }
 
-// prepare returns the plan of a text. After a schema change it creates a new one.
+// prepare returns the cached plan for a statement's text. After a schema change it plans the statement again.
 func (o *own) prepare(text string) (*ownPlan, error) {
 	snap := o.w.Schema()
 	o.mu.Lock()

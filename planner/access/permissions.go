@@ -58,8 +58,8 @@ func names(p auth.Permissions) []byte {
 	return types.AppendTexts(nil, list)
 }
 
-// grant gives a role permissions on a resource. It updates the cached permissions instead of clearing them, because a role that creates
-// many tables would otherwise reload its many permissions after each new table.
+// grant gives a role permissions on a resource. It updates the cached permissions instead of clearing them. A role is granted permissions
+// on each table that it creates. If it creates many tables, clearing the cache would reload all those permissions after each new table.
 func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
 	return m.permissions.amend(func() error { return m.storeGrant(ctx, role, on, p) }, func(g grantSet) grantSet {
 		if g.roles[role] {
@@ -254,8 +254,8 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 	return nil
 }
 
-// covers reports whether the first resource is the same as r. If the boolean parameter is true, the first resource may also be an ancestor
-// of r. The result is always true if r is "".
+// covers reports whether the first resource equals r. If the boolean parameter is true, an ancestor of r counts too. The result is always
+// true if r is "".
 func covers(on, r auth.Resource, above bool) bool {
 	if r == "" || on == r {
 		return true

@@ -85,9 +85,10 @@ func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error)
 // fewMembers is a limit for mayHaveMember, which stops searching once it has read this many direct and indirect members of a role.
 const fewMembers = 32
 
-// mayHaveMember is a cheap test for whether the first role has the second as a direct or indirect member. It searches down from the first
-// role. That often saves the caller from reading all roles of the second, which may be many. A result of false is certain. A result of
-// true is not: the first role may have too many members to check, or a failed statement may have left a stale row in role_members.
+// mayHaveMember is a cheap test for whether the first role has the second as a direct or indirect member. It searches the members of the
+// first role. That often saves the caller from reading all roles that were granted to the second, which may be many. A result of false is
+// certain. A result of true may be wrong: the first role may have too many members to check, or a failed statement may have left a stale
+// row in role_members.
 func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool, error) {
 	below := []string{role}
 	for i := 0; i < len(below); i++ {
@@ -103,7 +104,7 @@ func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool,
 	return false, nil
 }
 
-// profile holds the properties of a role, including those from the roles that it is a member of.
+// profile holds the properties of a role, including the properties that it inherits from other roles.
 type profile struct {
 	name                string
 	superuser, canLogin bool
@@ -168,7 +169,7 @@ func (m *Manager) readGranted(ctx context.Context, name string) (*grantSet, erro
 	return &all, err
 }
 
-// readable reports whether every role may read a table, because drivers need it. Source:
+// readable reports whether a table is one that every role may read. Drivers need these tables. Source:
 // ClientState.READABLE_SYSTEM_RESOURCES.
 func readable(r auth.Resource) bool {
 	switch r.Keyspace() {
@@ -180,7 +181,7 @@ func readable(r auth.Resource) bool {
 	return false
 }
 
-// may reports whether p is granted on a resource or one of its parents. Permissions on all keyspaces do not include
+// may reports whether the permission p is granted on a resource or on one of its parents. A grant on ALL KEYSPACES does not cover the
 // system keyspaces.
 func (r *rights) may(p auth.Permission, on auth.Resource) bool {
 	if r.superuser {
@@ -233,7 +234,7 @@ func (r *rights) check(n auth.Need) error {
 	return nil
 }
 
-// unreadable returns the error if the permissions of a role cannot be read. Then everything is denied.
+// unreadable returns the error for a role whose permissions cannot be read. Such a role is denied everything.
 func unreadable(err error) error {
 	return cql.Unauthorizedf("Unable to perform authorization of permissions: %s", err)
 }

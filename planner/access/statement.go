@@ -24,8 +24,8 @@ type call struct {
 	rights rights
 }
 
-// Run executes a statement about roles, permissions or identities. The parameter user names the logged-in role, and is "" without a login.
-// As in Cassandra, Run checks the permissions first, and then whether the objects exist.
+// Run executes a statement about roles, permissions or identities. The string parameter names the logged-in role, and is "" without a
+// login. As in Cassandra, Run checks the permissions first, and then whether the objects exist.
 func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, sink exec.Sink) (exec.Result, error) {
 	c := &call{Manager: m, ctx: ctx, user: user}
 	var err error
@@ -307,8 +307,8 @@ func (c *call) setMember(role, member string, is bool) error {
 		_, err := c.own.ask(c.ctx, "UPDATE system_auth.roles SET member_of = member_of "+op+" ? WHERE role = ?", types.AppendTexts(nil, []string{role}), []byte(member))
 		return err
 	}
-	// The two writes are ordered so that role_members contains every membership even if the second write fails. mayHaveMember relies on
-	// that.
+	// A membership is stored in two tables. The order of the two writes ensures that role_members never lacks a membership, even if the
+	// second write fails. mayHaveMember relies on that.
 	if is {
 		if err := list("INSERT INTO system_auth.role_members (role, member) VALUES (?, ?)"); err != nil {
 			return err
@@ -323,9 +323,9 @@ func (c *call) setMember(role, member string, is bool) error {
 
 const dropIdentity = "DELETE FROM system_auth.identity_to_role WHERE identity = ?"
 
-// changeIdentity executes ADD IDENTITY and DROP IDENTITY. An identity lets its owner act as the role, so the caller
-// must be allowed to grant the role. In Cassandra, CREATE on all roles is enough (CVE-2026-27314). Source:
-// AddIdentityStatement, DropIdentityStatement.
+// changeIdentity executes ADD IDENTITY and DROP IDENTITY. An identity lets its owner act as the role, so the caller must be allowed to
+// grant the role. Cassandra requires only CREATE on all roles, which is the vulnerability CVE-2026-27314. Source: AddIdentityStatement,
+// DropIdentityStatement.
 func (c *call) changeIdentity(st *ast.Identity) error {
 	needed := auth.Create
 	if st.Drop {

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// BatchItem is a statement of a BATCH message with its bound values. The caller sets only the literals and the values in the field Env.
-// The method Modifier.Batch fills in the rest of Env from the request.
+// BatchItem is a statement of a BATCH message, with its bound values. In the item's Env, the caller sets only the literals and the values.
+// Modifier.Batch fills in the rest from the request.
 type BatchItem struct {
 	Plan *planner.Plan
 	Env  *planner.Env
@@ -60,8 +60,8 @@ func (m *Modifier) BatchText(ctx context.Context, p *planner.BatchPlan, env *pla
 	return m.batch(ctx, p.Kind, list, p.Timestamp, env, o, sink)
 }
 
-// batch executes the statements of a batch. The parameter timestamp is the USING TIMESTAMP clause of the whole batch, or nil if there is
-// none.
+// batch executes the statements of a batch. The planner.Term parameter is the USING TIMESTAMP clause of the whole batch, or nil if there
+// is none.
 func (m *Modifier) batch(
 	ctx context.Context, kind cql.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
 	sink Sink,

@@ -57,8 +57,9 @@ func (m *Modifier) checkSize(st *writeState, kind cql.BatchKind) (warnings []str
 
 func over(n, limit int) bool { return limit > 0 && n > limit }
 
-// batchSize returns the size of a batch as Cassandra computes it. For a batch that is certainly below the limits, it skips that work and
-// returns 0. It recognizes such a batch by its encoded size, because Cassandra's size is at most maxGrowth times as large.
+// batchSize returns the size of a batch as Cassandra computes it. That computation is skipped for a batch that is certainly below the
+// limits, and the result is then 0. The batch's encoded size is enough to tell, because Cassandra's figure is at most maxGrowth times the
+// encoded size.
 func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	encoded, size := 0, 0
 	for i := range ms {
@@ -78,12 +79,12 @@ func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	return size
 }
 
-// maxGrowth bounds the ratio between the size that Cassandra computes for a mutation and the size of its encoding in Helenus. For example,
-// Cassandra counts 20 bytes for a cell without a value, which Helenus encodes in 7 bytes.
+// maxGrowth says how much larger Cassandra's figure for the size of a mutation can be than the mutation's encoded size in Helenus. It is a
+// factor. For example, Cassandra counts 20 bytes for a cell without a value, which Helenus encodes in 7 bytes.
 const maxGrowth = 8
 
-// The sizes that Cassandra counts for the parts of a change besides its values, in bytes. Source: dataSize of
-// PartitionUpdate, Row, LivenessInfo, DeletionTime, Cell, RangeTombstoneList.
+// These constants are the overheads, in bytes, that Cassandra adds to the values when it computes the size of a mutation. Source: dataSize
+// of PartitionUpdate, Row, LivenessInfo, DeletionTime, Cell, RangeTombstoneList.
 const (
 	sizeMarker   = 8
 	sizeExpiry   = 12
@@ -96,8 +97,7 @@ const (
 	sizeRange    = 12
 )
 
-// dataSize returns the size of a mutation as Cassandra computes it. Changes of the same row by several statements count
-// once.
+// dataSize returns the size of a mutation as Cassandra computes it. If several statements change the same row, that row counts only once.
 func dataSize(m *request.Mutation, scratch *row.Row) int {
 	if c := m.Changes(); c.Next() && c.Row && !c.More() { // a single row needs no merging
 		r := row.Reader{B: c.Encoded}

@@ -80,8 +80,9 @@ type boundCondition struct {
 type casStatement struct {
 	plan *planner.ModificationPlan
 	env  *planner.Env
-	// target holds the rows that the statement changes. It is set only if the statement has conditions or must read before it writes. It
-	// is evaluated once for all Paxos rounds, because the WHERE clause may call now().
+	// target holds the rows that the statement changes. It is set only if the statement has conditions or must read before it writes. The
+	// rows are determined once, and reused in all Paxos rounds. Otherwise a call of now() in the WHERE clause would select different rows
+	// in each round.
 	target *target
 }
 
@@ -247,8 +248,8 @@ func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowConditio
 }
 
 // Read returns the read request for the rows that the conditions and the operations need. If all conditions are on the static row, the
-// result depends on whether the partition has any row, so the request asks for the first row. If operations also need stored values in
-// that case, the request asks for all rows.
+// outcome also depends on whether the partition has any row. The request then asks for the first row, or for all rows if operations need
+// stored values.
 func (c *casRequest) Read() *request.Read {
 	rd := &request.Read{Table: c.table, Keys: [][]byte{c.key}, Now: c.env.Now, Memory: c.env.Memory.Account()}
 	if len(c.table.Clustering) == 0 {

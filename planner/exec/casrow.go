@@ -10,8 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// looksAt reports whether Cassandra reads a column to test the conditions. It reads the columns that have conditions, all static columns
-// if a static column is written, and all regular columns if rows are written. Source: CQL3CasRequest.columnsToRead.
+// looksAt reports whether Cassandra would read a column to test the conditions. Cassandra reads the columns that have conditions. It also
+// reads all static columns if a static column is written, and all regular columns if rows are written. Source:
+// CQL3CasRequest.columnsToRead.
 func (c *casRequest) looksAt(col *schema.Column) bool {
 	if col.Kind == schema.Static && c.updatesStatic || col.Kind != schema.Static && c.updatesRows {
 		return true
@@ -20,8 +21,8 @@ func (c *casRequest) looksAt(col *schema.Column) bool {
 }
 
 // foundRows returns the result rows for a write whose conditions are not met. Each row has the values of the given columns. The result
-// consists of the existing rows that have conditions. If there is no such row, the result is the static row, provided that the static row
-// has a value to show.
+// consists of the rows that have conditions and that exist. If there is no such row, the result is the static row, provided that it has a
+// value to show.
 func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	found := c.found.rows
 	if len(c.rows) > 0 {

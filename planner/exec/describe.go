@@ -63,7 +63,7 @@ func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current stri
 	}
 	var res Result
 	if o.PageSize > 0 && end-start == o.PageSize {
-		// After a full page there is always another one, which may be empty.
+		// A full page always gets a paging state, even if the next page will be empty.
 		version := w.SchemaVersion(snap)
 		res.PagingState = binary.BigEndian.AppendUint32(version[:], uint32(end))
 	}

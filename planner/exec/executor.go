@@ -35,17 +35,18 @@ type Options struct {
 	FixedNow bool
 	// ReadLimits holds the limits on the size of a result. It is nil if there are no limits.
 	ReadLimits *ReadLimits
-	// Cores lends idle processors to a range scan. It is nil if the scan must stay on the calling goroutine.
+	// Cores lets a range scan use idle processors. It is nil if the scan must stay on the calling goroutine.
 	Cores Cores
-	// Mirror also sends the write to the origin of a live migration. It is nil unless the write goes to tables that are being migrated.
+	// Mirror sends the write to the old cluster of a live migration too. It is set only if the write goes to tables that are being
+	// migrated.
 	Mirror Mirror
 }
 
 // Sink receives the rows of a result while they are computed.
 type Sink interface {
-	// Begin is called before the first row, with the descriptions of the result columns. They come from Plan.Result, unless the columns
-	// are known only at execution. Each attempt of a transaction calls Begin again, and the sink must then discard the rows that it has
-	// received.
+	// Begin is called before the first row, with the descriptions of the result columns. The descriptions come from Plan.Result, unless
+	// the columns are known only at execution. If a transaction is retried, Begin is called again. The sink must then discard the rows
+	// that it has received.
 	Begin(columns []planner.Spec) error
 	// Row receives a row with one cell per column, nil for null. The cells are only valid during the call.
 	Row(cells [][]byte) error

@@ -24,8 +24,8 @@ type Router interface {
 	Route(rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool)
 }
 
-// explanation collects the result of EXPLAIN. It acts as both the Reader and the Sink of the explained statement, so it sees the read that
-// the statement makes, and counts the rows that are read and returned.
+// explanation collects the result of EXPLAIN. It acts as both the Reader and the Sink of the explained statement. It thus sees the
+// statement's read request, and can count the rows that are read and returned.
 type explanation struct {
 	row.Iterator
 	of      *selecting
@@ -106,8 +106,8 @@ func (e *explanation) addIndexes(rd *request.Read) {
 	if n := rd.Nearest; n != nil {
 		note(&indexes, rd.Table.AttachedOn(n.Column, schema.TargetSimple).Name)
 	}
-	// Record the classic index explicitly. The loop below finds indexes through the filters, and an indexed restriction on a clustering
-	// column is not among the filters.
+	// A classic secondary index is recorded here explicitly. The loop below finds indexes only through the filters. It would miss an index
+	// on a clustering column, whose restriction is not a filter.
 	if rd.Index != nil {
 		note(&indexes, rd.Index.Name)
 	}

@@ -9,14 +9,15 @@ import (
 // These constants are times of version 1 UUIDs, which count units of 100 ns since 1582.
 const (
 	unixEpoch = 0x01b21dd213814000
-	// referenceTime is 2010-01-01. It is used for the cell path of a prepended list element. The time in that path lies as far before
-	// referenceTime as the write lies after it. So later prepends sort first. Source: org.apache.cassandra.cql3.Lists.PrecisionTime.
+	// referenceTime is 2010-01-01. It serves as a mirror for the cell paths of prepended list elements: a write that happens some time
+	// after referenceTime gets a path that lies the same time before it. So later prepends sort first. Source:
+	// org.apache.cassandra.cql3.Lists.PrecisionTime.
 	referenceTime = 1262304000000*10000 + unixEpoch
 )
 
 // listPath returns the cell path of a new list element. The path sorts after all existing paths, or before them if the argument is true. A
-// conditional write derives the path from its ballot, so that the list follows the order of the Paxos rounds even if the clocks of the
-// nodes differ. Source: org.apache.cassandra.cql3.statements.CQL3CasRequest.CASUpdateParameters.
+// conditional write derives the path from its ballot. The list then follows the order of the Paxos rounds, even if the nodes' clocks
+// differ. Source: org.apache.cassandra.cql3.statements.CQL3CasRequest.CASUpdateParameters.
 func (st *writeState) listPath(front bool) (id schema.UUID) {
 	if !st.conditional {
 		if id = st.w.TimeUUID(); front {

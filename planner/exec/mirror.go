@@ -17,20 +17,22 @@ import (
 
 // Mirror applies one write both to this cluster and to the origin, which is the cluster that a live migration copies from.
 type Mirror interface {
-	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on them, and the origin
-	// tests all conditions.
+	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on these rows. The
+	// origin, which is the cluster being migrated from, then tests all conditions.
 	OriginDecides() bool
 	// Write sends w to the origin (the cluster being migrated from), and calls the given callback to apply w in this cluster. The cluster
 	// that currently answers the clients gets the write first. For a conditional write, the callback also fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
-	// EarliestBallot returns a lower bound for the timestamp that the origin will give its next conditional write, or 0 if none is known.
+	// EarliestBallot returns a lower bound for the timestamp of the next conditional write in the cluster being migrated from. It returns
+	// 0 if no bound is known.
 	EarliestBallot() int64
 	// Decide runs a conditional write at the origin (the cluster being migrated from) and returns the origin's result. If the origin has
 	// applied the write, Decide calls the given callback to apply it in this cluster too. The callback may be nil.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 
-// Mirrored is a write with all its values computed, so that now() and uuid() are the same in both clusters.
+// Mirrored is a write that a live migration applies to both clusters. All its values are already computed, so that now() and uuid() give
+// the same result in both.
 type Mirrored struct {
 	Statements    []Statement
 	Kind          cql.WriteType
@@ -43,7 +45,7 @@ type Mirrored struct {
 	// Batch is true if a conditional write is a batch. This matters because a batch returns different result columns than a single
 	// statement.
 	Batch bool
-	// Earlier is the list of statements that other Paxos rounds of the same conditional write have proposed.
+	// Earlier lists the statements that this conditional write has proposed in its earlier Paxos rounds.
 	Earlier []Statement
 }
 
@@ -120,8 +122,8 @@ func (j joinedFields) Eval(env *planner.Env) (out []byte, unset bool, err error)
 }
 
 // fixAll evaluates the given operations and adds them to s, the statement that a live migration sends to its origin cluster. It returns
-// the operations to run in this cluster, with the same values. While this cluster's rows may still be incomplete, the result leaves out
-// the operations that depend on stored values.
+// the operations to run in this cluster, with the same values. As long as this cluster's rows may be incomplete, operations that depend on
+// stored values run only at the origin.
 func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []planner.Operation, err error) {
 	for _, o := range list {
 		a := Assignment{Kind: o.Kind, Column: o.Column, Field: o.Field}
@@ -135,7 +137,7 @@ func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []pla
 			return nil, err
 		}
 		if o.Kind == planner.OpCompute && !st.blind {
-			// The origin gets the result of the computation as a plain value, which noteSum fills in later.
+			// The origin cluster of the migration gets the computed result as a plain value. noteSum fills that value in later.
 			a = Assignment{Kind: planner.OpSet, Column: o.Column, Value: planner.Value{Unset: true}}
 		} else if o.Subtracts {
 			a.Kind = planner.OpDecrement
@@ -174,8 +176,8 @@ func (st *writeState) record(p *planner.ModificationPlan, key []byte, t *target)
 		return nil, err
 	}
 	if here.Rows() && !p.Rows() {
-		// Every operation of this DELETE depends on stored values, so only the origin cluster runs them and none is left here. A DELETE
-		// without operations would delete the whole row, so turn it into an UPDATE.
+		// All operations of this DELETE depend on stored values, so they run only at the migration's origin cluster. That leaves a DELETE
+		// without operations here, which would delete the whole row. So turn it into an UPDATE, which does nothing.
 		here.Verb = planner.Update
 	}
 	if st.blind {
@@ -254,8 +256,8 @@ func (c recordedCAS) Decide(current row.Iterator, ballot int64) ([]request.Mutat
 	return ms, applied, err
 }
 
-// mirroredCAS runs a conditional change during a live migration. The cluster that decides tests the conditions, and the other cluster gets
-// the resulting write.
+// mirroredCAS runs a conditional change during a live migration. One of the two clusters is authoritative and tests the conditions. The
+// other cluster gets the resulting write.
 func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, sink Sink) error {
 	w := &Mirrored{Kind: cql.WriteCAS, Level: o.Consistency, Serial: o.Serial, Now: c.env.Now, Table: c.table, Key: c.key, Batch: c.batch}
 	if c.st.blind {
@@ -277,8 +279,9 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 // atOrigin runs a conditional write during a live migration, while the origin cluster still tests the conditions. It passes the origin's
 // result to the sink, with this client's masks applied.
 //
-// It also applies the write in this cluster, with a timestamp just before the origin's timestamp. The migration compares both clusters
-// later, but that comparison cannot be relied on to copy the write. It reads through CQL, which shows neither deletions nor row markers.
+// It also applies the write in this cluster, with a timestamp just before the origin's timestamp. It cannot leave that to the migration's
+// later comparison of both clusters. That comparison reads through CQL, which shows neither deletions nor row markers, so it could miss
+// the write.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
 	ballot := to.EarliestBallot()
 	c.st.again(c.env, ballot)

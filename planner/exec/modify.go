@@ -115,8 +115,8 @@ func checkWriteLevel(t *schema.Table, cl cql.Consistency) error {
 	return nil
 }
 
-// writeState holds the working memory for executing a modification. Values of this type are pooled. So when an execution ends, all
-// references to other objects are dropped, except references to tables.
+// writeState holds the working memory for executing a modification. Values of this type are pooled. So that the pool keeps no other
+// objects alive, a writeState drops its references when an execution ends. Only references to tables remain.
 type writeState struct {
 	w        Writer
 	overflow OverflowPolicy
@@ -127,7 +127,7 @@ type writeState struct {
 	level    cql.Consistency
 	// timestamp is the default timestamp of the request in microseconds.
 	timestamp int64
-	// conditional is true if the field timestamp comes from a Paxos ballot or from a transaction.
+	// conditional is true if the request's default timestamp comes from a Paxos ballot or from a transaction.
 	conditional bool
 	// elements counts the list elements that a conditional write has added. listPath uses the count to keep them in order.
 	elements uint64
@@ -179,8 +179,8 @@ func (st *writeState) again(env *planner.Env, ballot int64) {
 }
 
 // These constants estimate the memory of a mutation. A partition, a row and a cell each take a fixed number of bytes besides their keys
-// and values. Keys and values count byteCopies times, because they are both in the builder and in the commit log record or the message to
-// the replicas.
+// and values. Keys and values are counted byteCopies times. One copy is in the mutation's builder, and another is in the commit log record
+// or the message to the replicas.
 const (
 	partitionBytes, rowBytes, cellBytes = 640, 32, 112
 	byteCopies                          = 2

@@ -26,8 +26,8 @@ func (p *writeParams) operations(list []planner.Operation, b *request.Builder, k
 		if err := p.operation(&list[i], b, key, clustering); err != nil {
 			return err
 		}
-		// Release the memory of the evaluated value. This is skipped if rows were read before the write, because those rows may now refer
-		// to the value.
+		// Release the memory of the evaluated value. If rows were read before the write, the memory is kept, because those rows may now
+		// refer to the value.
 		if len(p.before) == 0 && p.pending == nil {
 			values.Rewind(mark)
 		}
@@ -62,7 +62,7 @@ func (p *writeParams) cell(o *planner.Operation, b *request.Builder, path, v []b
 	}
 }
 
-// noValue is the value of a cell in a set, whose element is in the path.
+// noValue is the value of a set's cell. It is empty, because a set stores each element in the cell's path.
 var noValue = []byte{}
 
 // operation adds the cells of an operation. Source: Operation.execute of Constants, Lists, Sets, Maps, UserTypes.
@@ -198,7 +198,7 @@ func (p *writeParams) add(o *planner.Operation, v []byte, b *request.Builder) er
 	})
 }
 
-// errNullElement is the error for null in a bound list, where Cassandra fails with a NullPointerException.
+// errNullElement is the error for a null element in a bound list. Cassandra fails with a NullPointerException in that case.
 var errNullElement = cql.Invalidf("null is not supported inside collections")
 
 // eachElement calls f with each element of the list or set v. If v is nil, it does nothing.

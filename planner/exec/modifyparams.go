@@ -28,14 +28,14 @@ type writeParams struct {
 	latest int64
 	// before is a map of the rows that were read ahead of the write, for the operations that depend on stored values.
 	before map[string]readRows // by partition key
-	// pending is a copy of the current row, to which each list operation is applied so that later operations of the statement see its
-	// effect. It is nil unless an operation reads a list that an earlier operation changes.
+	// pending is a working copy of the current row. Each list operation is applied to this copy, so that later operations of the statement
+	// see its effect. The copy exists only if an operation reads a list that an earlier operation changes.
 	pending *row.Row
 	// refused is the first error that an added cell has caused, such as a broken constraint or guardrail.
 	refused error
 }
 
-// times evaluates the USING clause, and sets p.timestamp and p.ttl. The parameter timestamp is used if the clause has no timestamp.
+// times evaluates the USING clause, and sets p.timestamp and p.ttl. The last parameter is the default for a clause without a timestamp.
 func (p *writeParams) times(m *planner.ModificationPlan, env *planner.Env, timestamp int64) (err error) {
 	if p.timestamp, err = timestampOf(m.Timestamp, env, timestamp); err != nil {
 		return err
@@ -132,8 +132,8 @@ func (p *writeParams) deletion() row.Deletion {
 	return row.Deletion{Timestamp: p.timestamp, Local: p.deletedAt()}
 }
 
-// rowDeletion returns the deletion for rows, ranges and partitions. As in Cassandra 6.0, a transaction deletes only data that are older
-// than the transaction, so that it can delete a row and insert it again.
+// rowDeletion returns the deletion for rows, ranges and partitions. In a transaction, the deletion covers only data that are older than
+// the transaction. A transaction can thus delete a row and insert it again, as in Cassandra 6.0.
 func (p *writeParams) rowDeletion() row.Deletion {
 	if p.st.transaction {
 		return p.overwrite()

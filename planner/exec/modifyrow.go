@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// target says what a statement changes in each of its partitions. That is a list of rows (the field clusterings), a list of ranges (the
-// field slices), or the whole partition (the flag "all"). A statement may change the static row as well, or only the static row.
+// target says what a statement changes in each of its partitions: a list of rows, a list of ranges, or the whole partition. A statement
+// may change the static row as well, or only the static row.
 type target struct {
 	plan *planner.ModificationPlan
 	// clusterings lists the rows. In a table without clustering columns it has a single nil element.
@@ -21,7 +21,7 @@ type target struct {
 	all         bool
 	// none is a flag that is set if the statement changes nothing, because it has an IN without values.
 	none bool
-	// refusal is an error that the statement returns as soon as it changes any partition.
+	// refusal is a deferred error. The statement fails with it as soon as it tries to change a partition.
 	refusal error
 }
 
@@ -131,8 +131,8 @@ func (st *writeState) chargeTarget(p *planner.ModificationPlan, key []byte, t *t
 	return err
 }
 
-// checkKeys returns an error if a primary key of a change breaks a column constraint, or if it has an empty clustering value that a dense
-// compact table forbids.
+// checkKeys checks the primary keys of the rows that a statement changes. It returns an error if a key breaks a column constraint. It also
+// refuses an empty clustering value where a dense compact table forbids one.
 func (st *writeState) checkKeys(p *planner.ModificationPlan, key []byte, t *target) (err error) {
 	if p.Table.Compact == schema.Dense && slices.ContainsFunc(t.clusterings, func(c [][]byte) bool { return len(c[0]) == 0 }) {
 		return cql.Invalidf("Invalid empty or null value for column %s", p.Table.Clustering[0].Name)
@@ -217,7 +217,8 @@ func (st *writeState) change(p *planner.ModificationPlan, key []byte, t *target)
 		return err
 	}
 	// As in Cassandra, operations on static columns are repeated for each row. So a counter is incremented several times, and a list is
-	// extended several times. An operation that depends on a stored value would give the same result each time, so it runs only once.
+	// extended several times. Operations that depend on a stored value are not repeated, because they would give the same result each
+	// time.
 	again := slices.DeleteFunc(slices.Clone(p.Static), func(o planner.Operation) bool { return o.NeedsRead() })
 	for range t.clusterings[1:] {
 		if err := params.operations(again, &part.b, key, nil); err != nil {

@@ -116,7 +116,7 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 		return nil, errPagingState()
 	}
 	if len(t.Clustering) == 0 {
-		return p, nil // t has no clustering columns, so it has no rows after the position
+		return p, nil // t has no clustering columns, so the partition has no rows after the position
 	}
 	form := body[0]
 	if body = body[1:]; form > 0 {
@@ -136,8 +136,8 @@ func decodePage(b []byte, t *schema.Table) (*page, error) {
 	return p, nil
 }
 
-// resume restricts rd to the data after the position p. It returns false if no data can be left. If rd reads a single partition, only the
-// clustering of p is used, even if p belongs to another partition. Source: SinglePartitionPager, MultiPartitionPager,
+// resume restricts rd to the data after the position p. It returns false if no data can be left. If rd reads a single partition, resume
+// ignores the partition key of p and uses only its clustering. Source: SinglePartitionPager, MultiPartitionPager,
 // PartitionRangeQueryPager.
 func (p *page) resume(rd *request.Read, partitioner token.Partitioner) (some bool, err error) {
 	switch {

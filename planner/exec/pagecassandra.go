@@ -28,8 +28,8 @@ type PagingPeers interface {
 	TakeCassandraPages() bool
 }
 
-// mostCounted separates real limits from "no limit" in a paging state of Cassandra's form. For a statement without a limit, Cassandra
-// counts the remaining rows down from math.MaxInt32, and ends the result at 0. So Helenus reads any count above mostCounted as no limit.
+// mostCounted is the largest row count in a paging state of Cassandra's form that stands for a real limit. A higher count means that the
+// statement has no limit. For such a statement, Cassandra counts the remaining rows down from math.MaxInt32, and ends the result at 0.
 const mostCounted = 1 << 30
 
 // encode returns the paging state in Cassandra's form. It uses Helenus's own form instead if the argument is true, or if a limit is too
@@ -71,7 +71,7 @@ func appendCounted(dst, v []byte) []byte {
 	return append(types.AppendUnsignedVint(dst, uint64(len(v))), v...)
 }
 
-// pageReader parses a paging state in Cassandra's form. The field ok becomes false if the state is too short or invalid. The field v3
+// pageReader parses a paging state in Cassandra's form. Its flag "ok" becomes false if the state is too short or invalid. Its flag "v3"
 // selects the form that protocol v3 uses.
 type pageReader struct {
 	rest []byte
@@ -148,7 +148,7 @@ func decodeCassandraPage(b []byte, t *schema.Table) (*page, error) {
 		if remaining <= mostCounted {
 			p.remaining = int(remaining)
 		}
-		// Protocol v3 has only two bytes for this count, so the large count that stands for no limit has lost its upper bits.
+		// Protocol v3 has only two bytes for this count. So the huge count that means "no limit" arrives without its upper bits.
 		if v3 && inPartition >= math.MaxInt16 {
 			inPartition = math.MaxInt32
 		}

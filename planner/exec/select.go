@@ -62,8 +62,8 @@ type selecting struct {
 	json    []byte
 	group   group
 	sorted  []sortRow
-	// These fields serve a vector search. The first is the query vector. The second is the lowest similarity among the rows that remained
-	// when the sort buffer was last trimmed, or nil if it has not been trimmed yet.
+	// These fields serve a vector search. The first is the query vector. The second is the lowest similarity that was still good enough
+	// when the sort buffer was last trimmed to the limit. It is nil before the first trim.
 	query, farthest []byte
 	// These fields track memory that is charged to the request. The first covers the scratch buffer. The second covers the rows that are
 	// kept for sorting, and the current group.
@@ -106,7 +106,8 @@ func (s *selecting) finish(res Result, err error) (Result, error) {
 	if refusal := s.env.Memory.Account().Err(); refusal != nil {
 		err = refusal
 	}
-	// The tombstone warnings name tokens, which a client must not see if the key is masked. Such a client gets a general warning.
+	// The tombstone warnings contain tokens, which a client must not see if the key is masked. Such a client gets a general warning
+	// instead.
 	if notes := s.read.Notes.Take(); len(notes) > 0 && s.keyMask != nil {
 		res.Warnings = append(res.Warnings, "The query has read many tombstones (see tombstone_warn_threshold)")
 	} else if len(notes) > 0 {
@@ -220,7 +221,7 @@ func (s *selecting) limits() error {
 	if s.partitionLimit, err = evalLimit(s.plan.PerPartitionLimit, s.env); err != nil {
 		return err
 	}
-	// Each partition is already sorted, so only its first LIMIT rows can be among the first LIMIT rows of the merged result.
+	// Each partition is already sorted. So with LIMIT n, only the first n rows of a partition can appear in the merged result.
 	if s.mergesPartitions() {
 		s.partitionLimit = min(s.partitionLimit, s.limit)
 	}
@@ -261,9 +262,9 @@ func evalLimit(t planner.Term, env *planner.Env) (int, error) {
 	return n, nil
 }
 
-// prepareRead fills in s.read from the WHERE clause. It returns false if the restrictions exclude all rows. As in Cassandra, the filters
-// are evaluated first, and the evaluation of the primary key stops at the first restriction that excludes all rows. Source:
-// SelectStatement.getQuery, getSliceCommands, getRangeCommand.
+// prepareRead fills in s.read from the WHERE clause. It returns false if the restrictions exclude all rows. It works in Cassandra's order:
+// first the filters, and then the restrictions on the primary key. It stops at the first of those restrictions that excludes all rows.
+// Source: SelectStatement.getQuery, getSliceCommands, getRangeCommand.
 func (s *selecting) prepareRead() (some bool, err error) {
 	p, w := s.plan, s.plan.Where
 	rd := &s.read
@@ -292,7 +293,8 @@ func (s *selecting) prepareRead() (some bool, err error) {
 	if !all {
 		rd.Slices = s.slices
 	}
-	// Thrift clients may have written rows to a static compact table. CQL does not show them, so no rows are read.
+	// A static compact table has no clustering rows in CQL, so none are read. Thrift clients may have written such rows, but CQL must not
+	// show them.
 	if s.table.Compact == schema.StaticCompact {
 		rd.Slices = []row.Slice{}
 	}
@@ -309,8 +311,8 @@ func (s *selecting) prepareRead() (some bool, err error) {
 		s.spans = rd.Spans
 	}
 	s.hints(rd)
-	// The statement's index hints rule out some indexes, but a replica would choose among all indexes of the table. So the coordinator
-	// applies the affected filters itself.
+	// The statement's index hints rule out some indexes. A replica does not know the hints, and might use such an index for a filter. So
+	// the coordinator applies the affected filters itself.
 	if w.Table != s.table && w.Index == nil {
 		s.filterHere(func(f *request.Filter) bool { return f.IndexOf(s.table) != f.IndexOf(w.Table) })
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// fetch fills s.in.Values from a row or, if r is nil, from a partition that only has static columns. Values share the
-// memory of the row, or are appended to s.scratch.
+// fetch fills s.in.Values from a row. If r is nil, it uses only the partition's key and static row. The values share the memory of the
+// row, or are appended to s.scratch.
 func (s *selecting) fetch(key []byte, static, r *row.Row) error {
 	s.scratch = s.scratch[:0]
 	s.fetched.Rewind(0)
@@ -265,8 +265,8 @@ func (s *selecting) timeList(what planner.What, t *types.Type, cells []row.Cell,
 	return s.built(dst)
 }
 
-// frozenTimes returns the writetime or TTL of a single-cell column. It is null for a missing part: a missing element,
-// an empty slice, or a field that is null.
+// frozenTimes returns the writetime or TTL of a single-cell column, or of a part of such a column. The result is null if the selected
+// element is missing, the slice is empty, or the field is null.
 func (s *selecting) frozenTimes(f *planner.Fetch, cell *row.Cell) ([]byte, error) {
 	there := true
 	var err error

@@ -19,8 +19,8 @@ type group struct {
 	by     []byte
 	states []function.Accumulator
 	args   [][]byte
-	// largest[i] is the size of the largest argument of the i-th aggregate that has been charged to the memory account. See
-	// chargeArgument.
+	// largest[i] is how many bytes have been charged to the memory account for the i-th aggregate. That is the size of its largest
+	// argument so far (see chargeArgument).
 	largest []int
 	// last is the position of the group's last row. The paging state is made from this position.
 	last position
@@ -150,8 +150,8 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 // oneGroup reports whether the statement aggregates all rows into one.
 func (s *selecting) oneGroup() bool { return s.plan.Group != nil && s.plan.Group.Everything }
 
-// merge adds the aggregates of the given group to g. Both hold rows of the same group. The given group must come from a later token range
-// of the scan.
+// merge adds the aggregates of the given group to g. The two must be parts of the same group, read from different token ranges. The given
+// part must come from the later range.
 func (g *group) merge(later *group) {
 	if !g.any && later.any {
 		g.keepFirst(later.first.Values)
@@ -258,8 +258,8 @@ func (s *selecting) addRow(key []byte, r *row.Row) error {
 	return nil
 }
 
-// smallArgument is the size in bytes up to which an aggregate's argument is not charged to the memory account. The memory that is charged
-// for the plan covers a state of that size.
+// smallArgument is a size in bytes. An aggregate's argument of at most this size is not charged to the memory account. The plan's own
+// charge already allows that much for each aggregate's state.
 const smallArgument = 256
 
 // chargeArgument charges the memory account for one argument of the i-th aggregate, because an aggregate such as min or max may keep a
@@ -278,7 +278,7 @@ func (s *selecting) chargeArgument(i, size int) error {
 func (g *group) keepFirst(values [][]byte) {
 	g.any = true
 	if g.buf == nil {
-		// A slice of a nil buffer would be nil, and would turn an empty value into null.
+		// The buffer must not be nil. An empty value would be sliced from it as nil, and so turn into null.
 		g.buf = []byte{}
 	}
 	for i, v := range values {

@@ -14,12 +14,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// roundBytes is the number of result bytes that one round of a parallel range scan aims to produce. Each round is cut into pieces, and a
-// piece that buffers more than this is abandoned.
+// roundBytes is how many bytes of result rows one round of a parallel range scan aims to produce. A round is divided into token ranges
+// that different cores read. A core gives up its range if it has buffered more than this.
 const roundBytes = 1 << 20
 
 // piece is one token range of a parallel range scan, which an otherwise idle core reads. Each piece runs its own execution of the SELECT.
-// The piece is the context of that execution, so it can cancel it. The piece is also the execution's Sink, and buffers the rows.
+// The piece serves as that execution's context.Context, so that it can cancel the execution. It also serves as the Sink, and buffers the
+// rows.
 type piece struct {
 	context.Context //nolint:containedctx // it is one
 	s               *selecting
@@ -98,8 +99,8 @@ func (c *splitScan) lend(pieces []*piece, cores int) (stop func()) {
 
 func (p *piece) read(x Reader, cl cql.Consistency) {
 	defer close(p.ended)
-	// A panic only fails the piece. The statement's own goroutine then reads the range again, and the server reports a panic that happens
-	// there.
+	// A panic here only makes this piece of the scan fail. The statement's own goroutine then reads the range again. If the panic happens
+	// again there, the server reports it.
 	defer func() { _ = recover() }()
 	p.s.beginRows()
 	_, err := p.s.readAndConsume(p, x, &p.s.read, cl)
@@ -148,7 +149,7 @@ func (p *piece) Row(cells [][]byte) error {
 func (p *piece) each(f func(cells [][]byte) error) error {
 	cells, data := make([][]byte, p.columns), p.data
 	if data == nil {
-		// A slice of a nil buffer would be nil, and would turn an empty value into null.
+		// The buffer must not be nil. An empty value would be sliced from it as nil, and so turn into null.
 		data = []byte{}
 	}
 	for sizes := p.sizes; len(sizes) > 0; sizes = sizes[p.columns:] {

@@ -105,8 +105,8 @@ func (s *selecting) openPartition(it row.Iterator) {
 	}
 }
 
-// staticRow reports whether a partition without rows should yield one result row with its static columns. It should if the statement does
-// not restrict the rows, and no earlier page has returned rows of the partition.
+// staticRow reports whether a partition without rows should yield one result row with its static columns. That requires that the statement
+// does not restrict the rows, and that no earlier page has returned rows of the partition.
 func (s *selecting) staticRow(it row.Iterator) bool {
 	if !s.plan.StaticRow || it.Static() == nil {
 		return false
@@ -125,9 +125,9 @@ func (s *selecting) fullAt(rows, bytes int) bool {
 	return rows >= s.pageSize || rows >= s.limit || s.pageSize != noLimit && bytes >= maxPageBytes
 }
 
-// next returns the paging state for the position after row r, or nil if there are no more pages. A nil r means the static row. A statement
-// that lists its keys has no next page once the partition of its last key is complete. A range scan always has a next page, because only
-// another read could show that nothing is left.
+// next returns the paging state for the position after row r, or nil if there are no more pages. A nil r means the static row. If the
+// statement lists its partition keys, the result ends with the partition of the last key. A range scan gets a next page unless it has
+// reached its LIMIT, because only another read could show that nothing is left.
 func (s *selecting) next(key []byte, r *row.Row) []byte {
 	if s.limit != noLimit && s.emitted >= s.limit {
 		return nil

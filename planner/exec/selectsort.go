@@ -23,8 +23,8 @@ func (r sortRow) bytes() (values, all int) {
 	return values, values + 24*len(r) + 64
 }
 
-// keep copies a row for sorting. To bound the memory, it drops the rows beyond the limit each time the kept rows have about doubled in
-// size.
+// keep copies a row into the sort buffer. To bound the memory, it trims the buffer to the statement's limit whenever the buffer has about
+// doubled in size.
 func (s *selecting) keep(cells [][]byte) error {
 	if len(s.sorted) > s.limit && s.sortedBytes > 2*s.trimmedBytes+64<<10 {
 		s.trim()

@@ -31,9 +31,9 @@ type Cores interface {
 const (
 	// fewRows is the number of rows below which a scan is not split, because reading them takes less time than starting another core.
 	fewRows = 500
-	// growth limits how fast the rounds of a parallel scan grow. A round's token range is at most this many times as wide as the range
-	// that the page has read so far. The number of rows in a round is predicted from the range already read, and a larger step would make
-	// the prediction unreliable.
+	// growth limits how fast the rounds of a parallel scan grow. Each round may cover at most this many times the token range that the
+	// page has read so far. The number of rows in a round is predicted from that range, and a larger step would make the prediction
+	// unreliable.
 	growth        = 16
 	piecesPerCore = 4
 )
@@ -68,8 +68,8 @@ type splitScan struct {
 	split *request.Split
 	// rest is the part of the scan that has not been read yet.
 	rest request.Read
-	// These three fields are token prefixes, in ascending order. The first is the start of the page. The other two are the start and the
-	// end, both inclusive, of the part of the scan that has not been read yet.
+	// These three fields are token prefixes, in ascending order. The first is the start of the page. The other two are the inclusive
+	// bounds of the range that has not been read yet.
 	first, at, last uint64
 	tally           request.Tally
 	// alone is a flag that is set once a piece has been discarded. The rest of the page is then read without other cores.
@@ -116,7 +116,7 @@ func (c *splitScan) width() uint64 {
 	}
 	times := float64(growth)
 	if c.emitted > 0 {
-		// A round aims a little short of the end of the page, because the work on a piece beyond that end is wasted.
+		// A round aims to stop a little before the end of the page. Any rows that it reads beyond that end are wasted work.
 		const margin = 0.85
 		times = min(times, margin*float64(min(c.limit, c.pageSize)-c.emitted)/float64(c.emitted), roundBytes/float64(c.bytes))
 	}
@@ -143,8 +143,8 @@ func (c *splitScan) part(i int, width uint64) request.Read {
 	return rd
 }
 
-// round reads the next token range, of at most the given width. The statement's goroutine takes pieces from the front of the range, and
-// the borrowed cores take pieces from the back, so that no core is idle if the pieces differ in size.
+// round reads the next token range, of at most the given width. The range is cut into pieces. The statement's goroutine takes pieces from
+// the front, and the borrowed cores take pieces from the back. In this way no core is idle if the pieces differ in size.
 func (c *splitScan) round(ctx context.Context, width uint64) ([]byte, error) {
 	most := int(min(width/c.split.Least, math.MaxInt16))
 	cores := c.opts.Cores.Borrow(most - 1)

@@ -29,15 +29,16 @@ type explicit struct {
 	result *selecting
 }
 
-// Transact executes BEGIN TRANSACTION. The result rows go to the sink before the commit. So a limit on the size of the result can never
-// fail a transaction that has already been committed. Source: org.apache.cassandra.cql3.statements.TransactionStatement.execute of 6.0.
+// Transact executes BEGIN TRANSACTION. The result rows go to the sink before the commit. If the result exceeds a size limit, the
+// transaction therefore fails before it commits, and never afterwards. Source:
+// org.apache.cassandra.cql3.statements.TransactionStatement.execute of 6.0.
 func (m *Modifier) Transact(ctx context.Context, p *planner.TransactionPlan, env *planner.Env, o *Options, sink Sink) (res Result, err error) {
 	x := &explicit{transaction: m.newTransaction(ctx, env, o), plan: p, sink: sink, unpaged: *o}
 	defer m.release(x.st)
 	x.Explicit, x.unpaged.PageSize, x.unpaged.PagingState = true, 0, nil
 	if err = x.bind(o); err == nil {
 		cl := o.Consistency
-		// The client's consistency level only says how many replicas must have the writes, so it does not apply to a transaction that only
+		// The client's consistency level only says how many replicas must have the writes. So it is ignored for a transaction that only
 		// reads.
 		if len(p.Writes) == 0 {
 			cl = cql.Serial
@@ -88,8 +89,8 @@ func (x *explicit) checkLevels(o *Options) error {
 	return g.Levels(guardrail.ReadLevels, o.Consistency)
 }
 
-// unmask sets x.env.Unmask, which decides whether the values that are evaluated next are shown without masks. The parameter m holds the
-// masks of one table, and may be nil. The flag is set if the client has the UNMASK permission on that table.
+// unmask sets x.env.Unmask for the values that are evaluated next. It takes the masks of one table, which may be nil. The values are shown
+// without masks if the client has the UNMASK permission on that table.
 func (x *explicit) unmask(m *planner.Masks) {
 	x.env.Unmask = m != nil && slices.Contains(x.env.Unmasked, m.Table)
 }
@@ -123,7 +124,7 @@ func (x *explicit) addLet(l planner.Let) error {
 		x.lets = append(x.lets, -1)
 		return nil
 	}
-	// A reference to the LET may use any part of a column, so whole columns are read.
+	// Whole columns are read, because the transaction may refer to any part of a column in the LET's row.
 	s.read.Spans, s.read.RowLimit = nil, 1
 	x.lets = append(x.lets, x.keep(&s.read, 1))
 	return nil
@@ -154,7 +155,8 @@ func (x *explicit) decide(selected []row.Iterator) (err error) {
 		return err
 	}
 	holds := true
-	// All tests are evaluated, even after one has failed, so that an invalid value causes an error whatever the rows contain.
+	// All tests are evaluated, even after one has failed. An invalid value then always causes an error, regardless of what the rows
+	// contain.
 	for i := range x.plan.If {
 		ok, err := x.holds(&x.plan.If[i])
 		if err != nil {

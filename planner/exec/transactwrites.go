@@ -21,8 +21,8 @@ type transaction struct {
 	m   *Modifier
 	st  *writeState
 	env *planner.Env
-	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. The list Reads may have further entries at its
-	// end, whose rows are not copied.
+	// kept[i] holds a copy of the rows that Reads[i] has returned in the current attempt. Reads may be longer than this slice. The rows of
+	// those further reads are not copied.
 	kept   []keptRead
 	writes []boundWrite
 }
@@ -67,8 +67,8 @@ func checkTransactional(t *schema.Table, o *Options) error {
 	return nil
 }
 
-// refuseTimestamp returns an error if a write to a transactional table has USING TIMESTAMP, unless the value is unset. term is nil if
-// there is no such clause.
+// refuseTimestamp returns an error if a write to a transactional table has USING TIMESTAMP, unless the value is unset. The first parameter
+// is that clause, or nil if there is none.
 //
 // Deviation: Cassandra accepts the timestamp, which can hide the writes of later transactions.
 func refuseTimestamp(term planner.Term, env *planner.Env, t *schema.Table) error {
@@ -197,7 +197,8 @@ func ofPartition(rd *request.Read, key []byte) *request.Read {
 	return &one
 }
 
-// sharedReads bounds the search for a read that can be shared: transaction.keep compares a new read only with this many earlier reads.
+// sharedReads limits the search for an earlier read of the same row, with which a new read could be merged. transaction.keep looks at no
+// more than this many earlier reads.
 const sharedReads = 16
 
 // keep adds the read request rd to the transaction, and returns its position in t.kept. Each attempt of the transaction copies the rows
@@ -222,9 +223,9 @@ func (t *transaction) keep(rd *request.Read, limit int) int {
 	return len(t.kept) - 1
 }
 
-// sameRow reports whether two reads select the same single row, and so can be merged. It is false for a table with static columns, where
-// merging could change the result. In such a table, the choice of static columns decides whether a partition that lacks the row is
-// returned.
+// sameRow reports whether two reads select the same single row, and so can be merged. Reads of a table with static columns are never
+// merged, because that could change the result. If the row is missing, the selected static columns decide whether the partition is
+// returned at all.
 func sameRow(a, b *request.Read) bool {
 	return a.Table == b.Table && bytes.Equal(a.Keys[0], b.Keys[0]) && a.ByName() && b.ByName() &&
 		(len(a.Table.Clustering) == 0 || !a.Table.HasStatics() && slices.EqualFunc(a.Slices[0].Start.Values, b.Slices[0].Start.Values, bytes.Equal))
@@ -351,8 +352,8 @@ func (t *transaction) noteCells(writers map[writtenCell]cellWriter, w *boundWrit
 		if err := t.env.Memory.Take(2*cellBytes + len(cell.clustering)); err != nil {
 			return err
 		}
-		// Keep the earlier statement on record as this column's writer. If w has another operation on the same column, that operation is
-		// then still checked against the earlier statement.
+		// The earlier statement stays recorded as this column's writer. If the current statement has another operation on the same column,
+		// that operation is checked against the earlier statement too.
 		if found && was.write != w {
 			now.write = was.write
 		}

@@ -12,9 +12,9 @@ import (
 // Writer is the interface to the cluster for statements that modify something.
 type Writer interface {
 	Reader
-	// Write applies the mutations as one change, and returns when consistency level cl is reached. The parameter kind is the write type to
-	// report after a failure: WriteSimple, WriteBatch (all mutations are applied eventually, or none), WriteUnloggedBatch or WriteCounter.
-	// After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
+	// Write applies the mutations as one change, and returns when consistency level cl is reached. The cql.WriteType is what a failure
+	// reports: WriteSimple, WriteBatch, WriteUnloggedBatch or WriteCounter. With WriteBatch, either all mutations are eventually applied,
+	// or none. After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
 	// CAS executes a conditional change. The first consistency level applies to the Paxos round, and the second to the write that commits
 	// the change.
@@ -50,9 +50,9 @@ type ClusterInfo struct {
 	Ranges                    map[string][]string
 }
 
-// CAS is a conditional change of one partition. The Writer executes the read, passes its result to Decide, and writes
-// the returned mutations. No other conditional change of the partition can intervene. If a Paxos round has to be
-// repeated, all of this is repeated.
+// CAS is a conditional change of one partition. The Writer executes the read, passes its result to Decide, and writes the returned
+// mutations. No other conditional change of the partition can intervene. If a Paxos round has to be repeated, the Writer repeats these
+// steps too.
 type CAS interface {
 	// Read returns a read of a single partition.
 	Read() *request.Read

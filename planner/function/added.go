@@ -24,7 +24,8 @@ func Added(ks, name string, args []Arg, receiver *types.Type) ([]*Function, erro
 	case "octet_length":
 		all := lists.Append(nil, measured, func(t *types.Type) *Function { return measure(name, t, func(v []byte) int { return len(v) }) })
 		if len(args) == 1 && args[0].Type == types.TTinyint {
-			// A hex constant such as 0x0102 is typed as tinyint. The overload for blob accepts both such a constant and a real tinyint.
+			// A hex constant such as 0x0102 has the default type tinyint, so it cannot be told from a real tinyint here. The overload for
+			// blob accepts both.
 			return all[:1], nil
 		}
 		return all, nil
@@ -56,7 +57,7 @@ func measure(name string, t *types.Type, of func([]byte) int) *Function {
 func Length(text []byte) int {
 	n := utf8.RuneCount(text)
 	for _, b := range text {
-		if b >= 0xf0 { // begins a character of two units
+		if b >= 0xf0 { // this byte begins a character that takes two UTF-16 units
 			n++
 		}
 	}
@@ -68,7 +69,8 @@ type quantity struct {
 	// units is sorted from the largest unit to the smallest. The field "base" is the unit of a value for which the call names no unit.
 	units []unit
 	base  unit
-	// above is a flag for values that equal exactly one of a larger unit. If it is set, such a value is still shown in the smaller unit.
+	// above says how to print a value that equals exactly one of the next larger unit, such as 1024 bytes. If the flag is set, the value
+	// stays in the smaller unit.
 	above   bool
 	unknown string
 }

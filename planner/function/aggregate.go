@@ -177,8 +177,8 @@ func (s *bigSum) Result() ([]byte, error) {
 	return appendInteger(s.t, lowBits(n)), nil
 }
 
-// decimalAverage computes the average of decimals like Cassandra, which rounds each step to the current scale
-// (CASSANDRA-18470).
+// decimalAverage computes the average of decimals as Cassandra does. It updates a running average for each value, and rounds each update
+// to the current scale (CASSANDRA-18470).
 type decimalAverage struct {
 	average types.BigDecimal
 	count   int64
@@ -194,7 +194,7 @@ func (a *decimalAverage) Add(args [][]byte) error {
 	if a.average.Unscaled == nil {
 		a.average.Unscaled = new(big.Int)
 	}
-	// average += (x - average) / count, with the scale of the difference, rounding half to even.
+	// Compute average += (x - average) / count. The quotient has the scale of the difference, and is rounded half to even.
 	diff := addDecimals(x, negated(a.average))
 	step := types.BigDecimal{Unscaled: divideHalfEven(diff.Unscaled, big.NewInt(a.count)), Scale: diff.Scale}
 	a.average = addDecimals(a.average, step)
@@ -219,8 +219,8 @@ func divideHalfEven(a, b *big.Int) *big.Int {
 	return q
 }
 
-// floatSum adds floats with compensation for rounding errors. If the sum overflows, the average is computed with
-// decimals, rounded to the scale of the sum as in Cassandra.
+// floatSum adds floats, and compensates for rounding errors. If the sum overflows, the average is computed with decimals instead. As in
+// Cassandra, that average is rounded to the scale of the sum.
 type floatSum struct {
 	t                         *types.Type
 	average                   bool

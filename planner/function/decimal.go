@@ -15,8 +15,8 @@ const (
 	minDivisionDigits = 32
 	// maxDivisionScale is the maximum scale of a quotient.
 	maxDivisionScale = 1000
-	// maxShift is the maximum difference between the scales of two operands, and the maximum number of digits in the
-	// operands of a division. Deviation: larger operations are rejected here, while Cassandra computes for minutes.
+	// maxShift limits how much the scales of two operands may differ. It also limits the number of digits in the operands of a division.
+	// Deviation: Helenus rejects larger operations, while Cassandra computes them for minutes.
 	maxShift = maxDigits
 )
 
@@ -63,8 +63,8 @@ func setScale(d types.BigDecimal, scale int32) types.BigDecimal {
 	return types.BigDecimal{Unscaled: divideHalfUp(d.Unscaled, pow10(-diff)), Scale: scale}
 }
 
-// whole returns the integer part of d. If that integer would end in more than maxShift zeros, it returns 0 instead of building it. Callers
-// that keep only the low bits get the same result, because these bits are all zero.
+// whole returns the integer part of d. If that integer would end in more than maxShift zeros, it is too expensive to build, and the result
+// is 0. That is still correct for callers that keep only the low bits, because these bits are all zero.
 func whole(d types.BigDecimal) *big.Int {
 	switch {
 	case d.Scale == 0:
@@ -87,7 +87,7 @@ func rounded(d types.BigDecimal, precision int) types.BigDecimal {
 		if drop <= 0 {
 			return d
 		}
-		// Rounding up 9...9 adds a digit, which is then removed too.
+		// Rounding up a number such as 999 adds a digit. That extra digit is then removed too.
 		d = types.BigDecimal{Unscaled: divideHalfUp(d.Unscaled, pow10(int64(drop))), Scale: d.Scale - int32(drop)}
 	}
 }
@@ -117,8 +117,8 @@ func addDecimals(a, b types.BigDecimal) types.BigDecimal {
 // placeOf returns the power of ten at which the first digit of d stands, such as 0 for 7 and 2 for 345.
 func placeOf(d types.BigDecimal) int64 { return int64(digits(d.Unscaled)) - 1 - int64(d.Scale) }
 
-// addZero adds two numbers of which at least one is zero. The result is the other number, converted to the given scale as far as the
-// precision maxDigits allows.
+// addZero adds two numbers, at least one of which is zero. The result is the other number, converted to the given scale. Its scale is
+// lower if the number would otherwise have more than maxDigits digits.
 func addZero(a, b types.BigDecimal, scale int32) types.BigDecimal {
 	other := a
 	if a.Unscaled.Sign() == 0 {
@@ -153,8 +153,8 @@ const manyDigits = "The operands have too many digits"
 // tooLong reports whether d has too many digits for a division.
 func tooLong(d types.BigDecimal) bool { return digits(d.Unscaled) > maxShift }
 
-// divideDecimals returns a/b with at least 32 significant digits and a scale of at most 1000, rounded half up, without
-// trailing zeros. b must not be zero. Source: DecimalType.divide.
+// divideDecimals returns a/b, rounded half up. The quotient is computed with at least 32 significant digits and a scale of at most 1000.
+// Its trailing zeros are then removed. b must not be zero. Source: DecimalType.divide.
 func divideDecimals(a, b types.BigDecimal) (d types.BigDecimal, what string) {
 	if a.Unscaled.Sign() == 0 {
 		return types.BigDecimal{Unscaled: new(big.Int)}, ""

@@ -28,12 +28,12 @@ type param struct {
 	fixed *types.Type
 	// fallback is the type to use if the argument has no type of its own. If fallback is nil, such an argument is an error.
 	fallback *types.Type
-	// sameAs is the index of another parameter, or -1. That parameter's type is used if this argument's own type is unknown. If the flag
-	// "always" is set, that type is used in every case.
+	// sameAs is the index of another parameter, or -1. If this parameter's argument has no known type, it gets the type of that other
+	// parameter. If the flag "always" is set, it gets that type in every case.
 	sameAs int
 	always bool
-	// vectorOf is set if a literal such as [a, b] means a vector for this parameter, and gives the element type. If it is nil, the literal
-	// means a list.
+	// vectorOf makes a literal such as [a, b] count as a vector for this parameter, and gives the vector's element type. If it is nil, the
+	// literal counts as a list.
 	vectorOf *types.Type
 	// accepts reports whether a type is allowed; nil allows all.
 	accepts func(t *types.Type) bool
@@ -94,9 +94,9 @@ func (f *factory) create(name string, args []Arg, receiver *types.Type) (*Functi
 	return f.make(name, found, receiver)
 }
 
-// vectorLiteral returns the type of a vector literal with n items. The last parameter is the type that the context expects for the
-// function's result, or nil. If it is not nil, the vector wrongly gets that type, as in Cassandra, and the call is then refused. Source:
-// FunctionParameter.vector.
+// vectorLiteral returns the type of a vector literal with n items, as an argument of a function. The last parameter is the type that the
+// context expects for the function's result, or nil. Cassandra wrongly gives that type to the vector, and then refuses the call.
+// vectorLiteral does the same. Source: FunctionParameter.vector.
 func vectorLiteral(elem *types.Type, n int, receiver *types.Type) (*types.Type, error) {
 	switch {
 	case receiver != nil:

@@ -79,11 +79,11 @@ func floorMonths(ms, start int64, d types.DurationValue) int64 {
 	if millis == 0 {
 		return base
 	}
-	// n counts how often the duration fits between the start time and ms. Counting only the duration's days and milliseconds gives an
-	// upper bound for n. This bound also prevents an overflow.
+	// n is how often the duration fits between the start time and ms. Ignoring the duration's months gives an upper bound for n, which
+	// also prevents an overflow.
 	n = min(n, int64(min(uint64(ms)-uint64(start), math.MaxInt64))/millis)
 	if n > maxFloorSteps {
-		// With this many steps, use a binary search. The different lengths of the months do not matter here.
+		// There are too many multiples to try one by one, so use a binary search. The different lengths of the months do not matter here.
 		n = int64(sort.Search(int(n), func(k int) bool { return addMonths(start, int64(k+1)*months) > ms-int64(k+1)*millis }))
 	}
 	base = addMonths(start, n*months)

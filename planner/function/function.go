@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Env holds what functions need from the node. now() and similar functions need Timeuuid and NowMillis; uuid() needs
-// Random. Other fields can be nil.
+// Env holds the services of the node that functions need. The function now() and its relatives need Timeuuid and NowMillis, and uuid()
+// needs Random. A field may be nil if no function needs it.
 type Env struct {
 	// NowMillis returns the current time in Unix milliseconds.
 	NowMillis func() int64
@@ -34,8 +34,8 @@ type Function struct {
 	// Call computes the value of a scalar function. It is nil for an aggregate. It takes one value for each parameter of the function. The
 	// result may share memory with those values. Errors are *cql.Error.
 	Call func(env *Env, args [][]byte) ([]byte, error)
-	// cost, if not nil, computes the result of the method Cost. It is set for functions that need more memory than two copies of their
-	// arguments.
+	// cost overrides the default estimate of the method Cost, and may be nil. It is set for functions that need more memory than two
+	// copies of their arguments.
 	cost func(args [][]byte) int
 	// New starts an aggregation. It is nil for a scalar function.
 	New func() Accumulator

@@ -50,15 +50,15 @@ func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function
 	}
 	fields := FieldsIn(receiver)
 	cost := func(values [][]byte) int { return DecodedSize(values[0], fields) }
-	// As in Cassandra, the old spelling is also printed with the new name.
+	// The function is always named from_json, even if the call uses the old spelling fromjson. Cassandra's messages do the same.
 	return &Function{Name: "from_json", Args: list(types.TText), Return: receiver, Call: call, cost: cost, Pure: true}, nil
 }
 
-// PrintedSize returns the memory for printing a value as JSON, in a buffer that grows.
+// PrintedSize estimates the memory needed to print a value as JSON. It allows for the growth of the buffer.
 func PrintedSize(t *types.Type, v []byte) int { return 2 * t.Measure(v).JSON }
 
-// DecodedSize estimates the memory for decoding a JSON text into values. Fields that an object omits take memory too. So the second
-// parameter gives the largest number of fields that an object can have.
+// DecodedSize estimates the memory for decoding a JSON text into values. A user type takes memory even for the fields that a JSON object
+// omits. So the caller passes the largest number of fields that such a type has.
 func DecodedSize(text []byte, fields int) int {
 	const itemBytes, objectBytes = 96, 512
 	items := bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("["))

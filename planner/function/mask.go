@@ -142,7 +142,7 @@ func partialMask(inner bool) *factory {
 			}
 			return appendUTF16([]byte{}, units), nil
 		}
-		// The cost covers four copies of the text: as a string, as runes, in UTF-16, and padded.
+		// The memory estimate covers four copies of the text: as a string, as runes, in UTF-16, and padded.
 		cost := func(values [][]byte) int { return 10 * len(values[0]) }
 		return &Function{Name: name, Args: args, Return: args[0], Call: call, cost: cost, Pure: true, Check: check}, nil
 	}}
@@ -225,7 +225,8 @@ var hashes = map[string]func(v []byte) []byte{
 	"SHA3-512":    func(v []byte) []byte { h := sha3.Sum512(v); return h[:] },
 }
 
-// hashSHA1 returns the SHA-1 hash of v. It is a function of its own because Java has three names for this algorithm.
+// hashSHA1 returns the SHA-1 hash of v. It is a named function because the map of algorithms lists it three times, under its three Java
+// names.
 func hashSHA1(v []byte) []byte {
 	h := sha1.Sum(v)
 	return h[:]

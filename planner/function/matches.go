@@ -11,16 +11,17 @@ import (
 	"github.com/helenusdb/helenus/planner/internal/java"
 )
 
-// matcher returns a compiled Java function that matches a text against a regular expression. Running it in the Java interpreter gives
-// Java's semantics, and counts the steps so that the work can be limited.
+// matcher returns a compiled Java function that matches a text against a regular expression. The function runs in Helenus's Java
+// interpreter. That gives the expression Java's semantics, and the interpreter counts its steps so that the work can be limited.
 var matcher = sync.OnceValues(func() (*java.Program, error) {
 	return java.Compile(java.Signature{Names: []string{"v", "pattern"}, Args: []*types.Type{types.TText, types.TText}, Returns: types.TBoolean},
 		"return v.matches(pattern);")
 })
 
-// These constants limit the work of a regular expression on one value. The matcher pauses at regular intervals of steps, and the work is
-// counted in these pauses. maxPauses is the base allowance, which corresponds to about a second. A long value gets extra pauses: its
-// length divided by bytesPerPause. The limit is not a time, because the validity of a value must not depend on the load of the node.
+// These constants limit the work that a regular expression may do on one value. The matcher pauses after a fixed number of steps, and the
+// work is measured by counting these pauses. Each value is allowed maxPauses, which corresponds to about a second. A long value is allowed
+// one more pause for every bytesPerPause bytes. The limit is not a time, because the validity of a value must not depend on the load of
+// the node.
 const maxPauses, bytesPerPause = 5000, 256
 
 var errTooManySteps = errors.New("it takes too many steps")

@@ -107,7 +107,7 @@ func apdContext() *apd.Context {
 // ln10 is the natural logarithm of 10 with 70 digits.
 var ln10, _, _ = apd.NewFromString("2.302585092994045684017991454684364207601101488628772976033327900967572")
 
-// split returns d as a number between 1 and 10 and a power of ten, so that the functions need not handle large scales.
+// split writes d as m * 10^k, with m between 1 and 10, and returns m and k. The math functions then need not handle large scales.
 func split(d types.BigDecimal) (mantissa *apd.Decimal, exponent int64) {
 	if n := digits(d.Unscaled) - (mathDigits + guardDigits); n > 0 {
 		d = rounded(d, mathDigits+guardDigits)
@@ -117,7 +117,7 @@ func split(d types.BigDecimal) (mantissa *apd.Decimal, exponent int64) {
 	return mantissa, exponent
 }
 
-// expDecimal computes e^d as e^r * 10^k, where r is the remainder of d after subtracting k times the logarithm of 10.
+// expDecimal computes e^d. It writes d as r + k * ln(10), with an integer k, and returns e^r * 10^k.
 func expDecimal(d types.BigDecimal) (types.BigDecimal, error) {
 	// If d has more than ten digits, the result's exponent exceeds 32 bits. If d is below 10^-50, the result is 1.
 	const most, least = 10, -50
@@ -181,7 +181,7 @@ func logDecimal(d types.BigDecimal) (types.BigDecimal, error) {
 		return d, errOverflow
 	}
 	if x.IsZero() {
-		return types.BigDecimal{Unscaled: new(big.Int)}, nil // drop the scale of the computation
+		return types.BigDecimal{Unscaled: new(big.Int)}, nil // the result is a plain 0, without the scale of the computation
 	}
 	return rounded(fromAPD(&x), mathDigits), nil
 }
@@ -201,7 +201,7 @@ func log10Decimal(d types.BigDecimal) (types.BigDecimal, error) {
 		return d, errOverflow
 	}
 	if x.IsZero() {
-		return types.BigDecimal{Unscaled: new(big.Int), Scale: -mathDigits - 1}, nil // the scale of log(1) divided by log(10)
+		return types.BigDecimal{Unscaled: new(big.Int), Scale: -mathDigits - 1}, nil // this is the scale that results from dividing log(1) by log(10)
 	}
 	return rounded(fromAPD(&x), mathDigits), nil
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// number is a numeric value of any CQL type. Integers up to bigint are stored in the field i, and varints in the field n. Floats and
-// doubles are stored in f, and decimals in d.
+// number is a numeric value of any CQL type. Each kind of number has its own field. The field i holds integers up to bigint, and the field
+// n holds varints. The field f holds floats and doubles, and the field d holds decimals.
 type number struct {
 	kind types.Kind
 	i    int64
@@ -61,7 +61,7 @@ func (x number) long() int64 {
 	return x.i
 }
 
-// narrow is Java's intValue. Java converts a float to a short or a byte by taking the low bits of this result.
+// narrow converts x to 32 bits, like Java's intValue. To convert a float to a short or a byte, Java takes the low bits of this result.
 func (x number) narrow() int32 {
 	if x.kind == types.Float || x.kind == types.Double {
 		return int32(saturate(x.f, math.MinInt32, math.MaxInt32))
@@ -148,8 +148,8 @@ func (x number) decimal() (d types.BigDecimal, ok bool) {
 	return types.BigDecimal{Unscaled: big.NewInt(x.i)}, true
 }
 
-// operand returns the value as an operand of decimal arithmetic. Numbers of up to 64 bits are converted to double
-// first, so a bigint may lose digits, and integers get a zero after the point.
+// operand converts the value for use in decimal arithmetic. Numbers of up to 64 bits are converted to double first. So a bigint may lose
+// digits, and an integer such as 5 becomes 5.0.
 func (x number) operand() (d types.BigDecimal, ok bool) {
 	if x.kind == types.Varint || x.kind == types.Decimal {
 		return x.decimal()

@@ -89,8 +89,8 @@ func operatorFunctions() []*Function {
 	return all
 }
 
-// resultType returns the type of an operation on two numbers. For two integer types it is the wider type. Otherwise it depends on the size
-// of the wider operand: the result is a float for up to four bytes, a double for up to eight bytes, and a decimal beyond that. Source:
+// resultType returns the type of an operation on two numbers. For two integer types it is the wider type. Otherwise the size of the wider
+// operand decides. The result is a float for up to four bytes, a double for up to eight bytes, and a decimal beyond that. Source:
 // NumberType, OperationFcts.
 func resultType(a, b *types.Type) *types.Type {
 	if a.Kind == types.Counter {

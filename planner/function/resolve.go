@@ -47,10 +47,10 @@ const Negation = "_negate"
 // CastName returns the name of the function for CAST to t. If there is no such function, no type can be cast to t.
 func CastName(t *types.Type) string { return "cast_as_" + t.Kind.String() }
 
-// Resolve returns the function that a call refers to. The parameter ks is the keyspace that the call names, or "". The function's name
-// must be in lower case unless it was quoted. For operators and casts, ks is "system", which gives them their own error messages. The
-// parameter receiver is the type that the context expects for the result, or nil. The remaining arguments are the user-defined functions
-// with that name, which are considered before the native ones.
+// Resolve returns the function that a call refers to. ks is the keyspace that the call names, or "". For operators and casts, ks is
+// "system", which gives them their own error messages. The function's name must be in lower case unless it was quoted. The *types.Type is
+// the type that the context expects for the result, or nil. The remaining arguments are the user-defined functions with that name, which
+// are considered before the native ones.
 //
 // If the name is unknown, the result is nil without an error. Any other problem is an InvalidRequest with Cassandra's text.
 //
@@ -151,9 +151,9 @@ func bestMatch(ks, name string, candidates []*Function, args []Arg, receiver *ty
 		"use type casts to disambiguate", full, signatures(fitting))
 }
 
-// ofReceiver chooses among several overloads of an operator that all fit, as happens if both operands are constants. It returns the
-// overload whose operands both have the type that the context expects for the result. It returns nil if there is no such overload, or if
-// an operand is a bind marker.
+// ofReceiver chooses among several overloads of an operator that all fit, as happens if both operands are constants. The context expects a
+// certain type for the result, and ofReceiver returns the overload that takes two operands of this type. It returns nil if there is no
+// such overload, or if an operand is a bind marker.
 func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function {
 	if receiver == nil || args[0].Marker || args[1].Marker {
 		return nil

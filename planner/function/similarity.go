@@ -36,8 +36,8 @@ func similarityFactories() map[string]*factory {
 	}
 }
 
-// Similarity returns the similarity function for vectors of floats. name is the end of the CQL function's name:
-// "cosine", "euclidean" or "dot_product".
+// Similarity returns a similarity function for vectors of floats. The parameter is the suffix of the CQL function's name: "cosine",
+// "euclidean" or "dot_product".
 func Similarity(name string) func(a, b []byte) float32 {
 	f := map[string]func(a, b []float32) float32{"cosine": cosine, "euclidean": euclidean, "dot_product": dotProduct}[name]
 	return func(a, b []byte) float32 { return f(floats(a), floats(b)) }

@@ -54,7 +54,7 @@ func timeFunctions() []*Function {
 	return all
 }
 
-// clock returns a function without arguments whose result changes.
+// clock returns a CQL function without arguments, such as now(), whose result can differ from call to call.
 func clock(name string, ret *types.Type, f func(env *Env) []byte) *Function {
 	return &Function{Name: name, Return: ret, Call: func(env *Env, _ [][]byte) ([]byte, error) { return f(env), nil }}
 }

@@ -111,11 +111,11 @@ type User struct {
 
 	mu sync.Mutex // guards program, and lets one request compile at a time
 	// program is the compiled body, which takes about 40 bytes for each byte of source. Because of that size, it is held through a weak
-	// pointer. It stays in memory only while requests use it, and those requests are charged for it.
+	// pointer. It stays in memory only while requests use it, and its size is charged to their memory accounts.
 	program weak.Pointer[java.Program]
 }
 
-// compiledBytes is the memory of a program for each byte of its body.
+// compiledBytes is how many bytes of memory a compiled program takes for each byte of its source.
 const compiledBytes = 40
 
 // compiled returns the program of a scalar function.
