@@ -19,7 +19,7 @@ import (
 
 // Node is one node of a Ring. It keeps its data and ports while it is down.
 type Node struct {
-	Number  int // from 1
+	Number  int // counted from 1
 	cfg     *config.Config
 	options instance.Options
 	budget  instance.Budget
@@ -27,11 +27,11 @@ type Node struct {
 	log     *slog.Logger
 
 	mu  sync.Mutex         // guards the rest
-	run *instance.Instance // nil while it is dead
+	run *instance.Instance // nil while the node is down
 	// The first network carries the node's connections with other nodes, and the second carries its connections with clients. Each start
 	// creates both anew.
 	peers, clients *faultnet.Network
-	// The flag dead is set when the node is killed. It silences the log of that run.
+	// This flag is set when the node is killed. It silences the log of the killed instance.
 	dead *atomic.Bool
 }
 
@@ -126,7 +126,7 @@ func (x *Node) killLocked() error {
 	return run.Kill()
 }
 
-// Flush writes the memtables of a keyspace to SSTables, which count as the node's load. It does nothing on a dead node.
+// Flush writes the memtables of a keyspace to SSTables, so that the data show up in the node's load. It does nothing if the node is down.
 func (x *Node) Flush(ctx context.Context, keyspace string) (err error) {
 	x.with(func() {
 		if ks := x.run.Node.Schema().Keyspaces.At(keyspace); ks != nil {
@@ -162,7 +162,7 @@ func (x *Node) Heal() {
 	})
 }
 
-// with is a method that calls f unless the node is dead.
+// This method calls f unless the node is down.
 func (x *Node) with(f func()) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

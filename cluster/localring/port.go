@@ -37,7 +37,7 @@ func (a *ports) close() {
 // connections.
 type port struct {
 	l   *net.TCPListener
-	end func() // stops the resetting; nil while a node listens
+	end func() // stops resetting connections; nil while a node listens
 }
 
 // takePort binds a port of this machine. If the port number is 0, it binds any free port.
@@ -65,7 +65,7 @@ func (p *port) host() string { return p.l.Addr().(*net.TCPAddr).IP.String() }
 func IsMissing(host string) bool {
 	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	if err == nil {
-		_ = l.Close() // it has served its purpose
+		_ = l.Close() // it was opened only to test the address
 	}
 	return instance.IsForeignAddress(err)
 }

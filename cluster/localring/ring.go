@@ -202,7 +202,7 @@ func (r *Ring) Start(ctx context.Context) error {
 // Last returns the highest number that a node was given.
 func (r *Ring) Last() int { return r.last }
 
-// each is a method that calls f for all nodes at once.
+// each calls f for all nodes at once.
 func (r *Ring) each(f func(*Node) error) error {
 	errs := make([]error, len(r.Nodes))
 	var wg sync.WaitGroup

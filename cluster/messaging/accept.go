@@ -33,8 +33,8 @@ func (m *Messenger) accept(l net.Listener) {
 	}
 }
 
-// enter registers a connection that has not finished its handshake. If there are too many such connections, one is closed: the oldest from
-// the IP address with the most connections. The result is false if the Messenger is closed.
+// enter registers a connection that has not finished its handshake. If there are too many such connections, it finds the IP address that
+// has the most of them, and closes the oldest one from there. The result is false if the Messenger is closed.
 func (m *Messenger) enter(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -206,8 +206,8 @@ func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 	return c
 }
 
-// enlist registers an inbound connection, and reports whether it is allowed. A peer opens only one connection for each lane, so an older
-// connection of the same lane must be dead and is closed.
+// enlist registers an inbound connection, and reports whether it is allowed. A peer opens only one connection for each class of traffic
+// (see Lane). So an older connection of the same class must be dead, and is closed.
 func (m *Messenger) enlist(c *inbound) bool {
 	m.mu.Lock()
 	if !c.member && m.strangers >= maxStrangers || m.closed {

@@ -21,16 +21,16 @@ func (r *reserve) take(n int64) bool {
 	return false
 }
 
-// capacity is the byte budget of one queue. Beyond its own share, a queue borrows from both its peer's reserve and the global reserve, so
-// one peer cannot starve the others. The queue's lock guards it. Source: org.apache.cassandra.net.OutboundConnection.acquireCapacity,
-// ResourceLimits.EndpointAndGlobal.
+// capacity is the byte budget of one queue. A queue that has used up its own share borrows more bytes. Borrowed bytes count against both
+// the reserve of the queue's peer and the global reserve, so one peer cannot starve the others. The queue's lock guards the struct.
+// Source: org.apache.cassandra.net.OutboundConnection.acquireCapacity, ResourceLimits.EndpointAndGlobal.
 type capacity struct {
 	own       int64
 	used      int64
 	peer, all *reserve
 }
 
-// beyond is a method that returns how many of n bytes exceed the queue's own share. Those bytes must come from the shared reserves.
+// beyond returns how many of n bytes exceed the queue's own share. Those bytes must come from the shared reserves.
 func (c *capacity) beyond(n int64) int64 { return max(0, n-c.own) }
 
 // take reserves n bytes, all or nothing.
@@ -71,8 +71,8 @@ type turn struct {
 	in  chan struct{}
 }
 
-// wait calls the callback at once, and again whenever capacity is released. It returns true as soon as the callback does, and false if the
-// channel is closed first. The callback runs under the turnstile's lock.
+// wait blocks until the callback succeeds in reserving capacity. It tries the callback at once, and again whenever capacity is released.
+// It returns false if the channel is closed first. The callback runs under the turnstile's lock.
 func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	me := &turn{try: try, in: make(chan struct{})}
 	t.mu.Lock()

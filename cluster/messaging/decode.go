@@ -10,8 +10,8 @@ import (
 // errMore is returned by decoder.next when the input ends before the next message does.
 var errMore = errors.New("more bytes are needed")
 
-// message is a received message. Unless the flag owned is set, the body points into the decoder's input or scratch buffer. Such a body is
-// valid only until the next call of decoder.next.
+// message is a received message. Unless the message owns its body, the body points into the decoder's input or scratch buffer. Such a body
+// is valid only until the next call of decoder.next.
 type message struct {
 	header
 	body  []byte
@@ -19,8 +19,8 @@ type message struct {
 }
 
 // decoder extracts messages from bytes that its caller has read. It does no I/O itself. It buffers one decompressed frame and one partly
-// received large message. The buffer for the large message grows beyond 1 MiB only as bytes arrive, to at most four times the amount
-// received.
+// received large message. The buffer for the large message starts with at most 1 MiB. It grows only as bytes arrive, to at most four times
+// the amount received.
 type decoder struct {
 	// This optional callback is called before a large message is assembled. It may block. If it returns an error, the connection ends.
 	room func(h *header) error
@@ -29,7 +29,7 @@ type decoder struct {
 
 	// clock is the sender's clock at the time when it wrote the current frame, in microseconds.
 	clock uint32
-	// The field need holds the number of input bytes that are required to decode the next frame.
+	// This is the number of input bytes that are required to decode the next frame.
 	need int
 	// frame is the undecoded rest of the current frame, if that frame holds whole messages.
 	frame []byte

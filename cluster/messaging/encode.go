@@ -14,7 +14,7 @@ const (
 	frameHeader  = 8
 	frameTrailer = 4
 	clockSize    = 4
-	// largeMessage is the size above which a body gets its own frames, and is sent on the connection for large messages.
+	// largeMessage is a size limit. A larger body gets its own frames, and is sent on the connection for large messages.
 	largeMessage = 64 << 10
 	// smallestPacked is the size of the smallest payload that is compressed. Compressing a smaller payload costs more than it saves.
 	smallestPacked = 1 << 10
@@ -26,7 +26,7 @@ const (
 // encoder.reset.
 type encoder struct {
 	buf []byte
-	// The field open holds the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
+	// This is the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
 	open     int
 	clock    uint32
 	compress bool

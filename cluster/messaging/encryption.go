@@ -13,7 +13,7 @@ type EncryptionOptions struct {
 	InternodeEncryption Scope
 	// Optional accepts both plain and encrypted connections, for use while a cluster switches over.
 	Optional bool
-	// Fallback makes the node connect without encryption to a peer with which TLS fails. It is meant for the time in which a cluster is
+	// Fallback makes the node connect to a peer without encryption if the TLS handshake fails. It is meant for use while a cluster is
 	// being switched to encryption.
 	Fallback bool
 	// RequireEndpointVerification requires a peer's certificate to list its internode IP address.

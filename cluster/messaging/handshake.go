@@ -22,7 +22,7 @@ const maxHandshake = 256
 
 // hello is the first message of the connecting side.
 type hello struct {
-	min, max uint8 // versions
+	min, max uint8 // the range of protocol versions that the sender supports
 	lane     Lane
 	compress bool     // both sides may compress frames
 	cluster  [16]byte // zero if the sender has no cluster yet

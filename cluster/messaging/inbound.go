@@ -19,7 +19,7 @@ type inbound struct {
 	// member is set if the peer belongs to this node's cluster.
 	member bool
 	r      reader
-	// The field count holds the statistics since the last call of inbound.flush. The next call adds them to inbound.total.
+	// These are the statistics since the last call of inbound.flush. The next call adds them to inbound.total.
 	count InboundStats
 	now   int64 // a recent clock reading, for deadlines
 
@@ -85,8 +85,8 @@ func (c *inbound) run() error {
 // take dispatches a message by its kind.
 func (c *inbound) take(m *message) error {
 	if m.kind != kindRequest {
-		// This is a reply to one of this node's own requests. It was too large for the request's connection, so the peer has sent it on
-		// its own connection for large messages.
+		// This is a reply to one of this node's own requests. It was too large for the connection that carried the request. So the peer
+		// has sent it over the connection that the peer opened for large messages.
 		c.p.answer(m, c.now)
 		return nil
 	}

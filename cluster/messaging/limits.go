@@ -9,9 +9,9 @@ import (
 // in parentheses.
 type Limits struct {
 	// Send is the number of bytes that may wait to be sent on each of the three connections to a peer. Its setting is
-	// internode_application_send_queue_capacity (4 MiB). Beyond that, the connections to one peer share SendPeer bytes
-	// (_reserve_endpoint_capacity, 128 MiB), and all connections share SendAll bytes (_reserve_global_capacity, 512 MiB). A message for
-	// which there is no room fails at once.
+	// internode_application_send_queue_capacity (4 MiB). A queue that needs more borrows from two reserves. The connections to one peer
+	// share SendPeer bytes, and all connections share SendAll bytes. Their settings end in _reserve_endpoint_capacity (128 MiB) and
+	// _reserve_global_capacity (512 MiB). A message for which there is no room fails at once.
 	Send, SendPeer, SendAll int64
 	// Receive, ReceivePeer and ReceiveAll limit the bytes of received requests that are not answered yet. They work like the three send
 	// limits, and have the same defaults: internode_application_receive_queue_capacity and its two reserves. A connection that is at its
@@ -29,7 +29,7 @@ type Limits struct {
 }
 
 // Within returns the limits for a node with the given memory limit, in bytes. Each queue size that is not set becomes a fraction of the
-// memory, but no more than its default. The queue to one peer gets as much memory as all clients' requests may use together. So those
+// memory, but no more than its default. The queue to one peer is as large as the memory limit for all client requests together. So client
 // requests alone cannot fill that queue.
 func (l Limits) Within(memory int64) Limits {
 	usual := Limits{}.withDefaults()
@@ -71,7 +71,7 @@ const (
 )
 
 // maxRetry is the longest delay between two attempts to connect, for each of the three connections to a peer. The connection for urgent
-// messages retries fastest, and detects a peer's return for the other two.
+// messages retries fastest. When it finds that the peer is back, the other two stop waiting.
 var maxRetry = [lanes]time.Duration{Urgent: minRetry, Small: 10 * time.Second, Large: 10 * time.Second}
 
 func (l Limits) withDefaults() Limits {

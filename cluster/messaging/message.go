@@ -24,8 +24,8 @@ type Message struct {
 	Verb Verb
 	// To is the host id of the receiver. The request is not sent if another host answers at the address.
 	//
-	// If To is zero, the receiver must be the host that Options.HostAt names for the address. The exception is a verb that nodes outside
-	// the cluster may use. A request with such a verb goes to whichever host answers at the address.
+	// If this field is zero, the receiver must be the host that Options.HostAt names for the address. The exception is a verb that nodes
+	// outside the cluster may use. A request with such a verb goes to whichever host answers at the address.
 	To [16]byte
 	// Body must not be changed after the message is sent.
 	Body []byte

@@ -33,8 +33,8 @@ type Options struct {
 	Encryption *Encryption
 	// HostAt, if set, returns the host id of the member that is known to be at an address, or zero. See Message.To.
 	HostAt func(addr netip.AddrPort) [16]byte
-	// Knocked, if set, is called when a node of another cluster connects. If this node has no cluster yet, Knocked is called for members
-	// of any cluster. The parameter sameName is true if the name of the peer's cluster equals ClusterName. Knocked must not block.
+	// Knocked, if set, is called when a member of another cluster connects. While this node has no cluster yet, that means a member of any
+	// cluster. The boolean argument is true if the name of the peer's cluster equals ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
 	// FlushLog, if set, is called before each write to a connection, so that peers never see state that this node would lose if its
@@ -60,9 +60,9 @@ type Messenger struct {
 	stats    stats
 	patience atomic.Pointer[Patience]
 
-	// The field began holds the zero point of Messenger.clock.
+	// This is the zero point of Messenger.clock.
 	began time.Time
-	// The field ticked holds the time of the last periodic deadline check, as read from Messenger.clock.
+	// This is the time of the last periodic deadline check, as read from Messenger.clock.
 	ticked atomic.Int64
 	// These two byte budgets limit the send queues and the receive queues. All peers share them.
 	send, receive reserve
@@ -80,7 +80,7 @@ type Messenger struct {
 	listeners []net.Listener
 	greeting  []net.Conn // connections in the handshake, oldest first
 	inbound   map[*inbound]struct{}
-	// The field strangers counts the inbound connections from nodes that are not members.
+	// This is the number of inbound connections from nodes that are not members of the cluster.
 	strangers int
 	running   sync.WaitGroup
 }

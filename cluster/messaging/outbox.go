@@ -60,8 +60,8 @@ func (b *outbox) push(o *outgoing) (ok bool) {
 	return true
 }
 
-// take empties the queue, and returns its messages and the capacity that they use. After writing the messages, the caller must pass both
-// results to outbox.done.
+// take empties the queue, and returns its messages and the bytes of the queue's budget that they use. After writing the messages, the
+// caller must pass both results to outbox.done.
 func (b *outbox) take() (batch []outgoing, cost int64) {
 	batch, cost = b.queue, b.cost
 	b.queue, b.spare, b.cost = b.spare[:0], nil, 0

@@ -14,9 +14,9 @@ import (
 type peer struct {
 	m    *Messenger
 	addr netip.AddrPort
-	// The field heard holds the time at which data last came from the peer, as read from Messenger.clock. It is 0 if no data have come.
+	// This is the time at which data last came from the peer, as read from Messenger.clock. It is 0 if no data have come.
 	heard         atomic.Int64
-	send, receive reserve // the reserves that its queues share, per direction
+	send, receive reserve // byte budgets that the peer's queues share
 
 	mu     sync.Mutex // guards the rest
 	closed bool

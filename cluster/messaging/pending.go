@@ -14,8 +14,8 @@ const (
 	maxPending = 1<<slotBits - 1
 )
 
-// pending is a container that stores values under generated ids until they are taken or their deadlines pass. Times are nanoseconds from
-// an arbitrary start. The owner's lock guards the whole struct, and the zero value is empty.
+// pending stores values under generated ids, until they are taken or their deadlines pass. Times are nanoseconds from an arbitrary start.
+// The owner's lock guards the whole struct, and the zero value is empty.
 type pending[T any] struct {
 	// slots[0] is never used, so that the index 0 can mean "no slot".
 	slots []slot[T]
@@ -28,8 +28,8 @@ type pending[T any] struct {
 	step int64
 }
 
-// slot holds one value in pending.slots. The fields next and prev are the indexes of the slot's neighbours in its bucket. In a
-// free slot, the field next is the index of the next free slot.
+// slot holds one value in pending.slots. The slots of one timer bucket form a doubly linked list, whose links are slot indexes. A free
+// slot uses its forward link for the list of free slots.
 type slot[T any] struct {
 	value      T
 	id         uint64 // 0 when it is free

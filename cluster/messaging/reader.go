@@ -24,12 +24,12 @@ type reader struct {
 	buf []byte
 	// buf[r:w] holds the bytes that were read but not yet decoded.
 	r, w int
-	calm int // reads in a row that used little of buf
-	// The flag timed is set while the connection has a read deadline.
+	calm int // number of consecutive reads that used little of buf
+	// This flag is set while the connection has a read deadline.
 	timed bool
 
 	now int64 // the time of the last read
-	// The field away says how long the socket went unread before the last read.
+	// This is how long the socket went unread before the last read.
 	away time.Duration
 	way  transit
 

@@ -60,7 +60,7 @@ func (p *peer) replyLarge(o *outgoing) bool {
 	return p.sendLocked(o, nil) == nil
 }
 
-// replyBack sends answers over the peer's inbound connections when this node cannot connect to it.
+// replyBack sends answers over the connections that the peer has opened. It is used when this node cannot connect to the peer.
 func (p *peer) replyBack(answers []outgoing) {
 	p.mu.Lock()
 	from := p.from

@@ -123,7 +123,7 @@ func (m *Messenger) refresh(now time.Time) {
 	}
 }
 
-// after is a function that returns a reader that first yields the given bytes, and then reads from c.
+// This function returns a reader that first yields the given bytes, and then reads from c.
 func after(first []byte, c net.Conn) io.Reader {
 	if len(first) == 0 {
 		return c

@@ -2,8 +2,8 @@ package messaging
 
 import "time"
 
-// transitWindow is how long the delay of the fastest frame is remembered. That delay is the baseline for the delays of later frames. The
-// clocks of two nodes drift apart by only milliseconds within the window.
+// transitWindow is how long the smallest delay of a frame is remembered. That delay is the baseline against which later frames are
+// measured. The window is short enough that the clocks of two nodes drift apart by only milliseconds in it.
 const transitWindow = 30 * time.Second
 
 // transit estimates how long a frame has waited in queues, so that a paused or overloaded node can drop expired requests. It needs no
@@ -11,16 +11,16 @@ const transitWindow = 30 * time.Second
 // difference is taken to mean no waiting, and any excess over it is the waiting time.
 type transit struct {
 	seen bool
-	// Both fields hold a smallest clock difference, in microseconds. The first field covers the current window and the previous one. The
-	// second field covers only the current window.
+	// Each frame yields a difference between the receiver's and the sender's clock, in microseconds. The first field is the smallest
+	// difference in the current and the previous window. The second field is the smallest difference in the current window alone.
 	least, next uint32
 	// This field holds the end of the current window, in nanoseconds.
 	until int64
 }
 
 // late returns how long a frame has waited in queues. The first parameter is the sender's clock in microseconds, which wraps around. The
-// second is the receiver's clock in nanoseconds. The third says how long the socket went unread. The result never exceeds that duration,
-// because the sender's clock may have stalled.
+// second is the receiver's clock in nanoseconds. The third says how long the socket went unread. The result is capped at that duration,
+// because a stall of the sender's clock would otherwise look like waiting time.
 func (t *transit) late(sent uint32, now int64, away time.Duration) time.Duration {
 	d := uint32(now/1000) - sent
 	switch {

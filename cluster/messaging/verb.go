@@ -44,7 +44,7 @@ const (
 	Write     Verb = 40
 	Read      Verb = 42
 	ReadRange Verb = 44
-	// ReadRepair is a write that the replica must not refuse for its size: a repair, or the replay of a batch.
+	// ReadRepair carries a write from a repair or from the replay of a batch. The replica must not refuse such a write for its size.
 	ReadRepair Verb = 45
 	// CounterLead asks the receiver to be the leader of some counter increments.
 	CounterLead  Verb = 46
@@ -80,7 +80,7 @@ const (
 	// Survey asks for the checksums of many ranges and tables, for a repair.
 	Survey Verb = 72
 
-	// Migration asks for a node's part in a live migration: cluster/migration.
+	// Migration asks a node to do its part in a live migration. The package cluster/migration handles it.
 	Migration Verb = 80
 
 	// The package cluster/internal/transaction handles these verbs.

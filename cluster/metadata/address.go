@@ -15,8 +15,8 @@ import (
 // Displaced reports whether a node cannot be reached because another node has taken its address and its new address is unknown.
 func Displaced(n *ring.Node) bool { return n.Internode.Port() == 0 }
 
-// Shown returns a node's record as it should be shown to operators. A dead node has no address in the state while another node replaces it
-// at the same address. The result then shows the address of the replacement.
+// Shown returns a node's record as it should be shown to operators. While a dead node is being replaced at its own address, its record has
+// no address. The result then shows the address of the replacement.
 func (s *State) Shown(n *ring.Node) *ring.Node {
 	for _, l := range s.Lost {
 		if next := s.Node(l.Successor); l.Node == n.ID && !n.Internode.IsValid() && next != nil {
@@ -34,8 +34,8 @@ func (p place) displaced() place {
 
 func placeOf(n *ring.Node) place { return place{n.Internode, n.Native} }
 
-// at is a method that returns a copy of the state that uses the node addresses from the given map. It returns s itself if no address
-// changes. No two entries of the map may have the same internode address.
+// This method returns a copy of the state that uses the node addresses from the given map. It returns s itself if no address changes. No
+// two entries of the map may have the same internode address.
 func (s *State) at(found map[schema.UUID]place) *State {
 	nodes, taken := s.Topology.Nodes(), map[netip.AddrPort]bool{}
 	for _, n := range nodes {
@@ -62,8 +62,8 @@ func (s *State) at(found map[schema.UUID]place) *State {
 	return &view
 }
 
-// tellAddresses proposes this node's current addresses to the log, if the log has other addresses for it. Nothing waits for the result,
-// because committing it needs a majority of the voters.
+// tellAddresses proposes this node's current addresses to the metadata log, if the log has other addresses for it. Nothing waits for the
+// result, because a majority of the voters may be unavailable.
 func (m *Machine) tellAddresses() {
 	n := m.self()
 	if m.telling || m.roll.opening() || n == nil || placeOf(n) == m.place() || m.state.IsLost(n.ID) {
@@ -92,9 +92,9 @@ func (m *Machine) tellAddresses() {
 	})
 }
 
-// vouch proposes another member's last known address to the log, on behalf of that member. It handles one member at a time. This helps a
-// member that changed its address while the log had no majority, and that cannot register the address now because it is down or runs an
-// older version. If the member turns out to run at yet another address, it corrects the log itself.
+// vouch proposes another member's last known address to the metadata log, on behalf of that member. It handles one member at a time. A
+// member may have changed its address while the log had no majority. The member cannot register the address later if it is down or runs an
+// older version. If the proposed address turns out to be wrong, the member corrects the log itself.
 func (r *roll) vouch() {
 	m, nodes := r.m, r.m.state.Topology.Nodes()
 	absent := func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok && n.ID != m.disk.host }
@@ -115,9 +115,9 @@ func (r *roll) vouch() {
 	}
 }
 
-// displacement returns the command that takes an address away from the node n, so that a different node can register that address. n later
-// registers its new address itself. The address must be freed first, because all versions refuse a duplicate address. The command is an
-// ordinary Register, so that all versions understand it.
+// displacement returns the command that takes an address away from the node n, so that a different node can register that address. The
+// node n later registers its new address itself. The address must be freed first, because all versions refuse a duplicate address. The
+// command is an ordinary Register, so that all versions understand it.
 func (m *Machine) displacement(n *ring.Node) *Command {
 	p := placeOf(n).displaced()
 	if slices.ContainsFunc(m.state.Topology.Nodes(), func(x *ring.Node) bool { return x.Internode == p.Internode }) {

@@ -27,7 +27,7 @@ type Command struct {
 	Bootstrap *Bootstrap `json:"bootstrap,omitempty"`
 	Move      *MoveStep  `json:"move,omitempty"`
 	// Spread applies to a Schema change that alters a keyspace's replication. If it is set, the data are copied to the new replicas before
-	// those serve reads. Otherwise the replicas change at once, without a copy.
+	// the new replicas serve reads. Otherwise the replicas change at once, without a copy.
 	Spread bool `json:"spread,omitempty"`
 	// Migration exists since format version 6.
 	Migration *MigrationChange `json:"migration,omitempty"`
@@ -83,10 +83,10 @@ type Register struct {
 	// Again is set if the node has been registered before. If the node has since been removed, the command is refused, because the node
 	// must not come back without its data.
 	Again bool `json:"again,omitempty"`
-	// Format is the newest storage format that the node supports. Versions up to format 2 do not set it.
+	// Format is the newest storage format that the node supports. Releases whose format is 2 or lower do not set it.
 	Format format.Version `json:"format,omitempty"`
 
-	// The flag outside is set if the node is registered without tokens, and enters the ring only later.
+	// This flag is set if the node is registered without tokens, and enters the ring only later.
 	outside bool
 }
 
@@ -102,7 +102,7 @@ type SchemaChange struct {
 	Events []schema.Event `json:"events"`
 	// Reuses is the id of the table that the change creates, if that id is not newly generated. Older versions ignore the field.
 	Reuses *schema.UUID `json:"reuses,omitempty"`
-	// Step is set if this is the first change that needs a newer storage format.
+	// Step raises the cluster's storage format. It is set only in the first change that needs the newer format.
 	Step *Step `json:"step,omitempty"`
 
 	// spread is a copy of Command.Spread.

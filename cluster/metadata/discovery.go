@@ -19,8 +19,8 @@ type place struct {
 	Native    netip.AddrPort `json:"native"`
 }
 
-// card is a member's description of itself. Members look for each other with Discover requests (the roll call). A card is the body of such
-// a request, and is also a part of each answer. Versions up to format 2 neither send nor read cards.
+// card is a member's description of itself. Members look for each other with Discover requests. A card is the body of such a request, and
+// is also a part of each answer. Releases whose storage format is 2 or lower neither send nor read cards.
 type card struct {
 	Cluster schema.UUID `json:"cluster"`
 	Host    schema.UUID `json:"host"`
@@ -28,16 +28,17 @@ type card struct {
 	history
 	// Began is the start time of this run of the node, and identifies the run (see life.began).
 	Began int64 `json:"began"`
-	// Up is how long the node has been running. Versions up to format 5 may leave it 0.
+	// Up is how long the node has been running. Releases whose storage format is 5 or lower may leave it 0.
 	Up time.Duration `json:"up,omitempty"`
 	// Wall is the time of the wall clock when the node started, in Unix microseconds. Began can be later than that if the clock ran ahead
 	// during an earlier run.
 	Wall int64 `json:"wall,omitempty"`
 }
 
-// precedes reports whether the process that c describes started before another process with the same host id. The later process then runs
-// from a copy of the node's folder. The two may be on machines with different clocks, so their uptimes are compared. Their start times are
-// compared only if the uptimes are unknown, or so close that network delay could explain the difference.
+// precedes compares two processes that have the same host id, and reports whether the process that c describes started first. The later
+// process must be running from a copy of the node's folder. The two may be on machines with different clocks, so their uptimes are
+// compared. Their start times are compared only if the uptimes are unknown, or are so close that network delay could explain the
+// difference.
 func (c *card) precedes(other *card) bool {
 	switch {
 	case c == nil:
@@ -62,12 +63,12 @@ type discovery struct {
 	// Moves says that the node supports the commands that move data.
 	Moves      bool   `json:"moves,omitempty"`
 	Generation uint64 `json:"generation,omitempty"`
-	// Format is the newest storage format that the node supports. Versions up to format 2 do not set it.
+	// Format is the newest storage format that the node supports. Releases whose format is 2 or lower do not set it.
 	Format format.Version `json:"format,omitempty"`
 
 	Card *card `json:"card,omitempty"`
-	// Seen is the latest time at which the caller was running, as far as the answering node knows. Twin is the address of another process
-	// that has the caller's host id, started earlier and still runs. Twin is not set if there is no such process.
+	// Seen is the latest time at which the caller was running, as far as the answering node knows. Twin is normally unset. If an older
+	// process with the caller's host id is still running, Twin is the address of that process.
 	Seen int64          `json:"seen,omitempty"`
 	Twin netip.AddrPort `json:"twin,omitzero"`
 }

@@ -41,7 +41,7 @@ type disk struct {
 	host    schema.UUID
 	hard    *raftpb.HardState
 	storage *raft.MemoryStorage
-	// The field grown counts the bytes that were appended since the file was last rewritten.
+	// This is the number of bytes that were appended since the file was last rewritten.
 	grown int
 	// size is the size of the snapshot's state, in bytes.
 	size int
@@ -158,8 +158,8 @@ func (d *disk) keep(m *raftpb.Message) error {
 	return d.storage.Append(m.Entries)
 }
 
-// save makes Raft's state durable. Saving a snapshot rewrites the whole file. If no hard state is given, save writes the hard state from
-// memory, because Raft hands over each hard state only once and the last one may not be on disk yet.
+// save makes Raft's state durable. Saving a snapshot rewrites the whole file. If no hard state is given, save writes the last one that it
+// has in memory. Raft hands over each hard state only once, and the last one may not be on disk yet.
 func (d *disk) save(hard *raftpb.HardState, entries []*raftpb.Entry, snapshot *raftpb.Snapshot) error {
 	m := &raftpb.Message{Entries: entries, Snapshot: snapshot}
 	hard = cmp.Or(hard, d.hard)

@@ -12,13 +12,13 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// If the metadata log has only one voter, that voter commits entries even while all other nodes are down. If the voter was started from an
-// older copy of its folder, no peer is there to reveal that, and its log forks from the logs of the other nodes. Raft cannot repair a
+// The metadata log can fork if it has only one voter. That voter commits entries even while all other nodes are down. If it was started
+// from an old copy of its data folder, no peer is there to notice, and its log diverges from the other nodes' logs. Raft cannot repair a
 // fork, so the log is begun anew, as a new generation. The new generation normally starts from the other nodes' state. It starts from the
 // voter's state only if the voter has seen more schema changes and at least as many nodes.
 
-// witnessed records whether a peer has vouched for this node since the node started. A peer vouches by confirming that the node does not
-// run from an older copy of its folder. A node without peers keeps that record only in memory.
+// witnessed records whether, since this node started, a peer has confirmed that the node does not run from an old copy of its data folder.
+// A node without peers keeps that record only in memory.
 func (m *Machine) witnessed(is bool) {
 	if m.life.Unwitnessed != is {
 		return

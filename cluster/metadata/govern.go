@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// recently is a constant that says for how many ticks a silent member still counts as up.
+// A silent member still counts as up for this many ticks.
 const recently = 2 * electionTicks
 
 // govern keeps the Raft membership in line with the registered nodes: each node becomes a learner, and wantedVoters picks the voters. It
@@ -75,8 +75,8 @@ func (m *Machine) wantedChanges() (changes []*raftpb.ConfChangeSingle) {
 	return changes
 }
 
-// tooEarly reports whether a command would remove a leaving node from the list of nodes while that node is still a Raft voter. The other
-// nodes could then need its vote without knowing its address.
+// tooEarly reports whether a command must wait because it would remove a node that is still a Raft voter. After such a removal, the other
+// nodes could need that node's vote without knowing its address.
 func (m *Machine) tooEarly(c *Command) bool {
 	if c.Move == nil || c.Move.Action != Advance || c.Move.Phase != Finishing {
 		return false
@@ -118,7 +118,7 @@ func (m *Machine) handOver(nodes []*ring.Node) {
 
 func (m *Machine) votes(id uint64) bool { return slices.Contains(m.members.GetVoters(), id) }
 
-// missed reports whether a member has been silent long enough to lose its vote.
+// missed reports whether a member has been silent for so long that it should stop being a Raft voter.
 func (m *Machine) missed(id uint64) bool {
 	return id != m.id && time.Duration(m.lastSeen[id])*tick > m.opts.Limits.Absence
 }
@@ -135,7 +135,7 @@ func (m *Machine) candidates() map[uint64]bool {
 // wantedVoters picks the Raft voters: one in a cluster of up to two nodes, three in a cluster of up to four nodes, and otherwise five. It
 // spreads them over data centers and racks, prefers current voters, and always keeps the leader.
 //
-// A voter that has been silent for too long keeps its vote only while no other node can replace it. If there are not five responsive nodes
+// A voter that has been silent for too long stays a voter only while no other node can replace it. If there are not five responsive nodes
 // to choose from, at most three voters are picked.
 func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate func(id uint64) bool) []uint64 {
 	var left []*ring.Node

@@ -123,8 +123,8 @@ func (m *Machine) enter(s *search, c *census) {
 	}
 }
 
-// named is a method that returns the candidates for the dead node that this node is to replace. With --replace-address, the candidates are
-// the node at that address and any node that was displaced from it. Without the flag, they are the nodes that have the same
+// This method returns the candidates for the dead node that this node is to replace. With --replace-address, the candidates are the node
+// at that address and any node that has lost the address to another node. Without the flag, they are the nodes that have the same
 // Options.StableName as this node.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
@@ -146,8 +146,9 @@ func (m *Machine) named(c *census) (all []schema.UUID) {
 	return all
 }
 
-// earlierAttempt looks for a node that began to join, no longer answers, and blocks this node's join. Such a node is in the way in three
-// cases: it has this node's address, it is the node to be replaced, or it was trying to replace the same node.
+// earlierAttempt looks for an abandoned join that blocks this node's join. It returns a node that began to join and no longer answers.
+// Such a node is in the way in three cases: it has this node's address, it is the node to be replaced, or it was trying to replace the
+// same node.
 func (m *Machine) earlierAttempt(c *census) (schema.UUID, bool) {
 	named := m.named(c)
 	for _, j := range c.Joiners {
@@ -184,8 +185,8 @@ func (m *Machine) replace(s *search, c *census) {
 	}
 }
 
-// notAccepted schedules the next round of the search when a seed has not got this node into the cluster. If err is not nil, the seed could
-// not get the request committed, and a warning is logged.
+// notAccepted is called when registering through a seed has failed. It schedules the next round of the search for the cluster. If err is
+// not nil, the seed could not get the request committed, and a warning is logged.
 func (m *Machine) notAccepted(s *search, seed netip.AddrPort, err error) {
 	if err != nil {
 		m.opts.Log.Warn("The cluster has not accepted this node yet, which needs a majority of its voters. "+RecoverAdvice,
@@ -222,7 +223,7 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 		// another address. If it has not, that round reports what the operator must do.
 		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error():
 			m.opts.Log.Info("Waiting to join", slog.String("reason", o.Refused))
-			// Use a new command, because the log remembers the refusal by the command's ID.
+			// Retry with a new command ID, because the metadata log would repeat its refusal for the old ID.
 			m.joined, s.command = nil, m.registration()
 			m.again(s)
 		case o.Refused != "":

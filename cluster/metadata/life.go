@@ -22,10 +22,10 @@ const (
 	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
 	// copy of the folder that is less than beatEvery out of date may go undetected.
 	beatEvery = 2 * time.Second
-	// beatStride is a number of microseconds that helps to tell two copies of a node's folder apart. A running node regularly saves the
-	// current time as proof that it ran (a beat). Within one uninterrupted run, the distance between any two beats is a multiple of
-	// beatStride. The first beat gets a random offset. So nodes that run from two copies of a folder save different beats, even if their
-	// clocks show the same times.
+	// beatStride helps to tell two copies of a node's folder apart. A running node regularly saves the current time as proof that it ran,
+	// and such a time is called a beat. Within one uninterrupted run, all beats are a multiple of beatStride microseconds apart. The first
+	// beat gets a random offset. So nodes that run from two copies of a folder save different beats, even if their clocks show the same
+	// times.
 	beatStride = 1 << 16
 	maxGaps    = 16
 	maxLife    = 4 << 20 // bytes
@@ -35,14 +35,14 @@ const (
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Strided describes the run of the node that began at the end of this span. A run regularly saves the current time as proof that the
-	// node ran (a beat). Strided is set if the beats of that run are multiples of beatStride apart. Older versions did not space their
-	// beats in this way.
+	// Strided is about the run of the node that began at the end of this span. It is set if the times that the run has saved as proof of
+	// life are multiples of beatStride apart. Older versions did not space those times in this way.
 	Strided bool `json:"strided,omitempty"`
 }
 
-// history records the periods in which the node ran from this folder. The node marks these periods with beats, which are times at which it
-// ran. Each peer remembers the last beat that it heard of. If the history does not cover that beat, the folder is an older copy.
+// history records the periods in which the node ran from this data folder. A running node regularly saves the current time (a beat), and
+// reports it to its peers. Each peer remembers the last beat that it heard of. If the history does not cover that beat, the node was
+// started from an old copy of the folder.
 type history struct {
 	// Beat is the latest time at which the node is known to have run, in Unix microseconds. It is saved to disk before any peer hears of
 	// it.
@@ -53,8 +53,8 @@ type history struct {
 
 func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
-// lacks takes a time at which the node is known to have run, and reports whether this history is missing that time. If so, the node was
-// then running from another copy of its folder.
+// lacks reports whether the history is missing a time at which the node is known to have run. If so, the node was running from another
+// copy of its data folder at that time.
 func (h *history) lacks(beat int64) bool {
 	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
 		return true
@@ -79,8 +79,8 @@ type lifeRecord struct {
 	history
 	// Seen holds, for each peer, the latest beat (a time at which the peer ran) that this node has heard of.
 	Seen map[schema.UUID]int64 `json:"seen,omitempty"`
-	// Moved holds the addresses at which peers were found while the log had other addresses for them. They are saved here because the log
-	// may not learn them before a crash.
+	// Moved holds the new addresses of peers that the metadata log still lists at other addresses. The new addresses are saved here
+	// because this node may crash before the log learns them.
 	Moved map[schema.UUID]place `json:"moved,omitempty"`
 	// Lost and Relearn are set when the folder is found to be an older copy. Lost stays set until the node has arranged to get its missing
 	// rows back. Relearn stays set until the node has copied the metadata log from its peers.
@@ -101,13 +101,13 @@ type life struct {
 	lifeRecord
 	fs   vfs.FS
 	path string
-	// The field began holds the start of this run, in Unix microseconds. If the clock has gone back, the value is raised, so that it
-	// exceeds every time that an earlier run has saved in this folder. The next field holds the start of this run by the monotonic clock.
+	// This is the start of the current run, in Unix microseconds. If the clock has gone back, the value is raised above every time that an
+	// earlier run has saved in this folder. The next field holds the same start by the monotonic clock.
 	began   int64
 	started time.Time
 	// wall is the time of the wall clock at the start of this run, in Unix microseconds.
 	wall int64
-	// The flag beating is set once this run has saved a time as proof that the node runs.
+	// This flag is set once this run has saved a time as proof that the node runs.
 	beating bool
 }
 
@@ -202,9 +202,9 @@ func (l *life) lackLog() error {
 	return l.save()
 }
 
-// see is a method that records the latest time at which a peer is known to have run. That time comes from h, the peer's own history. If h
-// lacks the time that this node recorded earlier, the peer runs from an older copy of its folder. This node then keeps its earlier record,
-// because the peer needs that record to find out that its folder is old.
+// see records the latest time at which a peer is known to have run. That time comes from h, the peer's own history. If h lacks the time
+// that this node recorded earlier, the peer runs from an old copy of its data folder. This node then keeps the earlier time, because the
+// peer will learn from it that its folder is old.
 func (l *life) see(peer schema.UUID, h *history) {
 	if !h.lacks(l.Seen[peer]) {
 		l.Seen[peer] = h.Beat

@@ -10,8 +10,8 @@ import (
 type Limits struct {
 	// Rewrite is how much the log file may grow before it is rewritten (1 MiB).
 	Rewrite int
-	// Message limits the size of one message to a member (1 MiB). A larger entry is sent alone. The field Sent limits the bytes in flight
-	// to a member (8 MiB).
+	// Message limits the size of one message to a member (1 MiB). A larger entry is sent alone. The second field limits the bytes in
+	// flight to a member (8 MiB).
 	Message, Sent uint64
 	// Uncommitted bounds the leader's uncommitted entries (16 MiB). Further proposals are dropped and retried.
 	Uncommitted uint64

@@ -48,7 +48,8 @@ type Options struct {
 	// Seeds lists the addresses at which a node looks for its cluster, in the configured order. A zero address stands for a name that does
 	// not resolve. Only a seed founds a new cluster.
 	Seeds []netip.AddrPort
-	// Listen is how long a new node waits for a call from a member of an existing cluster before it founds a new cluster.
+	// Listen is how long a new node waits before it founds a new cluster. The wait gives the members of an existing cluster time to
+	// contact the node.
 	Listen time.Duration
 	// NoPeers says that the node has no network.
 	NoPeers bool
@@ -61,8 +62,8 @@ type Options struct {
 	// StableName is a name that the platform gives to only one node at a time, or "". A new node replaces the dead node that had the same
 	// name. A node with a stable name founds a cluster only when all seeds answer, because a silent seed may belong to the real cluster.
 	StableName string
-	// StayInDefaultRack makes a new node with a stable name join rack1, whatever rack it was given, if all nodes of its data center are in
-	// rack1.
+	// StayInDefaultRack applies to a new node that has a StableName. If all nodes of its data center are in rack1, the node joins rack1
+	// too, whatever rack it was given.
 	StayInDefaultRack bool
 	// HasData reports whether this node may hold data that a new node must copy.
 	HasData func(*schema.Snapshot) bool
@@ -103,7 +104,7 @@ type Machine struct {
 	// members is the Raft membership as of the last applied entry. The next field holds the index of that entry.
 	members *raftpb.ConfState
 	applied uint64
-	// The flag alone is set if this node has always been the only member. All its entries are then committed.
+	// This flag is set if this node has always been the only member. All its log entries then count as committed.
 	alone bool
 	// The first field counts the ticks since the leader's last message. The second field is the election timeout, in ticks. An election
 	// starts when the count reaches the timeout.
@@ -111,19 +112,19 @@ type Machine struct {
 	ticking         bool
 	// lastSeen counts the ticks since each member's last message. The leader keeps these counts.
 	lastSeen map[uint64]int
-	// The field reshaped holds the highest log index that may contain a change of the Raft membership. The next such change must wait
-	// until that index is applied, because Raft would otherwise replace the change with an empty entry.
+	// This is the highest log index that may contain a change of the Raft membership. The next such change must wait until that index is
+	// applied, because Raft would otherwise replace the change with an empty entry.
 	reshaped uint64
-	// The map leaving delays the removal of departed nodes from the Raft membership. For each such node, it counts the calls of
-	// Machine.govern since the node left the cluster. Only the leader uses the map.
+	// This map delays the removal of departed nodes from the Raft membership. For each such node, it counts the calls of Machine.govern
+	// since the node left the cluster. Only the leader uses the map.
 	leaving map[uint64]int
-	// The flag governed is set if nothing has changed since Machine.govern last checked the Raft membership.
+	// This flag is set if nothing has changed since Machine.govern last checked the Raft membership.
 	governed bool
-	// The set proposed holds the commands that this node has appended as leader and not yet applied.
+	// This set holds the commands that this node has appended as leader and not yet applied.
 	proposed map[schema.UUID]bool
 	waiting  map[schema.UUID]func(Outcome)
-	// The map heard holds the address from which each member sent its last message. An entry is kept until the state has that address. The
-	// state lacks the address if the member has changed it, or has joined while this node was down.
+	// This map holds the address from which each member sent its last message. An entry is kept until the metadata have that address. The
+	// metadata lack the address if the member has moved to it, or has joined while this node was down.
 	heard map[uint64]netip.AddrPort
 	// The first two fields name the cluster id and the log generation that this new node has asked to join. The third is a callback that
 	// runs once the node is a member.
@@ -133,7 +134,7 @@ type Machine struct {
 	// broken is set after a failure that retrying cannot fix. The node then takes no further part in the log.
 	broken error
 	stall  stall
-	// The flag running is set during a call of Machine.ready, so that nested calls can be detected.
+	// This flag is set during a call of Machine.ready, so that nested calls can be detected.
 	running bool
 
 	life *life
@@ -144,7 +145,7 @@ type Machine struct {
 	searching    *search // nil unless the node was new at its start
 	// founded is set if this run of the node founded the cluster.
 	founded bool
-	// The flag telling is set while a proposal of this node's addresses is pending.
+	// This flag is set while this node's proposal to update its own addresses is pending.
 	telling    bool
 	relearning bool
 	// reunion is set only if all nodes were restored from snapshots, so that no node had a Raft log. It then describes the new log that
@@ -393,8 +394,9 @@ func (m *Machine) handle(rd raft.Ready) error {
 	return m.compact()
 }
 
-// keep persists what must be on disk before anything is sent or applied. That includes the commit index, because
-// applying an entry changes other files. A single-member log does not need the commit index.
+// keep writes the parts of a raft.Ready that must be on disk before anything is sent or applied. That includes the commit index, because
+// applying an entry changes other files. A log with a single member need not store the commit index, because all its entries count as
+// committed.
 func (m *Machine) keep(rd *raft.Ready) error {
 	snapshot := rd.Snapshot
 	if raft.IsEmptySnap(snapshot) {
@@ -480,8 +482,8 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		if err := proto.Unmarshal(e.Data, &cc); err != nil {
 			return fmt.Errorf("entry %d: %w", m.applied, err)
 		}
-		// Raft may ask for a snapshot while it applies the membership change. Raft may have the new members by then, so the snapshot must
-		// not list the old ones. The old members are therefore cleared first.
+		// Clear the old members first. Raft may ask for a snapshot while it applies the membership change, and may already have the new
+		// members by then. That snapshot must not list the old members.
 		m.members = nil
 		m.members = m.node.ApplyConfChange(&cc)
 		return nil

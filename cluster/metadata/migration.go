@@ -13,7 +13,7 @@ import (
 type MigrationPhase string
 
 // These are the phases of a migration. In the phase Deciding, this cluster answers reads and decides conditional writes. In the other
-// phases, the cluster from which the keyspaces come (the origin) does both.
+// phases, the source cluster (the origin) does both.
 const (
 	NotMigrating MigrationPhase = ""
 	Mirroring    MigrationPhase = "mirror"
@@ -46,8 +46,8 @@ type Migration struct {
 	// Held makes clients' writes wait on all nodes. It is set, for example, while reads and conditional writes are switched from one
 	// cluster to the other.
 	Held bool `json:"held,omitempty"`
-	// Pass numbers the comparisons of all rows in the two clusters. Incrementing it starts a new comparison. That is done whenever the
-	// clusters may differ in rows that no node is tracking.
+	// Pass is the number of the current comparison of all rows between the two clusters. Incrementing it starts a new comparison. That is
+	// done whenever the clusters may differ in rows that no node is tracking.
 	Pass uint64 `json:"pass,omitempty"`
 	// Ring is a hash of the ring by which the nodes have divided the work of copying and comparing.
 	Ring uint64 `json:"ring,omitempty"`
@@ -61,7 +61,8 @@ type Migration struct {
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
 	// Census holds the origin's write counts from the beginning of a comparison pass.
 	Census *Census `json:"census,omitempty"`
-	// Keep is the operator's choice for rows whose lists or counters differ after the switch. It names the cluster whose version is kept.
+	// Keep names the cluster whose version wins if a row's lists or counters differ between the clusters after the switch. The operator
+	// makes this choice.
 	Keep MigrationSide `json:"keep,omitempty"`
 	// Emptied says that the origin has truncated a table since the switch.
 	Emptied bool `json:"emptied,omitempty"`
@@ -79,8 +80,8 @@ type Migration struct {
 	Emptying []schema.UUID `json:"emptying,omitempty"`
 	// Snapshots is nil if the rows are copied by CQL.
 	Snapshots *SnapshotCopy `json:"snapshots,omitempty"`
-	// Guessed counts, by "keyspace.table", the rows that may be inexact because CQL does not show their tombstones and row markers.
-	// AcceptInexact is set if the operator has allowed the switch despite such rows.
+	// Guessed counts the copied rows that may be inexact, by "keyspace.table". They are inexact because CQL does not show tombstones and
+	// row markers. AcceptInexact is set if the operator has allowed the switch to this cluster despite such rows.
 	Guessed       map[string]int64 `json:"guessed,omitempty"`
 	AcceptInexact bool             `json:"accept_inexact,omitempty"`
 	// Roles is nil unless roles were copied. The migration's "check" step may set the field before the migration begins.
@@ -103,8 +104,8 @@ type SnapshotCopy struct {
 // Complete reports whether all nodes have sent their files.
 func (c *SnapshotCopy) Complete() bool { return c.Tag != "" && len(c.Unsent) == 0 }
 
-// CopiedRoles records which roles were copied from an origin into system_auth, so that the next copy can remove what the origin has
-// removed since.
+// CopiedRoles records which roles were copied from an origin into system_auth. With this record, the next copy can remove the roles that
+// the origin has removed since.
 type CopiedRoles struct {
 	// Nodes identifies the origin by the host ids of its nodes.
 	Nodes []schema.UUID `json:"nodes"`
@@ -119,8 +120,8 @@ func (m *Migration) Receives(table schema.UUID, job string) bool {
 	return m.Phase == Copying && c != nil && c.Tag != "" && strings.HasPrefix(job, c.Tag) && slices.Contains(c.Tables, table)
 }
 
-// Census holds the origin's write counts, taken at a moment when this cluster was sending no writes. Comparing two censuses reveals writes
-// of other clients.
+// Census holds the origin's write counts, taken at a moment when this cluster was sending no writes. Comparing two such records reveals
+// whether other clients have written to the origin.
 type Census struct {
 	Pass uint64 `json:"pass"`
 	// Starts is a hash of the origin's nodes and their start times. If it changes, the counts cannot be compared, because a restarted node
@@ -149,8 +150,8 @@ type CopyMark struct {
 // Moves reports whether a keyspace is being migrated.
 func (m *Migration) Moves(keyspace string) bool { return slices.Contains(m.Keyspaces, keyspace) }
 
-// MigrationChange replaces the Migration record with the record in the field Next. The change is refused unless Next.Version is exactly
-// one more than the current version.
+// MigrationChange replaces the Migration record. The change is refused unless the version of the new record is exactly one more than the
+// current version.
 type MigrationChange struct {
 	Next Migration `json:"next"`
 	Step *Step     `json:"step,omitempty"`

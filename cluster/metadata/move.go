@@ -75,13 +75,13 @@ type Lost struct {
 	Successor schema.UUID `json:"successor,omitzero"`
 	// Forced removes the node without copying its ranges.
 	Forced bool `json:"forced,omitempty"`
-	// Final says that the dead node must never come back. It is set once some move has switched reads to its new replicas without waiting
-	// for the dead node.
+	// Final says that the dead node must never come back. It is set once any move has gone ahead without the dead node and has switched
+	// reads to the new replicas.
 	Final bool `json:"final,omitempty"`
 }
 
-// Unclean names a node that has given up some ranges but still stores their rows. The field Epoch says when the node gave them up. The
-// node has missed the deletions in those ranges since then, so it must remove the rows before it gains any range.
+// Unclean names a node that has given up some ranges but still stores their rows. It also holds the epoch in which the node gave the
+// ranges up. The node has missed all later deletions in those ranges, so it must remove the rows before it gains any range.
 type Unclean struct {
 	Node  schema.UUID `json:"node"`
 	Epoch uint64      `json:"epoch"`
@@ -163,7 +163,7 @@ func (m *Motion) predecessor(node schema.UUID) *Lost {
 // Replaces reports whether a node takes the place of a dead one.
 func (m *Motion) Replaces(node schema.UUID) bool { return m.predecessor(node) != nil }
 
-// Enters reports whether a node has begun to join or to replace a dead node, and its join can still be canceled.
+// Enters reports whether a node is in the middle of a join that can still be canceled. Replacing a dead node counts as a join.
 func (m *Motion) Enters(n *ring.Node) bool {
 	x := m.MoveOf(n.ID)
 	return len(n.Tokens) == 0 && (x != nil && x.Kind == Joining || x == nil && m.predecessor(n.ID) != nil)
@@ -183,8 +183,8 @@ func (m *Motion) UncleanSince(node schema.UUID) uint64 {
 func switched(m *Move) bool { return m.Phase >= Switched }
 
 // arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the second
-// ring that writes must reach while nodes move. For a move whose reads still use the old tokens, s.other has the new tokens. For a move
-// whose reads have switched, it has the old tokens.
+// ring that writes must reach while nodes move. For each move, s.other has the tokens that reads do not use: the new tokens until reads
+// switch, and the old tokens afterwards.
 func (s *State) arrange(nodes []*ring.Node) {
 	for i := 0; invariant.Enabled && i < len(nodes); i++ {
 		for _, other := range nodes[:i] {
@@ -221,8 +221,8 @@ func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology
 
 func sameNode(a, b *ring.Node) bool { return a == b || reflect.DeepEqual(a, b) }
 
-// edited returns a copy of the list of nodes, in which the callback has changed the node with the given id. The callback works on a copy
-// of that node.
+// edited returns a copy of the list of nodes in which one node is changed. The callback makes the change, on a copy of the node with the
+// given id.
 func edited(nodes []*ring.Node, id schema.UUID, edit func(*ring.Node)) []*ring.Node {
 	nodes = slices.Clone(nodes)
 	for i, n := range nodes {

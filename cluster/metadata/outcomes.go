@@ -17,8 +17,7 @@ type outcomes struct {
 	next int
 }
 
-// with is a method that returns a copy of l that also holds the given outcomes. If there are more than maxOutcomes, the oldest are
-// dropped.
+// This method returns a copy of l that also holds the given outcomes. If there are more than maxOutcomes, the oldest are dropped.
 func (l outcomes) with(more ...Outcome) outcomes {
 	for _, o := range more {
 		if oldest := l.byNumber.At(l.next - maxOutcomes); oldest != nil {

@@ -21,11 +21,11 @@ import (
 // snapshotTimeout is how long a member may take to receive a small snapshot.
 const snapshotTimeout = 30 * time.Second
 
-// longestRest is the longest pause between the leader's heartbeats to a learner, in ticks. The pause ends a little before a silent learner
-// would count as down (see the constant recently). So there is still time to repeat a lost heartbeat.
+// longestRest is the longest pause between the leader's heartbeats to a learner, in ticks. It is a little shorter than the silence after
+// which a learner counts as down. That leaves time to repeat a lost heartbeat.
 const longestRest = recently - 5
 
-// needless reports whether a message is a heartbeat that a Raft learner can do without. A learner starts no election, so it needs
+// needless reports whether a message is a heartbeat to a Raft learner that can be skipped. A learner starts no election, so it needs
 // heartbeats only to catch up, and to show the leader that it is up. A learner that has the whole log therefore gets fewer heartbeats, and
 // the pauses grow with the number of learners. Otherwise the leader of 200 idle nodes would exchange 2,000 messages a second.
 func (m *Machine) needless(msg *raftpb.Message) bool {
@@ -150,9 +150,9 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	return nil
 }
 
-// doubts reports whether a Raft message must be dropped because this node may have been started from an older copy of its folder. The node
-// takes part in an election only with peers that have answered its Discover request, because their answer would reveal such a copy. A
-// leader's commit index beyond the end of this node's log also proves that the node has lost entries.
+// doubts reports whether a Raft message must be dropped because this node may have been started from an old copy of its data folder.
+// Election messages are accepted only from peers that have answered this node's Discover request, because that answer would reveal an old
+// copy. A heartbeat is dropped if its commit index lies beyond the end of this node's log, which proves that the node has lost entries.
 func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 	switch msg.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote, raftpb.MsgPreVoteResp, raftpb.MsgVoteResp:

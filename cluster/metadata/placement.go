@@ -84,8 +84,8 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	return out
 }
 
-// between is a method that returns the ranges whose replicas differ between two layouts of a keyspace. Each layout is given as a ring and
-// a replication.
+// This method returns the ranges whose replicas differ between two layouts of a keyspace. Each layout is given as a ring and a
+// replication.
 func (s *State) between(before, after *ring.Topology, from, to map[string]string) []ring.Shift {
 	// Errors are ignored here, because Placement reports a strategy that cannot be parsed.
 	x, _ := ring.ParseStrategy(from)

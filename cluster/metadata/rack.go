@@ -8,8 +8,9 @@ import (
 // defaultRack is the rack of a node whose settings name no rack.
 const defaultRack = "rack1"
 
-// chooseRack may override the rack that a platform such as Kubernetes has given to a new node with an Options.StableName. It avoids a node
-// that is alone in its rack, because such a node is a replica of every row, and would get far more data than its volume was sized for.
+// chooseRack may override the rack of a new node that has an Options.StableName. Such a node gets its rack from a platform such as
+// Kubernetes. The aim is that no node is alone in its rack. That node would be a replica of every row, and would get far more data than
+// its volume was sized for.
 //
 // A replacement node takes the rack of the node that it replaces. With Options.StayInDefaultRack, a new node joins the default rack if all
 // other nodes of its data center are in that rack.

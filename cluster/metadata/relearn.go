@@ -36,15 +36,15 @@ type position struct {
 	// doing that.
 	Silent  int64    `json:"silent,omitempty"`
 	Reunion *reunion `json:"reunion,omitempty"`
-	// Log is a raftpb.Message with the state and the entries after it. It is sent if the request has a body.
+	// Log is a raftpb.Message with the state and the entries after it. It is sent only if the request asked for it, by having a body.
 	Log []byte `json:"log,omitempty"`
 
 	at netip.AddrPort
 }
 
-// reunion describes a new Raft log that was started because all nodes were restored from snapshots, and none had a log. The field Silent
-// maps each node's Raft id to the time at which that node stopped taking part in Raft. A node that has stayed out of Raft ever since that
-// time cannot have forgotten a vote or an entry of the new log.
+// reunion describes a new Raft log that was started because no node had a log, after all nodes were restored from snapshots. It maps each
+// node's Raft id to the time at which that node stopped taking part in Raft. A node that has stayed out of Raft ever since cannot have
+// forgotten a vote or an entry of the new log.
 type reunion struct {
 	Generation uint64           `json:"generation"`
 	Silent     map[uint64]int64 `json:"silent"`
@@ -110,7 +110,7 @@ func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 // silent reports whether this node must stay out of Raft for now.
 func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 
-// older is the method that is called when this node's folder turns out to be an older copy. It starts to copy the log from the peers. The
+// This method is called when the node turns out to run from an old copy of its data folder. It starts to copy the log from the peers. The
 // parameter is a time at which the node ran, but which the folder does not record. It is 0 if no such time is known.
 func (m *Machine) older(beat int64) {
 	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
@@ -265,8 +265,8 @@ func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort
 	m.opts.Log.Warn("No node has a metadata log, so this one begins it anew", slog.Uint64("epoch", m.state.Epoch))
 	snapshot, err := recovered(m.state, m.disk)
 	if err == nil {
-		// All nodes have answered, so choose the full set of voters at once. With this node as the only voter, losing it would stop the
-		// log.
+		// All nodes have answered, so choose the full set of voters at once. If this node were the only voter, the log would stop whenever
+		// this node fails.
 		staying := slices.DeleteFunc(slices.Clone(m.state.Topology.Nodes()), func(n *ring.Node) bool {
 			return n.ID != m.disk.host && (m.state.IsLost(n.ID) || m.state.leaves(n.ID))
 		})
@@ -285,8 +285,9 @@ func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort
 	return nil
 }
 
-// unheard returns the addresses of the voters that have not answered, if those voters together with this node form a majority. Such a
-// majority could have committed an entry that none of the answering nodes has. Otherwise unheard returns nil.
+// unheard checks whether enough voters have answered this node's request for their logs. This node and the silent voters may together form
+// a majority. They could then have committed an entry that no answering node has. In that case the result lists the addresses of the
+// silent voters. Otherwise it is nil.
 func (m *Machine) unheard(voters []uint64, heard []*position) (at []netip.AddrPort) {
 	if !slices.Contains(voters, m.id) {
 		return nil

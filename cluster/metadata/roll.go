@@ -18,16 +18,17 @@ const (
 	// callEvery is how often a node sends a Discover request to a member that does not answer. A node with an empty folder listens for
 	// such requests before it founds a new cluster.
 	callEvery = 100 * time.Millisecond
-	// maxCalls limits the Discover requests in one tick. The constant witnesses is the number of members to which a node periodically
-	// reports that it is running.
+	// maxCalls limits the Discover requests in one tick. The second constant is the number of members to which a node periodically reports
+	// that it is running.
 	maxCalls, witnesses = 8, 3
-	// enoughCallers is roughly how many members send a Discover request to a missing member in one tick. In a ring with more members, each
-	// of them sends less often.
+	// enoughCallers is roughly how many members send a Discover request to a missing member in one tick. In a larger cluster, each member
+	// sends less often, to keep to that number.
 	enoughCallers = 16
-	// openingTime limits how long a restarted node asks the other members for their addresses, before it goes on. That may take several
-	// Discover requests in a row, because each answer can name more addresses.
+	// openingTime limits how long a restarted node spends on finding the other members' addresses. The search may take several Discover
+	// requests in a row, because each answer can name more addresses.
 	openingTime = discoverTimeout * 3 / 2
-	// maxStrangers limits how many nodes are remembered that have answered but are not yet in this node's state.
+	// maxStrangers limits how many unknown nodes are remembered. These are nodes that have answered a Discover request, but are not yet in
+	// this node's metadata.
 	maxStrangers = 64
 )
 
@@ -38,24 +39,24 @@ const (
 // The same requests reveal that a node's folder is an older copy, or that two processes run with the same host id.
 type roll struct {
 	m *Machine
-	// The map found holds the addresses at which each node last answered, and this node's own addresses. No two entries have the same
-	// internode address.
+	// This map holds the addresses at which each node last answered, and this node's own addresses. No two entries have the same internode
+	// address.
 	found map[schema.UUID]place
-	// The map told holds the addresses that each node gave for itself in its last answer. Nodes that run older versions give none.
+	// This map holds the addresses that each node gave for itself in its last answer. Nodes that run older versions give none.
 	told map[schema.UUID]place
-	// The map present has an entry for each node that answered the last call to its address. The value is the time at which that node
+	// This map has an entry for each node that answered the last Discover request to its address. The value is the time at which that node
 	// started.
 	present map[schema.UUID]int64
-	// The set met holds the Raft ids of the nodes that have answered in this run.
+	// This set holds the Raft ids of the nodes that have answered since this node started.
 	met map[uint64]bool
-	// The map busy holds the addresses to which a Discover request was sent a moment ago. The value is true if another request must be
-	// sent afterwards.
+	// This map holds the addresses to which a Discover request was sent a moment ago. The value is true if another request must be sent
+	// afterwards.
 	busy map[netip.AddrPort]bool
 	// aliases holds the addresses, such as seeds, at which a member has answered although it advertises a different address. The set is
 	// cleared periodically, every beatEvery.
 	aliases map[netip.AddrPort]bool
-	// The callback opened runs when the first round of Discover requests after a restart ends, and is nil afterwards. The field calls
-	// counts the requests that are under way.
+	// This callback runs when the first round of Discover requests after a restart ends, and is nil afterwards. The integer below counts
+	// the requests that are under way.
 	opened  func(error)
 	begun   bool
 	calls   int
@@ -152,8 +153,9 @@ func (r *roll) others() []*ring.Node {
 	return slices.DeleteFunc(slices.Clone(r.m.View().Topology.Nodes()), func(n *ring.Node) bool { return n.ID == r.m.disk.host })
 }
 
-// missing returns the addresses to call: the addresses of the members that do not answer, and the seeds at which no member runs. Without
-// such calls, a node that starts at one of these addresses with an empty folder would found a new cluster.
+// missing returns the addresses that need a Discover request. These are the addresses of the members that do not answer, and the seeds at
+// which no member runs. A node that starts at one of these addresses with an empty folder thus hears of the cluster, and does not found a
+// new one.
 func (r *roll) missing() (at []netip.AddrPort) {
 	others := r.others()
 	for _, n := range others {

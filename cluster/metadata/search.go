@@ -19,9 +19,9 @@ const (
 	searchAgain = 300 * time.Millisecond
 	// complainEvery is the number of rounds between two log messages about silent nodes.
 	complainEvery = 30
-	// firstPatience and seedPatience are how long a new seed waits for silent seeds before it founds a cluster. firstPatience applies to
-	// the first seed in the list. It is short because, when nodes start in order, the other nodes wait for the first seed. seedPatience
-	// applies to every other seed, and equals Cassandra's ring delay.
+	// These constants say how long a new seed waits for silent seeds before it founds a cluster. firstPatience applies to the first seed
+	// in the list. It is short, because nodes that are started one by one all wait for the first seed. seedPatience applies to every other
+	// seed, and equals Cassandra's ring delay.
 	firstPatience, seedPatience = 3 * time.Second, 30 * time.Second
 	maxCallers                  = 8
 )
@@ -52,7 +52,7 @@ type search struct {
 	began time.Time
 	// callers holds the addresses of members of any cluster that have called this node.
 	callers []netip.AddrPort
-	// The flag exists is set once the cluster is known to exist. This node must then not found a new one.
+	// This flag is set once the cluster is known to exist. This node must then not found a new one.
 	exists  bool
 	command *Command
 	done    func(error)
@@ -64,8 +64,8 @@ type search struct {
 // Knock handles a request from a member of a cluster that this node does not belong to. Such requests come because members regularly
 // contact their seeds and each missing member.
 //
-// The parameter sameName is true if the caller's cluster is known to have this node's configured cluster name. A new node then knows that
-// its cluster exists. If this node has just founded a second cluster of that name, it halts.
+// The boolean is true if the caller's cluster is known to have the name that this node is configured with. A new node then knows that its
+// cluster exists. If this node has just founded a second cluster of that name, it halts.
 func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	if s := m.searching; s != nil && m.state == nil {
 		if s.exists = s.exists || sameName; !slices.Contains(s.callers, from) {
@@ -121,8 +121,9 @@ func (m *Machine) search(s *search) {
 	})
 }
 
-// consider founds a cluster if this node ranks first among the new nodes that could found it, and has waited long enough. Otherwise it
-// schedules the next round of the search. The last parameter is true if a member has contacted this node and has not been asked yet.
+// consider founds a cluster if two conditions hold: this node ranks first among the new nodes that could found it, and it has waited long
+// enough. Otherwise it schedules the next round of the search. The last parameter is true if a member has contacted this node, and this
+// node has not yet asked that member for its cluster.
 func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discovery, called bool) {
 	own, wait := m.claim(), m.opts.Listen
 	first := own != noClaim && !s.exists && !called

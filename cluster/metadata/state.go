@@ -40,14 +40,13 @@ type State struct {
 	// epoch at that creation. A node that skips schema changes needs the epoch to distinguish the table from an earlier table with the
 	// same id.
 	Reused map[schema.UUID]uint64
-	// Format is the newest storage format that a change in the log has needed, or 0. All nodes support that format.
+	// Format is the newest storage format that any change in the log has needed so far, or 0. All nodes support that format.
 	Format    format.Version
 	Migration Migration
 
 	partitioner token.Partitioner
-	// The field other holds the second ring that writes must reach while nodes move, besides the ring that reads use. If a move's reads
-	// still use the old tokens, this ring has the new tokens. If the move's reads have switched, this ring has the old tokens. The field
-	// is nil while no node moves.
+	// This is the second ring that writes must reach while nodes move, besides the ring that reads use. For each move, it has the new
+	// tokens until reads switch, and the old tokens afterwards. The field is nil while no node moves.
 	other *ring.Topology
 	// outcomes remembers the results of the most recent commands, so that a command which is proposed twice is applied only once.
 	outcomes outcomes

@@ -188,9 +188,9 @@ func (s *State) remove(n *ring.Node, force bool) error {
 	return nil
 }
 
-// declare records a node as dead. It also cancels the moves that have not switched their reads yet, if they are moves of live nodes or of
-// keyspaces. Those moves might wait for the dead node forever, and restoring the dead node's replicas takes priority. Canceled joins and
-// keyspace moves restart by themselves later.
+// declare records a node as dead. It also cancels the moves of live nodes and of keyspaces, unless their reads have already switched to
+// the new replicas. Those moves might wait for the dead node forever, and restoring the dead node's replicas takes priority. Canceled
+// joins and keyspace moves restart by themselves later.
 func (s *State) declare(l Lost) {
 	for _, m := range slices.Clone(s.Moves) {
 		if switched(m) {

@@ -65,7 +65,8 @@ type Endpoint struct {
 	Up          bool
 }
 
-// Connection counts the messages to one peer. Each array has an element for gossip, small and large messages, in that order.
+// Connection counts the messages to one peer. Each array has three elements: for gossip messages, for small messages and for large
+// messages.
 type Connection struct {
 	Address                     string
 	Pending, Completed, Dropped [3]int64

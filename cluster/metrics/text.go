@@ -12,8 +12,8 @@ import (
 // ContentType is the HTTP content type of the output of Write.
 const ContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-// writer writes metric families in Prometheus's text format. Its methods take lists of labels that begin with a comma. Only the labels in
-// writer.common have no leading comma, because they are written first.
+// writer writes metric families in Prometheus's text format. Each list of labels that is passed to its methods must begin with a comma.
+// Only the labels in writer.common have no leading comma, because they are written first.
 type writer struct {
 	out    *bufio.Writer // keeps the first error
 	jmx    bool

@@ -10,9 +10,11 @@ import (
 const (
 	// interval is the time between two checks of all peers.
 	interval = 250 * time.Millisecond
-	quiet    = time.Second            // after this much silence a peer gets an echo request
+	// A peer that has been silent for this long gets an echo request.
+	quiet    = time.Second
 	patience = 500 * time.Millisecond // timeout of one echo
-	silence  = 2 * time.Second        // a peer that ignores echoes this long is down, at phi_convict_threshold 8
+	// A peer that ignores echo requests for this long is marked as down. The value applies if phi_convict_threshold has its default of 8.
+	silence = 2 * time.Second
 	// A peer that is down is probed with a backoff from minRetry to maxRetry. It is probed at once when it connects to
 	// this node.
 	minRetry = 500 * time.Millisecond
@@ -32,12 +34,11 @@ type circuit struct {
 	heard time.Time
 	asked bool // an echo is under way
 	again bool // another echo is due after this one
-	// The field since holds the time of the first echo request that was sent after the peer was last heard. It is zero if no such request
-	// was sent.
+	// This is when the oldest unanswered echo request was sent to the peer. Any sign of life from the peer resets the time to zero.
 	since time.Time
 	// doubt is set if a connection to the peer has ended, or other nodes report the peer as down. One failed echo then marks it as down.
 	doubt bool
-	// The field after holds the time at which a peer that is down gets its next echo request.
+	// While the peer is down, its next echo request is not sent before this time.
 	after time.Time
 	wait  time.Duration // the current backoff
 	// mean is a moving average of the seconds between two signs of life from the peer.
@@ -60,8 +61,8 @@ type circuits struct {
 	all []*circuit
 	// last is the time of the last tick or echo result.
 	last time.Time
-	// The fields echo and changed hold the pending actions, in order: the peers that must be sent an echo request, and the events to
-	// report. The Detector collects both lists after each method call.
+	// These two lists hold the pending actions, in order. The first has the peers that must be sent an echo request, and the second has
+	// the events to report. The Detector empties both lists after each call into this state machine.
 	echo    []netip.AddrPort
 	changed []Event
 }
@@ -133,8 +134,8 @@ func (c *circuit) hear(at time.Time) {
 	}
 }
 
-// phi returns Cassandra's measure of how unlikely a peer's current silence would be if the peer were up. Source:
-// FailureDetector.ArrivalWindow.phi.
+// phi returns Cassandra's suspicion level for a peer. The level grows with the peer's silence, relative to the usual time between its
+// messages. Source: FailureDetector.ArrivalWindow.phi.
 func (c *circuit) phi(now time.Time) float64 {
 	if c.heard.IsZero() {
 		return 0
@@ -181,7 +182,8 @@ func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.
 	}
 }
 
-// suspect probes a peer at once. The parameter doubt is true if other nodes report the peer as down.
+// suspect probes a peer at once. If other nodes report the peer as down, the caller sets the boolean, and one failed probe then marks the
+// peer as down.
 func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	if c := s.find(addr); c != nil {
 		c.doubt = c.doubt || doubt && c.up

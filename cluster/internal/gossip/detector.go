@@ -154,12 +154,12 @@ func outcomeOf(reply []byte, err error) outcome {
 	return refused
 }
 
-// sign holds the two possible bodies of an echo request or answer. The key is true if the sender wants other nodes to treat it as down, as
-// it does while it starts or stops. Older versions send echoes without a body.
+// sign holds the two possible bodies of an echo request or answer. A node sends sign[true] if it wants to be treated as down, for example
+// while it starts or stops. Otherwise it sends sign[false]. Older versions send echoes without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo request. If the sender is marked as down, it may be back, so this node also probes it. That probe is skipped
-// if both nodes have asked to be treated as down, because they would otherwise probe each other forever.
+// answer replies to an echo request. If the sender is marked as down, the request suggests that it is back, so this node probes it in
+// turn. There is no such probe if both nodes have asked to be treated as down. Each probe would trigger another one, forever.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -172,7 +172,7 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// Suspect probes a peer at once, after an event on its connections. The parameter doubt is true if other nodes report the peer as down.
+// Suspect probes a peer at once, after an event on its connections. The caller sets the boolean if other nodes report the peer as down.
 // One failed probe then marks the peer as down, unless phi_convict_threshold is above its default.
 func (d *Detector) Suspect(peer netip.AddrPort, doubt bool) {
 	doubt = doubt && d.circuits.silence <= silence
@@ -217,7 +217,7 @@ func (d *Detector) announce(leaving bool, v messaging.Verb, done func()) {
 	}
 }
 
-// Phi returns, for each peer, Cassandra's measure of how unlikely the peer's current silence is. nodetool failuredetector shows these
+// Phi returns Cassandra's suspicion level for each peer, which grows while the peer is silent. nodetool failuredetector shows these
 // values.
 func (d *Detector) Phi() map[netip.AddrPort]float64 {
 	d.mu.Lock()

@@ -22,8 +22,8 @@ type members struct {
 	join chan netip.AddrPort
 	done chan struct{}
 	over chan struct{} // closed when run has ended
-	// The field leaving ensures that the shutdown is announced only once. The channel named left is closed when the announcement has been
-	// sent or has timed out.
+	// The sync.Once ensures that the shutdown is announced only once. The channel below it is closed when the announcement has been sent
+	// or has timed out.
 	leaving sync.Once
 	left    chan struct{}
 }
@@ -76,8 +76,8 @@ func (h *hints) NotifyLeave(n *memberlist.Node) { h.hint(h.note(n, false), true)
 // NotifyUpdate implements memberlist.EventDelegate.
 func (h *hints) NotifyUpdate(n *memberlist.Node) { h.note(n, true) }
 
-// profile returns memberlist's timing for a cluster. Between data centers, the timing for a LAN would take slow answers for failures, and
-// would send needless traffic over the long links.
+// profile returns memberlist's timing settings for a cluster. A cluster with several data centers needs other settings than a LAN. With
+// the LAN settings, memberlist would mistake slow answers for failures, and would send needless traffic between the data centers.
 func profile(distant bool) *memberlist.Config {
 	if distant {
 		return memberlist.DefaultWANConfig()
@@ -110,7 +110,7 @@ func startMembers(c *memberlist.Config, t *transport, d *Detector, host, cluster
 	return m, nil
 }
 
-// found queues a reachable peer to be joined. The goroutine in run skips the peer if memberlist already lists it.
+// found queues a reachable peer, so that members.run adds it to the memberlist. A peer that is already listed is skipped there.
 func (m *members) found(peer netip.AddrPort) {
 	select {
 	case m.join <- peer:

@@ -40,8 +40,8 @@ type Service struct {
 	transport *transport
 	detector  *Detector
 	states    *States
-	// latest is the most recent non-nil value of members. Event handlers read it without taking mu, so that they do not block while gossip
-	// is stopping.
+	// latest points to the memberlist that was started most recently, even after gossip was switched off. Event handlers read it without
+	// taking mu, so that they do not block while gossip is stopping.
 	latest atomic.Pointer[members]
 
 	mu      sync.Mutex // guards the rest
@@ -180,7 +180,7 @@ func (s *Service) Phi() map[netip.AddrPort]float64 { return s.detector.Phi() }
 // Set publishes a value of this node.
 func (s *Service) Set(state State, text string) { s.states.Set(state, text) }
 
-// Ask fetches a peer's current values. It then calls the callback, with true if the peer has answered.
+// Ask fetches a peer's current values. When the attempt has ended, it calls the callback, whose argument says whether the peer answered.
 func (s *Service) Ask(peer netip.AddrPort, done func(ok bool)) { s.states.Ask(peer, done) }
 
 // Value returns a node's value, or "" if it is unknown.

@@ -66,7 +66,7 @@ type Endpoint struct {
 	// Generation increases with each start of the node. It begins as the start time in seconds, and the node raises it if a peer remembers
 	// a higher generation. Heartbeat increases while the node runs.
 	Generation, Heartbeat int32
-	Values                []Value // by State
+	Values                []Value // sorted by State
 }
 
 // Value returns the node's value for a state, or "" if it has none.
@@ -115,8 +115,8 @@ const (
 	// maxDigests limits the number of peers whose digests are sent in one exchange. The peers are chosen at random each time.
 	maxDigests  = 256
 	maxExchange = 256 << 10
-	// lastStart is the highest gossip generation that may be taken from the clock. The generations above it, up to lastGeneration, are
-	// reserved. So a node can always exceed the generation that its peers remember.
+	// A node takes its gossip generation from the clock, but never starts above lastStart. The remaining generations, up to
+	// lastGeneration, are a reserve. With that reserve, a node can always choose a higher generation than its peers remember.
 	lastStart, lastGeneration = math.MaxInt32 - 1<<24, math.MaxInt32 - 1
 )
 
@@ -127,7 +127,7 @@ type endpoints struct {
 	all  map[netip.AddrPort]*Endpoint
 	// changed collects the values whose text has changed. The owner empties it after each call.
 	changed []Change
-	// The flag outlived is set when this node has raised its generation and must announce the new one. States clears the flag.
+	// This flag is set when this node has raised its generation and must announce the new one. The type States clears the flag.
 	outlived bool
 }
 
@@ -268,8 +268,8 @@ func (s *endpoints) outlive(n *Endpoint) {
 	}
 }
 
-// reborn drops the stored values of a peer that has restarted with a gossip generation that is too old. Such a peer gives itself away by
-// asking this node for the peer's own state, and it will raise its generation next.
+// reborn drops the stored values of a peer that has restarted with too low a gossip generation. Such a peer is recognized because it asks
+// this node for its own state. The peer's next step will be to raise its generation.
 func (s *endpoints) reborn(node netip.AddrPort) {
 	if e := s.all[node]; e != nil && e != s.self {
 		s.all[node] = &Endpoint{Addr: node, Generation: e.Generation + 1}

@@ -153,7 +153,7 @@ func (s *States) exchange(with int) {
 	}
 }
 
-// Ask fetches a peer's current values. It then calls the callback, with true if the peer has answered.
+// Ask fetches a peer's current values. When the attempt has ended, it calls the callback, whose argument says whether the peer answered.
 func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.mu.Lock()
 	digests := s.known.digests([]netip.AddrPort{s.o.Self, peer})

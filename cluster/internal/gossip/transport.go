@@ -112,7 +112,7 @@ func (t *transport) Shutdown() error {
 	return nil
 }
 
-// ends is a type that implements the methods of net.Conn that are common to both ends of a stream. A stream needs no deadlines, because
+// ends implements the methods of net.Conn that the client end and the server end of a stream share. A stream needs no deadlines, because
 // the request that carries it has a timeout.
 type ends struct{ local, remote netip.AddrPort }
 

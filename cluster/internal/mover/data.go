@@ -25,7 +25,8 @@ import (
 
 // Acceptor is this node's Paxos acceptor.
 type Acceptor interface {
-	// Inherit copies what another node has promised and accepted in some ranges of a keyspace to this node.
+	// Inherit copies another node's Paxos state to this node, for some ranges of a keyspace. The state consists of promises and accepted
+	// proposals.
 	Inherit(ctx context.Context, c *coordinator.Coordinator, from *ring.Node, keyspace string, ranges token.Ranges) error
 }
 
@@ -54,8 +55,8 @@ type Data struct {
 	Streams *stream.Service
 	// Sessions is how many streams are open at once.
 	Sessions int
-	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). If it is 0, nothing runs in parallel, so the
-	// source nodes are asked for their Paxos state one at a time too.
+	// Window limits the bytes in flight from distant nodes (see coordinator.Sweep.Window). The value 0 turns off all parallel requests,
+	// including the requests for the Paxos state of the source nodes.
 	Window   int64
 	Receipts Receipts
 	Log      *slog.Logger
@@ -76,12 +77,12 @@ func Admit(s *metadata.State, p stream.Plan) error {
 	return nil
 }
 
-// sources returns the nodes from which this node must copy a range to get every acknowledged write. They are old replicas of the range,
-// and the best source comes first. Usually the only source is the node that hands the range over. If there is no such node, or if the
-// parameter majority is true, the sources are all old replicas that are up, and they must be a majority.
+// sources returns the nodes from which this node must copy a range to get every acknowledged write. These nodes are old replicas of the
+// range, and the best one comes first. Usually the only source is the node that hands the range over. If there is no such node, or if the
+// caller asks for a majority, all live old replicas are sources. They must then form a majority.
 //
 // A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The second result is
-// then true. For a system keyspace, such a node may even go on with no source at all.
+// then true. For a system keyspace, the replacing node may even go on with no source at all.
 func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
@@ -190,8 +191,8 @@ func (d *Data) prepare(ctx context.Context, s *metadata.State, m *metadata.Move)
 				if t.Keyspace != keyspace {
 					continue
 				}
-				// Unless this node is new, it may have led counter writes in this range before, and must get its own newest shards back.
-				// So it copies a counter table from a majority of the replicas.
+				// A node that is not new may have been a replica of this range before, and may have led counter writes in it. The node
+				// needs the newest versions of its own counter shards back, so it copies counter tables from a majority of the replicas.
 				sources, partial, err := d.sources(s, &x, t.Counter && m.Kind != metadata.Joining, schema.IsSystem(keyspace))
 				if err != nil {
 					return nil, err
@@ -229,9 +230,11 @@ type legacy struct {
 // at once.
 const answerBytes, maxInheriting = 1 << 20, 32
 
-// inherit copies two things from the source nodes: their records of truncations, drops and repairs, and then their Paxos state. The
-// records come first, because the Paxos state can hold rows that were truncated or purged since. One request names many ranges. If there
-// are few sources, each gets several requests at once, so that a large state keeps the link full.
+// inherit copies two things from the source nodes: first their records of truncations, drops and repairs, and then their Paxos state. The
+// records are needed to recognize rows in the Paxos state that have since been truncated or purged.
+//
+// One request covers many ranges. If there are few sources, each gets several requests at once, so that a large Paxos state uses the full
+// bandwidth.
 func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 	atOnce := int(min(d.Window/answerBytes, maxInheriting))
 	var sources []*ring.Node
@@ -261,8 +264,8 @@ func (d *Data) inherit(ctx context.Context, legacies []*legacy) error {
 	return forEach(ctx, parts, atOnce, func(l legacy) error { return d.Acceptor.Inherit(ctx, d.Coordinator, l.from, l.keyspace, l.ranges) })
 }
 
-// forEach calls f for each element, with up to atOnce calls in parallel. If a call fails, forEach switches to one call at a time, for the
-// failed elements and the remaining ones. It returns the first error of those sequential calls.
+// forEach calls f for each element, with up to atOnce calls in parallel. After a failure, it makes one call at a time: it retries the
+// failed elements and goes on with the rest. It returns the first error of those sequential calls.
 func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) error {
 	done := make([]bool, len(all))
 	if atOnce > 1 {
@@ -368,8 +371,8 @@ func (d *Data) kept(t *schema.Table) []token.Range {
 		return wholeRing
 	}
 	if least := d.Partitioner.Min(); len(keep) == 0 || keep[0].Start == least {
-		// A range excludes its start, so no ordinary range holds the lowest token, which belongs to the empty key. This extra range holds
-		// only that token.
+		// The lowest token belongs to the empty key. No ordinary range holds that token, because a range excludes its start. So add a
+		// range that holds only the lowest token.
 		keep = append(keep, token.Range{Start: d.Partitioner.Max(), End: least})
 	}
 	return keep

@@ -48,8 +48,8 @@ type Options struct {
 }
 
 const (
-	// drain is the time that running requests get to finish, before replicas begin to refuse requests with the previous metadata epoch.
-	// Safety does not depend on it.
+	// drain is a grace period for running requests. After it, replicas begin to refuse requests that carry the previous metadata epoch.
+	// Safety does not depend on the grace period.
 	drain     = time.Second
 	lookEvery = 100 * time.Millisecond
 	askWait   = 2 * time.Second
@@ -63,13 +63,13 @@ type Mover struct {
 	env  Env
 	opts Options
 	data *Data
-	stop func() // cancels the next look
+	stop func() // cancels the next scheduled call of Look
 
 	// entry is set while the node wants to join.
 	entry *entry
-	// The maps shifts and awaited are caches, keyed by the id of a move. The first map holds the ranges whose replicas change, for each
-	// move in the phase Finishing. The second holds the nodes that still have to copy data, for each move in the phase Moving. Both were
-	// computed from the metadata in the field state.
+	// The two maps below are caches, keyed by the id of a move, and were computed from this version of the metadata. For each move in the
+	// phase Finishing, the first map holds the ranges whose replicas change. For each move in the phase Moving, the second map holds the
+	// nodes that still have to copy data.
 	state   *metadata.State
 	shifts  map[uint64]metadata.Shifts
 	awaited map[uint64][]*ring.Node
@@ -88,7 +88,8 @@ type Mover struct {
 type entry struct {
 	register *metadata.Register
 	done     func(error)
-	// The field tried holds the latest metadata that forced the join to wait. waitsFor is the reason that was logged for the wait.
+	// If the join has to wait, this is the version of the metadata that last blocked it. waitsFor is the reason that was logged for the
+	// wait.
 	tried    *metadata.State
 	waitsFor string
 }
@@ -100,7 +101,7 @@ type job struct {
 	cancel   func() // nil unless it runs
 	finished bool
 	pause    backoff.Pause
-	// The field again holds the earliest time for the next attempt after a failure.
+	// After a failure, the job is not tried again before this time.
 	again time.Time
 }
 
@@ -226,11 +227,12 @@ func (m *Mover) enter(s *metadata.State) {
 	}
 }
 
-// leads reports whether this node is the one that advances a move to its next phase. Normally the moving node does that.
+// leads reports whether this node is the one that advances a move to its next phase. Normally the node that joins, leaves or moves does
+// that.
 //
-// The first live node leads instead in three cases: the move changes a keyspace's replication, the move concerns a dead node, or the
-// moving node is down after reads have switched. In the last case the move can no longer be cancelled, so another node must finish it. It
-// does no harm if two nodes believe that they lead.
+// In three cases, the first live node of the topology leads instead. The move may change a keyspace's replication, or it may concern a
+// dead node. Or the moving node may be down after reads have switched to the new replicas. Such a move can no longer be cancelled, so
+// another node must finish it. It does no harm if two nodes believe that they lead.
 func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	if x.Keyspace == "" && !s.IsLost(x.Node) && (x.Phase < metadata.Switched || m.data.usable(s, s.Node(x.Node))) {
 		return x.Node == m.data.Self
@@ -256,9 +258,9 @@ func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	return m.drained(s, x.Epoch)
 }
 
-// fenced reports whether writes may stop going to the old replicas of a move. That is safe once a coordinator with outdated metadata can
-// no longer read from those replicas. So the old replicas that still accept such reads must be too few to form a quorum. The callback
-// reports whether a node refuses such reads.
+// fenced reports whether writes may stop going to the old replicas of a move. The danger is a coordinator with outdated metadata, which
+// would still read from those replicas and miss new writes. So enough old replicas must refuse its reads that the others cannot form a
+// quorum. The callback reports whether a node refuses such reads.
 func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	quorum := func(nodes []*ring.Node) bool {
 		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2
@@ -275,7 +277,7 @@ func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	return true
 }
 
-// drained reports whether all nodes that are up have known an epoch for a while.
+// drained reports whether all live nodes have reached an epoch, and the grace period for requests with older epochs has passed since.
 func (m *Mover) drained(s *metadata.State, epoch uint64) bool {
 	p := m.poll(s, question{messaging.LogAwait, epoch})
 	return p.complete() && m.env.Now().Sub(p.completed) >= drain
@@ -341,9 +343,9 @@ type question struct {
 // poll collects the answers to a question.
 type poll struct {
 	yes, asked map[schema.UUID]bool
-	// The field completed holds the time at which the last live node said yes.
+	// This is the time at which the last live node said yes.
 	completed time.Time
-	// The flag used is set if the current call of Look has needed this poll. Look drops the polls that it did not need.
+	// This flag is set if the current call of Look has needed the poll. Look drops the polls that it did not need.
 	used bool
 }
 
@@ -358,8 +360,8 @@ func (m *Mover) poll(s *metadata.State, q question) *poll {
 		m.polls[q] = p
 	}
 	p.used = true
-	// The question messaging.Sees, which asks whether peers see this node as up, needs a yes from at least one other node. A new node sees
-	// no live peer at first, and would otherwise conclude that all live peers have said yes.
+	// When asking whether peers see this node as up, require a yes from at least one other node. A new node sees no live peer at first,
+	// and would otherwise conclude that all live peers have said yes.
 	all := q.verb != messaging.Sees || len(p.yes) > 1
 	for _, n := range s.Topology.Nodes() {
 		if p.yes[n.ID] || !m.data.usable(s, n) {

@@ -60,8 +60,8 @@ func (c *Cluster) UnstampedColumns(ctx context.Context, t *schema.Table) (map[sc
 	return s.unstamped, nil
 }
 
-// FirstPlace is the time that goes into the id, a timeuuid, of a copied list's first element. That time lies in 2010. So the copied
-// elements sort after every element that a client prepends, and before every element that a client appends.
+// FirstPlace is the time in the timeuuid of the first element of a copied list. List elements are sorted by their timeuuids, and this time
+// lies in 2010. So copied elements sort after all elements that clients prepend, and before all elements that clients append.
 const FirstPlace = 1262304000 * 10_000_000
 
 // ListID returns a timeuuid to use as the id of a list element. The first parameter is the timeuuid's time, in the unit of
@@ -143,9 +143,9 @@ func appendParts(dst []row.Cell, col *schema.Column, v []byte) ([]row.Cell, erro
 	return dst, err
 }
 
-// GuessMarker returns a guess at a row's marker, which CQL does not show. The marker expires with the longest-lived cell, and the marker
-// of a row without cells gets the table's default TTL. Its timestamp is at most Unstamped, so that the real marker of a mirrored INSERT
-// replaces it.
+// GuessMarker guesses a row's liveness marker, which CQL does not show. The marker expires with the longest-lived cell. If the row has no
+// cells, the marker gets the table's default TTL. The marker's timestamp is at most Unstamped, so that an INSERT that is applied to both
+// clusters replaces the guess.
 func GuessMarker(t *schema.Table, cells []row.Cell, now int64) row.Liveness {
 	if t.Counter {
 		return row.NoLiveness

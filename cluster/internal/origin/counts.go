@@ -96,7 +96,8 @@ type Sent struct {
 	// Begun and Ended count the writes without a condition that have begun and ended. They are equal when no such write is running.
 	Begun int64 `json:"begun"`
 	Ended int64 `json:"ended"`
-	// Writes counts, by "keyspace.table", the writes that the origin has certainly included in Counts.Writes.
+	// Writes counts this session's writes by "keyspace.table". It includes a write only if the origin has certainly counted that write too
+	// (see Counts.Writes).
 	Writes map[string]int64 `json:"writes,omitempty"`
 	// Rounds counts the conditional writes and SERIAL reads.
 	Rounds int64 `json:"rounds"`
@@ -147,8 +148,9 @@ func (t *tally) end(tables []*schema.Table, counted bool) {
 	}
 }
 
-// isCounted reports whether the origin has certainly counted a write that ended with err. In doubt it returns false. A false negative only
-// causes another comparison of the clusters, while a false positive would hide a write of another client.
+// isCounted reports whether the origin has certainly counted a write that ended with err. The migration detects writes of other clients by
+// comparing the origin's counts with its own. So in doubt the result is false. A wrong false only causes another comparison of the
+// clusters, while a wrong true would hide another client's write.
 //
 // Source: org.apache.cassandra.service.StorageProxy.mutate, which counts a write whatever its outcome is.
 func isCounted(list []exec.Statement, err error) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/socket"
 )
 
-// lingers is how long the origin may still list a connection that was closed here.
+// lingers is how long the origin may still list a connection after this node has closed it.
 const lingers = 10 * time.Second
 
 // longestSilence is how long a connection may receive nothing before it is closed. gocql sends a heartbeat every five seconds.
@@ -60,8 +60,8 @@ type conn struct {
 	closed atomic.Bool
 }
 
-// checks is a count. It says how often a connection is checked for new bytes within longestSilence. Silence is measured by counting these
-// checks, and not by the clock. So if this process is paused, the pause counts as one check, however long it lasts.
+// This is the number of times that a connection is checked for new bytes within longestSilence. Silence is measured by counting these
+// checks, and not by the clock. So a pause of this process counts as only one check, however long it lasts.
 const checks = 10
 
 // closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. The parameter counts the

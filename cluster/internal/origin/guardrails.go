@@ -30,8 +30,8 @@ func violates(err error, name string) bool {
 	return ok && strings.Contains(e.Message(), "Guardrail "+name)
 }
 
-// learn checks whether a guardrail has refused a SELECT because of ALLOW FILTERING or the page size. If so, the refusal is recorded and
-// the result is true. The caller should then retry with a new statement.
+// learn checks whether a guardrail has refused a SELECT because of ALLOW FILTERING or the page size. If so, it records the refusal and
+// returns true. The caller should then build the statement anew and retry.
 func (g *guardrails) learn(err error, x *text, rows int) bool {
 	switch {
 	case violates(err, "allow_filtering") && bytes.HasSuffix(x.b, []byte(allowFiltering)):

@@ -26,7 +26,8 @@ const (
 	maxSplits = 40
 )
 
-// Obstacle is an error of a copy or a comparison that will recur on each attempt, until the operator follows the advice in its message.
+// Obstacle is an error that stops the copying or comparing of a table. The error will recur on each attempt, until the operator follows
+// the advice in its message.
 type Obstacle struct{ Err error }
 
 func (o *Obstacle) Error() string { return o.Err.Error() }
@@ -38,8 +39,8 @@ func overwhelms(err error) bool {
 	return failed || slow
 }
 
-// narrow splits the token range that the current statement has yet to read, and queues statements for the smaller parts. It returns false
-// if the range cannot be split any further.
+// narrow splits the unread part of the current statement's token range, and queues a statement for each piece. It returns false if the
+// range cannot be split any further.
 func (r *reader) narrow() (done bool, err error) {
 	by, whole, later := r.c.o.Partitioner, r.current, r.queue
 	r.queue = nil

@@ -1,5 +1,6 @@
-// Package origin talks to the cluster from which a live migration moves data, through gocql. It turns reads and writes into CQL
-// statements, and results into cells with their timestamps and expiry. Values stay in their wire encoding.
+// Package origin is the client for the origin, which is the cluster that a live migration copies its data from. The package uses the
+// driver gocql. It turns reads and writes into CQL statements, and results into cells with their timestamps and expiry. Values stay in
+// their wire encoding.
 //
 // The package must not import cluster/migration, which uses it.
 package origin
@@ -57,8 +58,8 @@ const slack = time.Second
 // Connect opens a session.
 func Connect(o Options) (*Cluster, error) {
 	config := gocql.NewCluster(o.Hosts...)
-	// Timeout is set so high that each request reaches its own deadline first. gocql applies Timeout to its heartbeats too, so gocql would
-	// take minutes to give up on a silent node. The Dialer detects silent nodes instead.
+	// Set gocql's Timeout so high that the deadline of each request expires first. The same Timeout applies to gocql's heartbeats, so
+	// gocql would take minutes to give up on a silent node. The Dialer detects silent nodes instead.
 	config.Timeout, config.ConnectTimeout, config.ReconnectInterval = longestRequest(o.Timeouts()), 5*time.Second, time.Second
 	// gocql needs the replication of keyspaces to route requests. It need not cache the metadata of tables, because this package never
 	// asks it about a table.

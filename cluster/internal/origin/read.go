@@ -31,9 +31,9 @@ func (c *Cluster) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 	return c.Scan(ctx, rd, cl, nil)
 }
 
-// Scan returns the same rows as Read, but is meant for large amounts of data. After each page it calls the callback with the page's size
-// and, if the origin was slow, the length of a pause to take. When the origin fails a read, Scan asks for less data at a time. If that
-// does not help, the iterator ends with an *Obstacle.
+// Scan returns the same rows as Read, but is meant for large amounts of data. It calls the callback after each page, with the page's size.
+// If the origin was slow, the callback also gets the duration for which it should pause. When the origin fails a read, Scan asks for less
+// data at a time. If that does not help, the iterator ends with an *Obstacle.
 func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error) {
 	s, err := c.shapeOf(ctx, rd.Table)
 	if err != nil {
@@ -76,8 +76,8 @@ type reader struct {
 	columns []*schema.Column
 	paid    ram.Tab
 
-	// These fields track the statements of the read. The statements in the queue run first. After them, one statement runs for each of the
-	// partition keys. The last two fields hold the running statement and the unread rows of its latest page.
+	// These fields track the statements of the read. The queued statements run first. Then the partitions in the list of keys are read,
+	// one after another. The last two fields hold the running statement and the unread rows of its latest page.
 	queue   []selection
 	keys    [][]byte
 	current selection
@@ -155,8 +155,8 @@ func (r *reader) nextPage() error {
 	return r.paid.Fit(2 * memory)
 }
 
-// peek returns the next row of the results without consuming it. If the parameter is true, peek stays within the current partition, and
-// starts no statement for another one.
+// peek returns the next row of the results without consuming it. If its argument is true, peek starts only statements that read the
+// current partition.
 func (r *reader) peek(within bool) [][]byte {
 	for r.err == nil {
 		switch {

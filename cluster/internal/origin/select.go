@@ -16,11 +16,11 @@ import (
 
 // selection describes one of the SELECT statements that together answer a read.
 type selection struct {
-	// key is the partition to read. If the key is nil, the statement reads the token range in the next field instead.
+	// These fields say what to read. If the partition key is nil, the statement reads the token range instead.
 	key    []byte
 	tokens request.KeyRange
 	rows   []request.Filter
-	// The field after may hold a clustering key. The reader then skips that row and all rows that come before it in the read's order.
+	// If this clustering key is set, the reader skips that row and all rows that come before it in the read's order.
 	after [][]byte
 	// sifted is set if the statement returns more rows than the read's slices select, so the reader must filter them.
 	sifted bool
@@ -115,9 +115,8 @@ func (r *reader) planTwins(key []byte, at token.Token) error {
 			r.queue = append(r.queue, r.selectionsOf(twin, nil)...)
 		}
 	}
-	// The origin may fail this query because of too many tombstones, and a scan then goes on without its result. That is very unlikely to
-	// lose rows: the tombstones are in the part of the partition that was already read, and two keys with the same token are extremely
-	// rare.
+	// The origin may fail this query because of too many tombstones. A scan then goes on without the result, and is very unlikely to miss
+	// rows. Two keys with the same token are extremely rare, and the tombstones lie in a part of the partition that was already read.
 	if r.pace != nil && overwhelms(err) {
 		return nil
 	}
@@ -172,8 +171,8 @@ func (r *reader) textOf(s *selection) *text {
 	return x
 }
 
-// takes reports whether every Cassandra version would accept this selection's SELECT with the given filter added. This node also applies
-// all filters itself, so leaving one out of the statement only costs time.
+// takes reports whether a filter can be added to this selection's SELECT in a form that every Cassandra version accepts. This node also
+// applies all filters itself, so leaving one out of the statement only costs time.
 func (s *selection) takes(f request.Filter) bool {
 	switch {
 	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:

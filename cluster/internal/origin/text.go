@@ -26,7 +26,8 @@ func (x *text) add(words ...string) *text {
 	return x
 }
 
-// term adds the pending separator, followed by the given words. The first parameter becomes the separator for the next term.
+// term adds one item to a list, such as a WHERE clause. It writes the pending separator and then the given words. The first parameter is
+// the separator to write before the next item.
 func (x *text) term(next string, words ...string) *text {
 	x.add(x.joint).joint = next
 	return x.add(words...)

@@ -140,8 +140,8 @@ func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	}
 	if s.Verb != planner.Insert && len(s.Assignments) > 0 && !s.Exists && s.Tests == nil &&
 		lists.All(s.Assignments, func(a exec.Assignment) bool { return a.Column.Kind == schema.Static }) {
-		// The statement writes only static columns, so its clustering key is dropped. The client has named a row only for a condition,
-		// which this cluster has already tested.
+		// The statement writes only static columns, so drop its clustering key. The client named a row only for the sake of an IF
+		// condition, and this cluster has already tested that condition.
 		s.Clustering = nil
 	}
 	clauses := [][]request.Filter{request.Prefix(t, s.Clustering)}
@@ -178,8 +178,8 @@ func typesOf(a *exec.Assignment) (key, value *types.Type) {
 	return nil, t
 }
 
-// unsetTuple reports whether an assignment has an unset tuple as its key or value. Such an assignment does nothing, and must be left out,
-// because a tuple has no single bind marker that could be sent as unset.
+// unsetTuple reports whether an assignment has an unset tuple as its key or value. Such an assignment does nothing, and must be left out
+// of the statement. A tuple is sent as one bind marker per field, so it cannot be sent as unset.
 func unsetTuple(a exec.Assignment) bool {
 	key, value := typesOf(&a)
 	return a.Key.Unset && isTuple(key) || a.Value.Unset && isTuple(value)

@@ -2,9 +2,9 @@
 //
 // A change takes three steps, each on a majority of the partition's replicas (in one data center for LOCAL_SERIAL). In Prepare, the
 // replicas promise to refuse older ballots and report their state. In Propose, they accept the change. In Commit, they apply it. A
-// proposer that finds an accepted but uncommitted change finishes that change first. A read or a failed condition proposes an empty
-// change, so that an older change which only a minority has accepted can never resurface. It need not wait for that proposal if no such
-// older change can exist: see NoOpenRound.
+// proposer that finds an accepted but uncommitted change finishes that change first. A read, or a write whose condition fails, proposes an
+// empty change. That supersedes any older change which only a minority has accepted, so the older change can never resurface. The proposer
+// need not wait for the empty proposal if no such older change can exist: see NoOpenRound.
 //
 // Two majorities are certain to overlap only if they are majorities of the same set of voters. So each request identifies the proposer's
 // set of voters, and an acceptor that has a different set refuses the request.
@@ -122,8 +122,8 @@ type Request struct {
 	Read func() ([]byte, error)
 }
 
-// ElectorateOf returns the value of Request.Electorate for a table, given the ID of its voters. Making the table transactional changes the
-// value. So an acceptor that has learned of that change refuses a proposer that has not.
+// ElectorateOf returns the value of Request.Electorate for a table, given the ID of its voters. The value changes when the table becomes
+// transactional. So an acceptor that knows the table as transactional refuses a proposer that has not learned this yet.
 func ElectorateOf(t *schema.Table, voters uint64) uint64 {
 	if t.Transactional() {
 		return ^voters
@@ -131,8 +131,8 @@ func ElectorateOf(t *schema.Table, voters uint64) uint64 {
 	return voters
 }
 
-// Repeated marks a Commit that the proposer has not decided itself, but sends again because an acceptor has reported the change as
-// committed. Such a change may be of any age. The mark is stored in Request.Electorate.
+// Repeated marks a Commit that is sent again. The proposer has not decided that change itself, but has learned from an acceptor that the
+// change is committed. Such a change may be of any age. The mark is stored in Request.Electorate.
 const Repeated = 1
 
 // Reply is the answer to Prepare and to Propose. Done says whether the acceptor agreed, and State is the acceptor's state.
@@ -151,9 +151,9 @@ type Seen struct {
 	Answer []byte
 }
 
-// NoOpenRound reports whether no Paxos round is in progress. It judges by the replies that a majority has sent to a PaxosRead. A change is
-// proposed only after a majority has promised its ballot, so at least one of these acceptors knows of every such ballot. If the result is
-// true, all these acceptors have committed the last change, and no older proposal can succeed any more.
+// NoOpenRound reports whether no Paxos round is in progress, given the replies of a majority to a PaxosRead. A majority is enough to see
+// every round that has proposed a change: that round's ballot was promised by a majority too, and two majorities overlap. If the result is
+// true, all the replying acceptors have committed the last change, and no older proposal can succeed any more.
 func NoOpenRound(replies []*Reply) bool {
 	first := replies[0]
 	decided := max(first.Committed.Time, first.Accepted.Time)

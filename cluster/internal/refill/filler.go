@@ -28,9 +28,9 @@ type Others interface {
 	Purged(ctx context.Context, of *ring.Node, t *schema.Table) (Purged, error)
 }
 
-// Purged describes how far one replica may have purged tombstones. For each token it returns a time in Unix seconds. The replica has
-// received all rows that are older than that time, and may have purged the tombstones that are older. A nil function means that no such
-// time is known for the replica.
+// Purged describes which tombstones one replica may have purged. For each token it returns a cutoff time in Unix seconds. The replica has
+// received all writes from before the cutoff, and may have purged the tombstones among them. A nil function means that no cutoff is known
+// for the replica.
 type Purged func(token.Token) int64
 
 // Options connect a Filler to its node. All must be set.
@@ -43,7 +43,8 @@ type Options struct {
 	Placement func(*schema.Table) *ring.Placement
 	// Alive reports whether another node is up. Lost reports whether an operator has declared the node dead for good.
 	Alive, Lost func(*ring.Node) bool
-	// Rejoin brings a node that runs from an older copy of its folder up to date with the schema, the ring and the truncations.
+	// Rejoin updates the node's schema, its ring and its record of truncations. It is called after the node was started from an older copy
+	// of its data folder.
 	Rejoin func(context.Context) error
 	// NeedsConsent is asked for each table when the folder is an older copy. If it returns true, the node refuses to read the table's rows
 	// that have no other replica, until an operator accepts their old state.
@@ -51,8 +52,8 @@ type Options struct {
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
 	Others func() Others
-	// Pruning is called before the Filler removes deleted rows from a table. These are rows whose tombstones this node has lost and the
-	// other replicas have already purged.
+	// Pruning is called before the Filler removes deleted rows from a table. Such rows survive here because this node has lost their
+	// tombstones, and the other replicas have already purged those tombstones.
 	Pruning func(ctx context.Context, t *schema.Table) error
 	Log     *slog.Logger
 }
@@ -210,10 +211,10 @@ type filling struct {
 	gap    Gap
 	table  *schema.Table // nil if it was dropped
 	waits  []string
-	// The field lacking lists the source replicas that have lost rows themselves.
+	// These are the source replicas that have lost rows themselves.
 	lacking []*ring.Node
 	purged  map[schema.UUID]Purged // by node
-	// removals counts the batches of rows that were removed because the other replicas have purged their tombstones.
+	// removals counts the batches of deleted rows that were removed here because no replica has their tombstones any more.
 	removals int
 	done     []token.Range
 	saved    time.Time
@@ -269,8 +270,8 @@ func (w *filling) heldAdvice() string {
 		"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name)
 }
 
-// doubtful is a range with rows that only this node has, and whose timestamps do not show whether they are old or new. Calling the field
-// finish completes the removal of such rows. That function comes from Coordinator.Prune.
+// doubtful is a range with rows that only this node has. The timestamps of those rows do not show whether they are new writes or deleted
+// leftovers. The function in the struct comes from Coordinator.Prune, and completes the removal of the leftovers.
 type doubtful struct {
 	token.Range
 	sources []*ring.Node
@@ -324,8 +325,8 @@ func (w *filling) own(p *ring.Placement) token.Ranges {
 	return p.Ranges(w.Gaps.by, func(replicas []*ring.Node) bool { return ring.Has(replicas, w.Self) })
 }
 
-// each is a method that calls f for the ranges with lost rows that can be fetched now: this node is a replica, and all other replicas are
-// up. If a range must wait, a message is added to w.waits instead.
+// each calls f for the lost ranges that can be fetched now. A range can be fetched if this node is one of its replicas and all other
+// replicas are up. If a range must wait, a message is added to w.waits instead.
 func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.Node) error) error {
 	mine := w.gap.Ranges.Within(w.own(p))
 	for _, span := range p.Spans() {
@@ -402,8 +403,8 @@ func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node
 	return nil, nil
 }
 
-// prune removes rows that were deleted, but whose tombstones this node has lost and the other replicas have purged. No replica can send
-// those tombstones any more.
+// prune removes deleted rows that survive on this node because it has lost their tombstones. Fetching cannot delete such rows if the other
+// replicas have already purged the tombstones.
 func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	since := w.gap.Since
 	if len(w.lacking) > 0 {
@@ -430,8 +431,8 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
 		return nil, nil
 	}
-	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. A new row
-	// that a quorum has acknowledged is then certain to be on at least one of those replicas, and so is kept.
+	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. In that
+	// case, a new row that a quorum has acknowledged is certain to be on another replica, so it is kept.
 	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
 	before := func(at token.Token) (micros int64) {
 		for _, n := range witnesses {

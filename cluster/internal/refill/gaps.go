@@ -23,8 +23,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// Name is the file in the node's folder that lists the ranges with lost rows. markName is an empty file next to it. If only the empty file
-// exists, the list itself has been lost. Both files are removed once no rows are missing.
+// Name is the name of a file in the node's folder. That file lists the ranges with lost rows. markName is the name of an empty file next
+// to it. If only the empty file exists, the list itself has been lost. Both files are removed once no rows are missing.
 const (
 	Name     = "lost-rows.json"
 	markName = "lost-rows.mark"
@@ -52,7 +52,8 @@ type Gap struct {
 	Ranges token.Ranges `json:"ranges"`
 	// Since is the time of the oldest deletion that may be missing, in Unix seconds.
 	Since int64 `json:"since"`
-	// Held is a flag. If it is set, the rows stay marked as lost until GiveUp is called, even in ranges that have no other replica.
+	// Held matters for ranges that have no other replica to fetch from. If it is set, such ranges stay marked as lost until GiveUp is
+	// called.
 	Held bool `json:"held,omitempty"`
 	// OldCopy is set if the gap is held because the node's folder is an older copy. The node may then have rows that were deleted since.
 	OldCopy bool `json:"old_copy,omitempty"`

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// A replica gets two kinds of writes. It may refuse a new write. A decided write can no longer be taken back, because other replicas, a
-// hint or a batch log have it, so the replica refuses it only while it can write nothing at all. cluster/DESIGN.md lists the reasons for a
-// refusal, and what becomes of each kind of write.
+// A replica gets two kinds of writes. It may refuse a new write. A decided write can no longer be taken back, because it is already on
+// other replicas, in a hint or in a batch log. The replica refuses a decided write only while it can write nothing at all.
+// cluster/DESIGN.md lists the reasons for a refusal, and what becomes of each kind of write.
 
 // Stuck returns the list of stuck writes. These are writes that can no longer be taken back, but that this node fails to apply or deliver.
 func (r *Replica) Stuck() *stuck.List { return r.opts.Stuck }
@@ -67,8 +67,8 @@ func (r *Replica) applyDecided(kind stuck.Kind, ms []request.Mutation) (commit s
 	return commit, err
 }
 
-// isRoutine reports whether a write was refused for a reason that needs no operator: the node is stopping, it is catching up after a start
-// from an older copy of its folder, or the table was dropped.
+// isRoutine reports whether a write was refused for a reason that needs no operator. There are three such reasons: the node is stopping,
+// the table was dropped, or the node is catching up after it was started from an old copy of its data.
 func isRoutine(err error) bool {
 	return errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrDrained) || errors.Is(err, storage.ErrUnknownTable) || coordinator.IsLacking(err)
 }
@@ -87,8 +87,8 @@ func (r *Replica) checkOpen(ms []request.Mutation) error {
 	return nil
 }
 
-// refusal returns the error with which the replica would now refuse any new write to a table, or nil. In such a state the replica can
-// still store votes, but it must not vote for a new write to the table.
+// refusal returns the error with which the replica would now refuse any new write to a table, or nil. A replica that refuses writes can
+// still store Paxos votes, but it must not vote for a new write to the table.
 func (r *Replica) refusal(t *schema.Table) error {
 	if err := r.checkOpen([]request.Mutation{{Table: t}}); err != nil {
 		return err

@@ -25,8 +25,9 @@ func (r *Replica) batch(id schema.UUID, record []byte) request.Mutation {
 	return r.batchRow(coordinator.KeptBatch{ID: id, Made: time.UnixMicro(r.opts.Count()), At: at, Record: record})
 }
 
-// batchRow returns the mutation that stores a batch in system.batches. The batch's two times are stored as cell timestamps: k.Made on the
-// column "mutations", and k.At on the column "version". The time inside the batch's id comes from another node's clock, and is never used.
+// batchRow returns the mutation that stores a batch in system.batches. The batch's two times are stored as cell timestamps. The column
+// "mutations" gets the timestamp k.Made, and the column "version" gets the timestamp k.At. The time inside the batch's id comes from
+// another node's clock, and is never used.
 func (r *Replica) batchRow(k coordinator.KeptBatch) request.Mutation {
 	id, record, at := k.ID, k.Record, k.Made.UnixMicro()
 	t := r.batches
@@ -47,8 +48,8 @@ func (r *Replica) DropBatch(id schema.UUID) error {
 	return r.Apply([]request.Mutation{b.Borrow()})
 }
 
-// Batches calls f for each batch that has been stored for longer than the given duration. If the node has started from an older copy of
-// its folder, it lists no batches until it has learned which tables were truncated since the copy.
+// Batches calls f for each batch that has been stored for longer than the given duration. A node that was started from an old copy of its
+// data lists no batches at first. It must first learn which tables were truncated since the copy was made.
 func (r *Replica) Batches(age time.Duration, f func(coordinator.KeptBatch)) error {
 	if r.opts.Gaps.Outdated() {
 		return nil

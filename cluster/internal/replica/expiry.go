@@ -19,24 +19,25 @@ const (
 	roundTime = time.Minute
 	// clockSlack is how far clocks may differ and count as equal.
 	clockSlack = time.Second
-	// orphanKept is how long Paxos state is kept if its table is not in the schema, but is not known to have been dropped.
+	// orphanKept is how long Paxos state is kept for an unknown table. Such a table is missing from the schema, although no drop of it is
+	// recorded.
 	orphanKept = 10 * 24 * time.Hour
 )
 
-// limits is a struct with the cutoff times for the Paxos state of a partition. That state holds copies of writes, and an old copy could
-// bring a row back after a truncation or after the purge of its tombstone. Each field is a ballot time in microseconds. A ballot at or
-// before that time counts as too old.
+// limits holds the cutoff times for the Paxos state of a partition. That state holds copies of writes, and an old copy could bring a row
+// back after a truncation or after the purge of its tombstone. Each field is a ballot time in microseconds. A ballot at or before that
+// time counts as too old.
 type limits struct {
-	// The field truncated holds the time of the table's last truncation. It is 0 unless a peer runs an older version, whose Paxos rounds
-	// can outlast a TRUNCATE. A late step of such a round can be recognized only by its ballot, which is older than the truncation.
+	// This is the time of the table's last truncation. It is set only while a peer runs an older version, whose Paxos rounds can outlast a
+	// TRUNCATE. A late step of such a round is recognized by its ballot, which is older than the truncation.
 	truncated int64
-	// The field repeat is the cutoff for committing a change a second time. A change whose ballot is at or before the cutoff is not
-	// applied again, because all replicas already have such old changes.
+	// This is the cutoff for committing a change a second time. A change whose ballot is at or before the cutoff is not applied again,
+	// because all replicas already have such old changes.
 	repeat int64
-	// The field open is the cutoff for changes that were accepted but not committed. Such a change is discarded if its ballot is at or
-	// before the cutoff. That is safe, because nobody has read the change.
+	// This is the cutoff for changes that were accepted but not committed. Such a change is discarded if its ballot is at or before the
+	// cutoff. That is safe, because nobody has read the change.
 	open int64
-	// The field floor is the cutoff for new ballots. A prepare or a propose is refused if its ballot is at or before the cutoff.
+	// This is the cutoff for new ballots. A prepare or a propose is refused if its ballot is at or before the cutoff.
 	floor int64
 }
 
@@ -47,8 +48,9 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 	}
 	o := &a.r.opts
 	if at := o.TruncatedAt(t.ID); at > 0 && o.PeerRoundsOutlastTruncate() {
-		// The truncation time is a value of the node's counter, which may run ahead of the real time. Ballots must exceed the truncation
-		// time, so such a value would push them into the future. The value is therefore converted to the time that the node trusts.
+		// The truncation time comes from the node's monotonic counter, which may run ahead of the real time. Ballots must exceed the
+		// truncation time, so they would be pushed into the future too. Convert the value to the node's best estimate of the real time
+		// (see package clock).
 		l.truncated = a.timeOf(at*1000 + 999)
 	}
 	now, purged := o.Now(), o.Purged(t, o.Token(key))*1e6
@@ -59,12 +61,12 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 }
 
 // leastCount distinguishes two kinds of timestamps on rows of system.paxos. Older releases wrote small version numbers, which are all
-// below leastCount. This release writes values of the node's counter, which are all above it.
+// below leastCount. This release writes values of the node's monotonic counter, which are all above it.
 const leastCount = 1e13
 
 // dropTruncated removes the committed and the accepted change from a Paxos state that was stored before the table's last truncation. The
-// parameter version is the timestamp of the state's row. truncatedAt is in milliseconds, and comes from the counter of the node that
-// stored the state. Every replica truncates, so each replica judges its own state.
+// second parameter is the timestamp of the row that stores the state. truncatedAt is in milliseconds. Both times must come from the node
+// that stored the state, because each replica truncates at its own time.
 func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	committed, accepted := version, version
 	if version < leastCount {
@@ -79,8 +81,9 @@ func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 }
 
 // dropPurged removes the committed change from a Paxos state if tombstones that hide the change may have been purged. Normally
-// limits.expire removes such a change. But that method looks at the ballot's time, which is too late if the proposer's clock was ahead. So
-// dropPurged looks at storedAt: the trusted time, in microseconds, at which the change was stored.
+// limits.expire removes such a change, based on the ballot's time. But if the proposer's clock was ahead, the ballot makes the change look
+// younger than it is. So dropPurged uses storedAt, which is when the change was stored, in microseconds of this node's trusted time (see
+// package clock).
 func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, storedAt int64) {
 	if s.Committed.Time <= storedAt+clockSlack.Microseconds() {
 		return
@@ -90,13 +93,14 @@ func (a *acceptor) dropPurged(table schema.UUID, key []byte, s *paxos.State, sto
 	}
 }
 
-// timeOf converts an earlier value of this node's counter to the trusted time, in microseconds.
+// timeOf converts an earlier value of this node's monotonic counter to real time, in microseconds. Package clock explains the counter.
 func (a *acceptor) timeOf(count int64) int64 {
 	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
 }
 
-// timeOf converts an earlier value of some node's counter, the first parameter, to the trusted time. The other two parameters are the
-// value of the same counter and the trusted time at one later moment. All values are in microseconds.
+// timeOf converts a past value of some node's monotonic counter to real time. That value is the first parameter. The other two parameters
+// are a later reading of the same counter, and the real time of that reading. All values are in microseconds. Package clock explains the
+// counter, and calls the real time "trusted".
 func timeOf(count, counter, now int64) int64 {
 	age := counter - count
 	// While a node's counter is ahead of the trusted time, it runs a sixteenth slower than real time. So more time has passed than the
@@ -149,8 +153,8 @@ func (r *Replica) Obsolete(key []byte, x *row.Row) bool {
 	if stored < leastCount {
 		stored = last
 	}
-	// The Paxos state is older than the table's last truncation, so it can be dropped. No running round relies on its promise.
-	// A new ballot need not exceed the timestamps of earlier rows, because the truncation has removed those rows.
+	// The Paxos state is older than the table's last truncation, so it can be dropped. No running round relies on its promise. The promise
+	// is not needed to keep new timestamps above the earlier rows either, because the truncation has removed those rows.
 	if stored/1000 <= r.opts.TruncatedAt(id) {
 		return true
 	}

@@ -18,10 +18,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// HintEnv is the hint.Env of a node's hint.Keeper. It uses the node's own counter as the time, and removes outdated mutations from each
-// hint before sending it.
+// HintEnv implements hint.Env for a node's hint.Keeper. It takes its time from the node's monotonic counter (see package clock), and
+// removes outdated mutations from each hint before sending it.
 //
-// The sender has to judge its hints, because only its own counter shows whether a hint is older than a truncation. The body of a
+// Only the sender can tell whether a hint is older than a truncation, because both times come from the sender's counter. The body of a
 // SiftedHint message has the format of a stored hint, but begins with the hint's age in milliseconds instead of its time.
 type HintEnv struct {
 	hint.Env

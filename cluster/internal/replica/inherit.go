@@ -81,7 +81,8 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 	take func(*schema.Table, []byte, *paxos.State) error) error {
 	// This function returns the truncation times of node n. The times are fetched from that node when they are first needed.
 	var truncatedAt func(schema.UUID) int64
-	// These two variables are read at the same moment. The first is the counter of node n, and the second is this node's trusted time.
+	// These two variables are read at the same moment, so that times can be converted between the nodes. The first is the monotonic
+	// counter of node n. The second is the real time, as far as this node knows it.
 	var counter, now int64
 	keys := lists.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
@@ -105,9 +106,9 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 				if version >= leastCount {
 					storedAt = min(storedAt, timeOf(r.acceptor.committedAt(item.Row, s, version), cmp.Or(counter, now), now))
 				}
-				// The ballot of the committed change came from a clock that was ahead, so this node would take the change for younger than
-				// it is. The change is therefore left out of the copied Paxos state. Nothing is lost, because the change also arrives with
-				// the table's data.
+				// The ballot of the committed change came from a clock that was ahead, so the change would look younger than it is. The
+				// change is therefore left out of the copied Paxos state. Nothing is lost, because the change also arrives with the
+				// table's data.
 				if s.Committed.Time > storedAt+clockSlack.Microseconds() {
 					s.Update = nil
 				}

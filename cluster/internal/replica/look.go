@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 )
 
-// look answers a PaxosRead that has no ballot, and changes nothing. It holds the partition's lock, so the Paxos state and the rows in the
-// reply are from the same moment.
+// look answers a PaxosRead that has no ballot. Such a read leaves the Paxos state unchanged. The partition is locked meanwhile, so the
+// Paxos state and the rows in the reply are from the same moment.
 func (a *acceptor) look(q *paxos.Request, l limits) (*paxos.Reply, error) {
 	defer a.r.engine.LockPartition(a.table, q.Key)()
 	s, _, err := a.load(q.Table, q.Key)

@@ -26,11 +26,11 @@ type acceptor struct {
 	r       *Replica
 	table   *schema.Table // system.paxos
 	started int64         // the trusted time of the node's start
-	// The flag asked is set once other nodes may have run Paxos rounds on this replica. Until then, this node decides its conditional
-	// writes by itself (see Agree), and stores no Paxos state.
+	// This flag is set once other nodes may have run Paxos rounds on this replica. Until then, this node decides its conditional writes by
+	// itself (see Agree), and stores no Paxos state.
 	asked atomic.Bool
-	// The field alone holds the time of the last decision that Agree made without storing Paxos state. Before any such decision, it holds
-	// the time of the node's start. The acceptor refuses all ballots up to this time.
+	// This is the time of the last decision that Agree made without storing Paxos state. Before any such decision, it is the time of the
+	// node's start. The acceptor refuses all ballots up to this time.
 	alone    atomic.Int64
 	unsynced unsynced
 	columns  struct{ promised, accepted, proposal, committed, update, commitMark schema.ColumnID }
@@ -39,7 +39,8 @@ type acceptor struct {
 // lastBallot, in the year 5138, is the latest time that a ballot may have. The table cannot store much later ones.
 const lastBallot = 1e17
 
-// jumped is a duration that says how far a timestamp may be ahead of the trusted time. A larger lead means that the wall clock has jumped.
+// A timestamp may be ahead of the trusted time (see package clock) by at most this duration. A larger lead means that the wall clock has
+// jumped.
 const jumped = time.Second
 
 func newAcceptor(r *Replica, table *schema.Table) *acceptor {
@@ -195,8 +196,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	if err != nil {
 		return err
 	}
-	// This write gets a timestamp in the future, so later writes of this node might get lower ones. Only stored ballots keep the writes in
-	// order then, so the node begins to store Paxos state.
+	// This write gets a timestamp in the future, so later writes of this node might get lower ones. From now on, store Paxos state,
+	// because only stored ballots can keep those writes in order.
 	if left >= now || now > r.opts.Now().Add(jumped).UnixMicro() {
 		a.asked.Store(true)
 	}
@@ -213,7 +214,7 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 }
 
 // agree decides a conditional write in one step. It stores the Paxos state, so that the rounds of other nodes are ordered with this write.
-// The time of the chosen ballot is greater than the parameter floor.
+// The third parameter is a time that the chosen ballot must exceed.
 func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	s, version, err := a.load(t.ID, key)
 	if err != nil {
@@ -326,8 +327,8 @@ func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 
 	return version
 }
 
-// save returns the mutation that stores the Paxos state s. The mutation's timestamp is the node's own counter or the given version,
-// whichever is greater. The last parameter is true if s has a new commit.
+// save returns the mutation that stores the Paxos state s. The mutation's timestamp is the node's monotonic counter, but at least the
+// given version. The last parameter is true if s has a new commit.
 func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64, committed bool) request.Mutation {
 	version = max(version, a.r.opts.Count())
 	var b request.Builder

@@ -49,9 +49,11 @@ type Options struct {
 	TruncatedOn func(context.Context, *ring.Node) (func(table schema.UUID) int64, error)
 	// CountOn asks another node for the value of its counter. It returns 0 if that node runs an older version. CountOn may be nil.
 	CountOn func(context.Context, *ring.Node) (int64, error)
-	// PeerRoundsOutlastTruncate reports whether a peer runs a version whose Paxos rounds may outlast a TRUNCATE. Nil means never.
+	// PeerRoundsOutlastTruncate reports whether a peer runs an older version, whose Paxos rounds may go on after a TRUNCATE. If the
+	// function is nil, the answer is always no.
 	PeerRoundsOutlastTruncate func() bool
-	// Remade reports whether a table may have been dropped and made again since an epoch. Nil means never.
+	// Remade reports whether a table may have been dropped and created again since the given epoch. If Remade is nil, the answer is always
+	// no.
 	Remade func(table schema.UUID, epoch uint64) bool
 	// Purged returns a time in Unix seconds for a token. All replicas of the token have every write from before that time, and may have
 	// purged the tombstones among those writes. Purged may be nil.
@@ -65,14 +67,13 @@ type Options struct {
 	// Transactions holds the further options for the transaction voter. The options that the voter shares with the replica are filled in
 	// by New.
 	Transactions transaction.Options
-	// HasTransactions reports whether the cluster has ever had a transactional table. Nil means never.
+	// HasTransactions reports whether the cluster has ever had a transactional table. If the function is nil, the answer is always no.
 	HasTransactions func() bool
-	// NewID returns a unique version 1 UUID. A cluster of one node needs none of NewID, Alive and Send.
+	// NewID returns a unique version 1 UUID. In a cluster of one node, NewID, Alive and Send may be nil.
 	NewID func() schema.UUID
 	// Alive reports whether a node is up.
 	Alive func(*ring.Node) bool
-	// Send delivers view updates, encoded by request.EncodeMutations, to another replica. view is the id of one of the views that they
-	// update.
+	// Send delivers view updates, encoded by request.EncodeMutations, to another replica. The id names one of the updated views.
 	Send func(to *ring.Node, view schema.UUID, record []byte, done func(error))
 }
 
@@ -83,7 +84,7 @@ type Replica struct {
 	acceptor *acceptor
 	voter    *transaction.Voter
 	batches  *schema.Table // system.batches
-	// The lock replaying lets AwaitReplays wait for replayed writes. A hint or a Paxos step takes the read lock before it checks
+	// This lock lets AwaitReplays wait for hints and Paxos steps that are being applied. Each of them takes the read lock before it checks
 	// TruncatedAt, and holds the lock until it has written.
 	replaying sync.RWMutex
 }

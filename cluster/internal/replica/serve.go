@@ -183,9 +183,9 @@ func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 	return reasoned(r.noting(q).Apply(ms))
 }
 
-// kindOf returns the stuck.Kind of a peer's write, which decides how the write is applied and how a failure is reported. The result is
-// normally ofVerb, the kind that the request's verb implies. A view update gets its own kind, because the peer has already written the
-// base row. So the update is never refused like a new write.
+// kindOf returns the stuck.Kind of a peer's write. The kind decides how the write is applied and how a failure is reported. Normally the
+// request's verb implies the kind, which the caller passes as ofVerb. A view update has its own kind. It must not be refused as a new
+// write may be, because the peer has already written the base row.
 func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	if len(ms) > 0 && ms[0].Table.View != nil {
 		return stuck.ViewUpdate

@@ -65,9 +65,9 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 // spreadRemovals returns a function that also sends view updates to the other live view replicas of this data center. It returns nil if no
 // update removes a row.
 //
-// After a failed write, this node may be the only base replica that had the old row, while read repairs have copied its view row to all
-// view replicas. No other base replica would remove those copies. The extra updates are sent only once. If they get lost, a repair of the
-// view removes the row.
+// After a failed write, this node may be the only base replica that had the old row. Read repairs may still have copied the matching view
+// row to all view replicas, and only this node knows that the copies must go. The extra updates are sent only once. If they get lost, a
+// repair of the view removes the row.
 func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) func() {
 	if !slices.ContainsFunc(changes, removesRow) {
 		return nil
@@ -137,8 +137,8 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 // one view replica, its partner. A node that is both a base replica and a view replica is its own partner. The remaining replicas are
 // paired by position. NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
 //
-// The result also has the live partners of base replicas that are down. This node may be the only live base replica that has the old row,
-// and updating one view replica is not enough to hide that row from a read at QUORUM.
+// The result also has the live partners of base replicas that are down. The reason is that this node may be the only live base replica
+// with the old row. If it updated only its own partner, a read at QUORUM could still see the old view row.
 func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring.Node) {
 	bases, views := r.near(p, base), r.near(p, of)
 	if !ring.Has(bases, r.opts.Host) {

@@ -66,8 +66,7 @@ type List struct {
 
 	mu    sync.Mutex // guards the rest, and is held during look-ups
 	seeds []Seed
-	// The field found holds the latest look-up result for each seed, at the seed's index. An entry is nil until that seed has been looked
-	// up.
+	// This slice holds the latest look-up result for each seed, at the seed's index. An entry is nil until that seed has been looked up.
 	found [][]netip.AddrPort
 	// nextMissing and nextPresent are round-robin counters, by which Refresh gives each name its turn.
 	nextMissing, nextPresent int
@@ -114,9 +113,10 @@ func (l *List) Resolve(ctx context.Context) []netip.AddrPort {
 	return l.resolveLocked(ctx, all)
 }
 
-// Refresh returns the addresses of all seeds as Resolve does, but looks up only a few names. In a ring where each node is a seed, all nodes
-// together would otherwise flood the name server. The names whose last addresses cannot be reached come first, because their nodes may have
-// moved. The other names take turns, because another node may now run at a name's old address, or a name may have got one more address.
+// Refresh returns the addresses of all seeds as Resolve does, but looks up only a few names. In a ring where each node is a seed, all
+// nodes together would otherwise flood the name server. First come the names whose last addresses cannot be reached, because their nodes
+// may have moved. The other names are looked up in turn. They can change too: another node may now run at a name's old address, or a name
+// may have gained an address.
 func (l *List) Refresh(ctx context.Context, reachable func(netip.AddrPort) bool) []netip.AddrPort {
 	l.mu.Lock()
 	defer l.mu.Unlock()

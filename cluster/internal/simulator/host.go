@@ -24,8 +24,8 @@ type Host struct {
 	pausedUntil time.Time
 	epoch       func() uint64
 	handlers    map[messaging.Verb]messaging.Handler
-	asked       []*call // requests received in this life
-	// The field sent counts the requests and replies that the host has sent, whether they arrived or not.
+	asked       []*call // requests received since the last start
+	// This is the number of requests and replies that the host has sent, whether they arrived or not.
 	sent int
 }
 
@@ -38,7 +38,7 @@ type call struct {
 	ended bool
 }
 
-// reset begins a new life of the host, in which no handlers are registered yet.
+// reset prepares the host for a new start, and removes all its handlers.
 func (h *Host) reset() {
 	h.life++
 	h.up = true
@@ -57,7 +57,7 @@ func (h *Host) Rand() *rand.Rand { return h.rand }
 // FS returns the host's disk. Crash replaces the disk, so call FS again after a restart.
 func (h *Host) FS() *vfs.Mem { return h.disk }
 
-// Sent returns how many requests and replies the host has sent, in all its lives.
+// Sent returns how many requests and replies the host has sent. A crash does not reset the count.
 func (h *Host) Sent() int { return h.sent }
 
 // Up reports whether the host runs.
@@ -76,8 +76,8 @@ func (h *Host) AfterFunc(d time.Duration, f func()) (stop func()) {
 	return func() { e.stopped = true }
 }
 
-// Crash drops the host's timers and calls. Its disk keeps all synced data and some unsynced data. Callers that can
-// reach it see a lost connection.
+// Crash stops the host, and drops its timers and calls. The disk keeps all synced data and some unsynced data. Hosts that are waiting for
+// an answer see a lost connection, unless the network between them is cut.
 func (h *Host) Crash() {
 	h.world.Note("%v crashes", h.addr)
 	for _, c := range h.asked {

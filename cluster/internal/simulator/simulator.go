@@ -47,7 +47,7 @@ type World struct {
 	order  uint64 // orders simultaneous events
 	hosts  []*Host
 	byAddr map[netip.AddrPort]*Host
-	cut    map[[2]*Host]bool // from, to
+	cut    map[[2]*Host]bool // the key holds the sender and the receiver
 	trace  hash.Hash64
 	log    func(string)
 }

@@ -1,6 +1,6 @@
-// Package stuck lists the writes that are already decided but that a node cannot apply. The clients of such writes have had their answers
-// or have disconnected, so the failure can only be reported to the operator: in the log, in a metric and by nodetool checkup. The main
-// type is List.
+// Package stuck lists the writes that a node cannot apply, although they can no longer be taken back. The clients of such writes have had
+// their answers or have disconnected, so the failure can only be reported to the operator: in the log, in a metric and by nodetool
+// checkup. The main type is List.
 //
 // Within this module, the package may import only cql/schema, storage/request, and small utilities such as cql/lists.
 package stuck
@@ -49,8 +49,8 @@ const (
 	// MaxWrites is the maximum length of a List. A full disk can block any number of writes, and a few of them are enough to show the
 	// cause.
 	MaxWrites = 32
-	// kept is a duration that says how long a write stays in the list after its last failure. Every component that holds such a write
-	// retries it within that time, so a write that is still stuck stays listed.
+	// A write stays in the list for this long after its last failure. Every component that holds such a write retries it within that time,
+	// so a write that is still stuck stays listed.
 	kept = time.Minute
 	// maxKeyText bounds Write.Key, in bytes.
 	maxKeyText = 128
@@ -65,7 +65,7 @@ type List struct {
 
 	mu      sync.Mutex // guards the rest
 	entries []entry    // the oldest first
-	// The field logged counts the log lines of the current period, which began at the time in List.window. The count never exceeds
+	// This is the number of lines logged in the current period, which began at the time in List.window. The number never exceeds
 	// MaxWrites, so that failures cannot flood the log.
 	logged int
 	window time.Time
@@ -75,7 +75,7 @@ type entry struct {
 	Write
 	table schema.UUID
 	key   string
-	// The field failed holds the time of the last failed attempt.
+	// This is the time of the last failed attempt.
 	failed time.Time
 }
 

@@ -1,5 +1,5 @@
-// Package tableevents remembers when each table was truncated, dropped, imported into and repaired. Code that has stored a write for
-// later, such as a hint or a logged batch, checks these records before it applies the write, so that deleted rows stay deleted.
+// Package tableevents remembers when each table was truncated, dropped, imported into and repaired. A node stores some writes for later,
+// such as hints and logged batches. It checks these records before it applies such a write, so that deleted rows stay deleted.
 package tableevents
 
 import (
@@ -33,25 +33,25 @@ type Log struct {
 	// ByTime is set if tombstone_gc is timeout, so that tombstones are purged by their age alone.
 	ByTime bool
 
-	// The field started holds the value of Mark at the start of this run. Hints and batches from earlier runs have earlier times. Hints
-	// and batches from this run have later times.
+	// This is what Log.Mark returned when the node last started. Hints and batches from before that start have earlier times, and all
+	// others have later times.
 	started int64
 
 	// mu is held while a change is made in memory (Log.known or Log.repairs) and written to system.local. So the changes reach both places
 	// in the same order.
 	mu sync.Mutex
-	// The field known holds all records except the repairs.
+	// This pointer holds all records except the repairs.
 	known atomic.Pointer[Records]
-	// The field repairs holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its
-	// entries do not expire, and it includes repairs that were recorded by nodes whose data this node has taken over.
+	// This ledger holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its entries
+	// do not expire. It also includes the repair records of other nodes, if this node has taken over their data.
 	repairs autorepair.Ledger
-	// The map elsewhere holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is
-	// the repair's time.Time.
+	// This map holds the newest repair that other nodes have reported for each table. The key is the table's id, and the value is the
+	// repair's time.Time.
 	elsewhere sync.Map
 }
 
-// dropKept is how long a table drop is remembered, and equals the default of gc_grace_seconds. A wrong clock may jump ahead by that much,
-// so the newest dropsKept drops are remembered whatever their age.
+// dropKept is how long a table drop is remembered, and equals the default of gc_grace_seconds. A wrong clock may jump ahead by that much.
+// So the most recent drops are remembered whatever their age, and dropsKept is their number.
 const (
 	dropKept  = 10 * 24 * time.Hour
 	dropsKept = 1000
@@ -241,7 +241,8 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 // purged if they are older than the cutoff. Every write from before the cutoff has reached all replicas, or is no longer expected to reach
 // them.
 //
-// If the table's tombstones are purged by age alone, the last parameter is a lower bound on the value that is used for gc_grace_seconds.
+// If the table's tombstones are purged by age alone, the cutoff depends on gc_grace_seconds. The last parameter is then the minimum that
+// is assumed for that setting.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {

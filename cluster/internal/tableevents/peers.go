@@ -29,8 +29,8 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 	})
 }
 
-// Learn copies truncations and drops from another node's records. It takes the events that this node does not know, because they happened
-// before it joined. The copies are dated no later than this node's first start, whatever the other node's clock said.
+// Learn copies truncations and drops from another node's records. It copies only the events that this node has no record of, because they
+// happened before it joined. No copy gets a later time than this node's first start, whatever the other node's clock said.
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	for _, kind := range []Kind{Truncated, Dropped} {
@@ -65,8 +65,8 @@ func (g *Log) MissedTruncation(table schema.UUID) *Moment {
 	return nil
 }
 
-// MissedDrop returns a drop of a table that other nodes have seen and this node has not, although it was a member at the time. It returns
-// nil if there is no such drop.
+// MissedDrop returns a drop of a table that this node has missed, or nil. A drop was missed if other nodes have recorded it, but this node
+// has not although it was a member at the time.
 func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 	own := g.Records()
 	for _, f := range others {
@@ -112,8 +112,8 @@ func (g *Log) Inherit(theirs Records, table schema.UUID, ranges token.Ranges) er
 // inFlight is how long a write may be on one replica and not yet on the others.
 const inFlight = 2 * time.Second
 
-// PurgedOn tells from another node's records how far that node may have purged a table's tombstones. The returned function gives the
-// cutoff time for each token. PurgedOn implements refill.Others.Purged.
+// PurgedOn uses another node's records to find out which of a table's tombstones that node may have purged. The returned function gives
+// the cutoff time for each token. PurgedOn implements refill.Others.Purged.
 //
 // Repairs from before the last import on this node are ignored. Imported rows may have old timestamps although no other replica has ever
 // had them, so they must not be mistaken for deleted rows.

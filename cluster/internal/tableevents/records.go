@@ -16,13 +16,14 @@ import (
 // kinds.
 type Kind string
 
-// These are the kinds. The last eight bytes of a value hold a time in milliseconds. The time comes from the counter of the node that
-// recorded the event, so it can be compared with the times of the writes that this node has stored for later.
+// These are the kinds of table events. The last eight bytes of a record's value hold a time in milliseconds. The time comes from the
+// monotonic counter of the node that recorded the event (see package clock). That node's hints and batches get their times from the same
+// counter, so the times can be compared.
 const (
 	// Truncated is the time at which this node last truncated the table.
 	Truncated Kind = "local"
-	// TruncationBegun and TruncationCompleted hold the Moment of a TRUNCATE, which its coordinator chooses and which is the same on all
-	// nodes. Under the zero id, TruncationBegun holds the Moment of this node's first start.
+	// TruncationBegun and TruncationCompleted hold the Moment of a TRUNCATE. The coordinator of the TRUNCATE chooses that Moment, so it is
+	// the same on all nodes. The TruncationBegun record with the zero table id is special: it holds the Moment of this node's first start.
 	TruncationBegun     Kind = "truncation begun"
 	TruncationCompleted Kind = "truncation completed"
 	// Dropped is the time of a drop. Its value begins with the drop's epoch, followed by the byte 1 if that epoch is exact.
@@ -35,12 +36,14 @@ const (
 	// ImportRepaired is the time of the latest import that this node has followed up with a repair. Only tables with views get that
 	// repair.
 	ImportRepaired Kind = "import repaired"
-	// firstSchema holds, under the zero id, the schema's epoch at this node's first start. The epoch takes the place of the time.
+	// firstSchema holds the schema's epoch at this node's first start, in the place where other kinds have a time. The record has the zero
+	// table id.
 	firstSchema Kind = "first schema"
-	// ForeignTaken is the time at which helenus import took some SSTables. Its id is a hash of the SSTables and their table.
+	// ForeignTaken is the time at which the command "helenus import" imported a set of SSTables. In place of a table id, the record has a
+	// hash of the SSTables and their table.
 	ForeignTaken Kind = "foreign taken"
-	// JoinedBare is the time at which this node joined without data. BallotsFetched is the later time at which it had fetched the Paxos
-	// ballots of all other nodes. Both are stored under the zero id.
+	// JoinedBare is the time at which this node joined the ring without data. BallotsFetched is the time at which the node then finished
+	// fetching the Paxos ballots of all other nodes. Both records have the zero table id.
 	JoinedBare     Kind = "joined bare"
 	BallotsFetched Kind = "ballots fetched"
 	// repaired is the kind that holds a table's repairs, as the JSON of a []autorepair.Repaired.
@@ -51,7 +54,8 @@ const (
 // none of the old table's data.
 type Drop struct {
 	Table schema.UUID
-	// Epoch is the epoch of the first schema without the table that this node saw. Exact is set if that is the epoch of the DROP itself.
+	// Epoch identifies the first schema version in which this node saw that the table was gone. Exact is set if that is the version that
+	// the DROP itself created.
 	Epoch, Generation uint64
 	Exact             bool
 }
@@ -76,8 +80,8 @@ func (m Moment) compareEpochs(other Moment) int {
 	return cmp.Or(cmp.Compare(m.Generation, other.Generation), cmp.Compare(m.Epoch, other.Epoch))
 }
 
-// after is a method that reports whether the TRUNCATE at m is later than the other TRUNCATE. Moments with equal Millis count as the same
-// TRUNCATE, because older versions may record different epochs for its steps.
+// after reports whether the TRUNCATE at m is later than the other TRUNCATE. Moments with equal Millis count as the same TRUNCATE, because
+// older versions may record different epochs for its steps.
 func (m Moment) after(other Moment) bool {
 	return m.Millis != other.Millis && cmp.Or(m.compareEpochs(other), cmp.Compare(m.Millis, other.Millis)) > 0
 }

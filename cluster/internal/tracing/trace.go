@@ -58,8 +58,8 @@ type Trace struct {
 
 	mu     sync.Mutex // guards the rest
 	events []traceEvent
-	asked  int           // peer requests whose events have not arrived
-	heard  chan struct{} // capacity 1; signals that asked decreased
+	asked  int           // number of requests to peers whose events have not arrived
+	heard  chan struct{} // capacity 1; signals that a peer's events are no longer pending
 	ended  bool
 }
 
@@ -111,8 +111,9 @@ func clip(s string) string {
 	return s
 }
 
-// End waits up to traceWait for the events of other nodes, and then writes the trace. The session and its events are written together,
-// because clients consider a trace complete as soon as its duration is set. Events that arrive later are written separately.
+// End waits up to traceWait for the events of other nodes, and then writes the trace. The row in system_traces.sessions and the events are
+// written together, because clients consider a trace complete as soon as its duration is set. Events that arrive later are written
+// separately.
 func (t *Trace) End() {
 	duration := time.Since(t.started)
 	t.await()

@@ -76,8 +76,8 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	if err != nil {
 		return err
 	}
-	// A single node usually stores no Paxos state for a transaction, with two exceptions. One is a transaction that is the first to find
-	// some data expired. The other is a transaction whose timestamp is so far ahead that a later conditional write would get a lower one.
+	// A single node usually stores no Paxos state for a transaction. It does so in two cases. The transaction may be the first to see that
+	// some data have expired. Or its timestamp may be so far ahead that a later conditional write would get a lower one.
 	newExpiry := !t.FixedNow && expired > 0 && (entries == nil || slices.ContainsFunc(entries, func(e entry) bool { return e.expiryTime < expired }))
 	if len(ms) == 0 && !newExpiry {
 		return nil
@@ -124,8 +124,8 @@ func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	return timestamp, nil
 }
 
-// decideHere reads the node's own rows as of t.Now, and lets the transaction compute its writes from them. The second result is the latest
-// expiry time among the data that have expired as of t.Now. It is 0 if no data have expired.
+// decideHere reads the node's own rows, checking TTLs against t.Now, and lets the transaction compute its writes from them. The second
+// result is when data in those rows last expired, or 0 if no data have expired.
 func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) (
 	ms []request.Mutation, expired int64, err error,
 ) {
@@ -156,8 +156,9 @@ func closeAll(rows []row.Iterator) {
 	}
 }
 
-// applyAlone applies the writes as one record, and waits until that is as durable as commitlog_sync asks. If entries is not nil, the
-// record also stores the state of each partition: the transaction's expiry time, and a ballot above any that another node may hold.
+// applyAlone applies the writes as one commit log record, and waits until the record is as durable as commitlog_sync requires. If Paxos
+// states are passed, the same record stores an updated state for each partition. That state holds the time against which the transaction
+// checked TTLs, and a ballot that is higher than any ballot of another node.
 func (v *Voter) applyAlone(t *request.Transaction, entries []entry, ms []request.Mutation, timestamp int64) error {
 	if entries != nil {
 		ballot := paxos.Ballot{Time: max(timestamp, v.horizon.Load().Bar+1)}

@@ -12,10 +12,10 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// begin starts an attempt of the request. It finds the replicas for the request's partitions, and passes them to the callback. If the
-// tables do not take the transaction now, or too few replicas are up, the request is paused or ended instead.
+// begin starts an attempt of the request. It finds the replicas for the request's partitions, and passes them to the callback. If a table
+// accepts no transactions now, or too few replicas are up, the request is paused or ended instead.
 func (x *run) begin(then func([]replicaSet)) {
-	// On a single node, a request gets here only after it had to wait. It should still run without Paxos ballots if it can.
+	// In a cluster of one node, a request gets here only after it had to wait. Try again to run it without Paxos ballots.
 	if x.request != nil {
 		if ran, err := x.voter.runAlone(x.ctx, x.c, x.request, x.partitions, x.level); ran {
 			x.end(err)
@@ -41,8 +41,8 @@ func (x *run) begin(then func([]replicaSet)) {
 	}
 }
 
-// admit checks that the tables take the transaction and that enough replicas are up. It also notes in each replica set whether the request
-// writes that partition, and what it reads there.
+// admit checks that the tables accept the transaction and that enough replicas are up. For each partition, it also records in the
+// replicaSet what the request reads there and whether it writes there.
 func (x *run) admit(replicaSets []replicaSet) error {
 	if len(replicaSets) < len(x.partitions) {
 		return errDropped
@@ -74,9 +74,9 @@ func (x *run) admit(replicaSets []replicaSet) error {
 	return nil
 }
 
-// finishConditionals finishes conditional writes that may still be undecided in tables whose transactional_mode is being turned on. It
-// goes through replicaSets[from:], and runs a SERIAL read in each partition of such a table. After that read, a majority refuses new
-// conditional writes in the partition.
+// finishConditionals deals with tables whose transactional_mode is being turned on. Such a table may still have undecided conditional
+// writes. To finish them, the method runs a SERIAL read in each affected partition of replicaSets[from:]. After that read, a majority
+// refuses new conditional writes in the partition.
 func (x *run) finishConditionals(replicaSets []replicaSet, from int, then func([]replicaSet)) {
 	for i := from; i < len(replicaSets); i++ {
 		if s := &replicaSets[i]; opening(s.of) {
@@ -119,8 +119,9 @@ func (x *run) fastRead() {
 	})
 }
 
-// confirmFastRead checks a read without a ballot whose partitions were read on different voters, and so at different moments. It asks the
-// voters again. If no partition has accepted a ballot since, the rows were all current at one moment between the two requests.
+// confirmFastRead validates a read that ran without a ballot. Its partitions were read on different voters, and so at different moments.
+// The method asks the voters again. If no partition has accepted a ballot meanwhile, all rows were current together at some moment between
+// the two requests.
 func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 	bare := lists.Map(first.replicaSets, func(s replicaSet) replicaSet { s.reads = nil; return s })
 	x.ask(newPoll(bare, func(second *poll) {
@@ -130,9 +131,9 @@ func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		// An unchanged ballot is not enough, so the expiry of the rows is checked too. Another read may have advanced the partition's
-		// clock for TTLs meanwhile, and that needs no accepted ballot. These rows may then contain data that the other read has already
-		// seen as expired.
+		// Check the expiry of the rows too, because an unchanged ballot is not enough. Another read may have advanced the time against
+		// which the partition's TTLs are checked, without any ballot being accepted. That read may have seen data as expired that are
+		// still live in these rows.
 		if x.hear(second); same && r.holdsAt(x.now) {
 			x.answer(r)
 			return
@@ -148,8 +149,8 @@ func (x *run) answer(r *rowsRead) {
 	x.end(err)
 }
 
-// attempt runs the request under a new ballot. If the prepare finds the intent (the stored proposal) of another transaction, that
-// transaction is finished or aborted first. So the request reads only when all lower ballots in its partitions are over.
+// attempt runs the request under a new ballot. The prepare may find that the voters have stored the proposal of another transaction. That
+// transaction is then finished or aborted first. So the request reads only when all lower ballots in its partitions are over.
 func (x *run) attempt() {
 	x.begin(func(replicaSets []replicaSet) {
 		x.prepare(replicaSets, x.timeToAsk(), func(p *poll) {
@@ -206,11 +207,12 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 	}
 }
 
-// validate ends a request that writes nothing. If majorities still accept its ballot, no other transaction has come between its reads.
+// validate ends a request that writes nothing, by proposing an empty change. If a majority in each partition still accepts the request's
+// ballot, no other transaction has come between the request's reads.
 func (x *run) validate(replicaSets []replicaSet, result error) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
-		// This run has no client: its job was to recover an unfinished transaction that this node had stored. The node may no longer be a
-		// voter, and nobody would then send it the finish step that removes the stored proposal. So the node sends that step to itself.
+		// This run has no client. Its job was to recover an unfinished transaction that this node had stored. If the node is no longer a
+		// voter, it will never get the message that removes the stored proposal. So the node sends that message to itself.
 		if x.request == nil {
 			x.send(&ring.Node{ID: x.voter.Self}, messaging.TransactionFinish, &step{ballot: x.ballot, parts: []part{{partition: x.partitions[0]}}}, nil)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// blocked remembers, for each partition, why the voter has failed to finish or abort the unfinished transaction in it. The zero value is
-// ready to use.
+// blocked records the partitions in which the voter has failed to finish or abort a transaction, with the cause of each failure. The zero
+// value is ready to use.
 type blocked struct {
 	mu     sync.Mutex // guards causes
 	causes map[partition]error

@@ -14,26 +14,26 @@ import (
 const (
 	// TickEvery is how often Tick should be called.
 	TickEvery = 500 * time.Millisecond
-	// abandoned is the age at which an unfinished transaction counts as abandoned. No client's request has come across the transaction by
-	// then, so the voter recovers it by itself.
+	// At this age, an unfinished transaction counts as abandoned. If no client's request has recovered the transaction by then, the voter
+	// recovers it by itself.
 	abandoned = 2 * time.Second
 	// maxRecovering is how many unfinished transactions a voter recovers at the same time.
 	maxRecovering = 32
-	// recoveryTimeouts is how many request timeouts a voter may take to recover an unfinished transaction. It is more than one, because a
-	// recovery may wait for older ones, and must have time left after that wait.
+	// recoveryTimeouts limits how long a voter may take to recover an unfinished transaction, as a multiple of the request timeout. One
+	// timeout would not be enough, because a recovery may first have to wait for older recoveries.
 	recoveryTimeouts = 5
 )
 
-// chores is the state of the work that a Runner does without a client. The Runner recovers abandoned transactions, and it advances the
-// horizon. Voters may forget Paxos state that is older than the horizon.
+// chores is the state of a Runner's background work. The Runner recovers abandoned transactions. It also advances the horizon, which is
+// the time before which voters may forget Paxos state.
 type chores struct {
 	mu sync.Mutex // guards recovering
-	// The set recovering holds the partitions whose unfinished transactions are being recovered. A second recovery in one of these
-	// partitions would only compete with the first.
+	// This set holds the partitions whose unfinished transactions are being recovered. A second recovery in one of these partitions would
+	// only compete with the first.
 	recovering map[partition]bool
 
-	// The field tries is a round-robin position in the list of abandoned transactions. chores.claim continues from that position. So each
-	// transaction gets a chance to be recovered, even if others wait for a node that is down.
+	// This is a round-robin position in the list of abandoned transactions, from which chores.claim continues. So each transaction gets a
+	// chance to be recovered, even if others wait for a node that is down.
 	tries    int
 	sweeping atomic.Bool
 	swept    time.Time
@@ -62,8 +62,8 @@ func (c *chores) release(p partition) {
 	delete(c.recovering, p)
 }
 
-// Tick recovers the transactions that their coordinators have abandoned. It also advances the horizon, so that voters may forget older
-// Paxos state. Tick may block, and must not be called while another call runs.
+// Tick recovers the transactions that their coordinators have abandoned. It also lets the voters forget old Paxos state. Tick may block,
+// and must not be called while another call runs.
 func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	v := r.voter
 	if !v.used.Load() {
@@ -128,8 +128,8 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 			return
 		}
 		for _, s := range all {
-			// The announced time must not be ahead of the slowest clock. Once a partition's Paxos state is dropped, the partition's TTLs
-			// are checked against that time.
+			// The time that the second step announces must not be ahead of the slowest clock. After a partition's Paxos state is dropped,
+			// its TTLs are checked against that time, so rows would expire early.
 			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
 				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
 			}

@@ -55,9 +55,9 @@ func appendState(dst []byte, s *state) []byte {
 	return appendInt(appendInt(appendInt(appendList(dst, s.rescued, appendBallot), s.forgotten), s.intentSince), s.checkedAt)
 }
 
-// Earlier versions refuse a step or a reply that has more bytes than they know, so step.now cannot be appended to a step. It is sent in
-// step.parts[0].change instead, which earlier versions ignore unless the step proposes or commits a transaction. A voter appends times to
-// its reply only if the step had a time, because the coordinator is then known to understand them.
+// The field step.now cannot be appended to the encoding of a step, because earlier versions refuse a step or a reply with extra bytes. The
+// time is sent in step.parts[0].change instead. Earlier versions read that field only if the step proposes or commits a transaction. A
+// voter appends times to its reply only if the step had a time, because the coordinator is then known to understand them.
 
 func (s *step) encode() []byte {
 	var now []byte

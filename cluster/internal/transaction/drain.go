@@ -41,8 +41,8 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 		if !lists.All(now, func(s status) bool { return s.Closed == 0 && !s.Lacking }) {
 			now = nil
 		}
-		// The voters must report twice in a row that no transaction is unfinished. One round of answers is not enough, because a recovery
-		// may move an unfinished transaction from a node that has yet to answer to a node that has already answered. So no node may have
+		// The voters must report twice in a row that no transaction is unfinished. One round of answers could miss a transaction that a
+		// recovery moves meanwhile: the new node may answer before the move, and the old node after it. So also require that no node has
 		// accepted a recovered transaction between the two rounds.
 		if now != nil && slices.EqualFunc(before, now, func(a, b status) bool { return a.Rescues == b.Rescues }) {
 			return nil
@@ -56,10 +56,11 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 }
 
 const (
-	// unblockTime is how long Hold waits for a stuck transaction to go on. Once the cause has gone, that takes a few ticks.
+	// unblockTime is how long Voter.Hold waits for a stuck transaction to go on. Once the cause of the failure is gone, the transaction is
+	// recovered within a few calls of Runner.Tick.
 	unblockTime = 3 * TickEvery
-	// drainTimeouts limits how long Voter.Hold waits for the running transactions to end, as a number of request timeouts. The constant
-	// abandoned is added to that wait, because voters need that long before they recover the transactions of a dead coordinator.
+	// drainTimeouts limits how long Voter.Hold waits for the running transactions to end, as a multiple of the request timeout. Hold also
+	// allows for the delay after which voters begin to recover the transactions of a dead coordinator.
 	drainTimeouts = 2
 )
 

@@ -32,9 +32,9 @@ func notOpen(t *schema.Table) error {
 	return cql.Invalidf("Table %s.%s takes no transactions while its %s is being changed. That needs all nodes to be up", t.Keyspace, t.Name, schema.ModeOption)
 }
 
-// notCommitted returns the error for a request that has timed out without any effect. A write time-out would be wrong, because before
-// protocol v5 it means that the result is unknown. So a transaction gets a read time-out. A client expects no read time-out from a plain
-// or conditional write, so such a write gets Overloaded, which every driver takes as not applied.
+// notCommitted returns the error for a request that has timed out without any effect. A write timeout would be wrong, because before
+// protocol v5 it means that the result is unknown. So a transaction gets a read timeout. A plain or conditional write gets Overloaded
+// instead, because its client expects no read timeout. Every driver knows that an overloaded write was not applied.
 func notCommitted(plainWrite bool, reason error) error {
 	if plainWrite {
 		return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf("The write timed out and was not committed: %v", reason)}
@@ -53,7 +53,7 @@ func unknown(reason error) error {
 	}
 }
 
-// notApplied returns the error for a transaction that is committed, but that fewer replicas have applied than its level asks for.
+// notApplied returns the error for a transaction that is committed, but has not been applied on enough replicas for its consistency level.
 func notApplied(cl cql.Consistency) error {
 	return &cql.Error{
 		Code: cql.CodeWriteTimeout, Message: "The transaction is committed, but too few replicas have applied it yet",
@@ -61,7 +61,7 @@ func notApplied(cl cql.Consistency) error {
 	}
 }
 
-// of is a method that returns the counter for requests that end with the given result.
+// This method picks the counter for requests that end with the given result.
 func (c *Counts) of(err error) *atomic.Int64 {
 	e, ok := errors.AsType[*cql.Error](err)
 	if !ok && err == nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Data that one transaction has found expired must not be alive for a later one, whatever the clocks of their coordinators say. So each
-// voter keeps an expiry time for each partition. TTLs are checked against that time, and it never goes back. When a voter promises a
-// ballot, it advances the expiry time to the coordinator's time, and reads as of the result.
+// Once a transaction has seen data as expired, no later transaction may see them as live, whatever the coordinators' clocks say. So each
+// voter keeps an "expiry time" for each partition, and checks TTLs against that time instead of a clock. The expiry time never goes back.
+// When a voter promises a ballot, it first advances the expiry time to the coordinator's time, and then reads.
 //
 // A transaction checks TTLs against the latest expiry time among its votes. But only the earliest of those times is certain to be stored
 // on a majority. So if any data that the transaction has read expire between the earliest and the latest time, it takes a new ballot. That
@@ -34,8 +34,8 @@ func (x *run) advanceTime() {
 	x.reads = lists.Map(x.wanted, func(rd *request.Read) *request.Read { return readAt(unfiltered(rd), x.now) })
 }
 
-// timeToAsk returns the current time that the voters should use for TTLs in a read or a prepare. The result 0 tells the voters to keep
-// their own times. It is returned if the request only recovers another transaction, or if its client has named the time.
+// timeToAsk returns the time against which the voters should check TTLs in a read or a prepare. The result 0 tells the voters to keep
+// their own times. The result is 0 if the request only recovers another transaction, or if the client has chosen the time.
 func (x *run) timeToAsk() int64 {
 	if x.request == nil || x.request.FixedNow {
 		return 0
@@ -78,7 +78,8 @@ func (r *rowsRead) holdsAt(now int64) bool {
 	return true
 }
 
-// lastExpiryIn returns when data in an answer last expired, as of the given time. It returns 0 if no data have expired.
+// lastExpiryIn returns the latest expiry time among the data in an answer that have expired by the given time. It returns 0 if no data
+// have expired.
 func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
@@ -90,8 +91,8 @@ func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	return last
 }
 
-// lastExpiry returns when the marker or a cell of a row last expired, as of the given time. It returns 0 if nothing has expired, or if r
-// is nil.
+// lastExpiry looks at a row's liveness marker and its cells, and returns the latest of their expiry times that is not after the given
+// time. It returns 0 if nothing has expired, or if r is nil.
 func lastExpiry(r *row.Row, now int64) (last int64) {
 	if r == nil {
 		return 0

@@ -12,8 +12,8 @@ import (
 // Meet must be called twice when this node copies data from the node n: once before the copy and once after it.
 //
 // The first call waits for the transactions that n runs as a single node, so that the copy cannot contain half of a transaction. The
-// second call adopts the horizon of n. That node may have dropped Paxos state that is older than its horizon. The copy lacks the dropped
-// state, so this node must refuse ballots of that age instead.
+// second call makes this node refuse the same old ballots as n does (see the type horizon). That is needed because n may have dropped the
+// Paxos state of those ballots, so the copy lacks it.
 func (v *Voter) Meet(ctx context.Context, c *coordinator.Coordinator, n *ring.Node) error {
 	all, err := v.ask(ctx, c, []*ring.Node{n}, order{})
 	if err != nil {
@@ -31,8 +31,9 @@ func (v *Voter) TableOf(x *row.Row) *schema.Table {
 	return v.Table(rowID(schema.UUID(x.Clustering[0])))
 }
 
-// Inherit merges another node's state of a partition into this node's state. It does not wait for the commit log's sync. x is the other
-// node's row of system.paxos, and t is what TableOf returned for it. truncatedAt is when that node last truncated t, by its own counter.
+// Inherit merges another node's transaction state for a partition into this node's state. It does not wait for the commit log's sync. x is
+// the other node's row of system.paxos, and t is what TableOf returned for that row. truncatedAt is when the other node last truncated t,
+// measured by that node's monotonic counter.
 func (v *Voter) Inherit(t *schema.Table, key []byte, x *row.Row, truncatedAt int64) error {
 	other, err := decodeState(v.cellOf(x).Value)
 	if err != nil {

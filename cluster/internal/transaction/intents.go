@@ -19,18 +19,18 @@ type intents struct {
 	in map[partition]withIntent
 
 	finding sync.Mutex // guards found, and is held during the search
-	// The flag found is set once the list includes the unfinished transactions from before the node's last start.
+	// This flag is set once the list includes the unfinished transactions from before the node's last start.
 	found bool
 }
 
-// withIntent is a partition in which the voter stores an unfinished transaction (an intent), with what a recovery needs to know of that
-// transaction.
+// withIntent describes an unfinished transaction (an intent) that the voter stores in one partition. It holds what is needed to recover
+// the transaction.
 type withIntent struct {
 	partition
 	// ballot is the time of the ballot under which the voter has accepted the transaction.
 	ballot int64
-	// The field partitions lists all partitions of the transaction. The next field holds the time at which this voter first listed the
-	// transaction as unfinished.
+	// This list holds all partitions of the transaction. The field after it is the time at which this voter first listed the transaction
+	// as unfinished.
 	partitions []partition
 	since      time.Time
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// A transaction always needs a majority of all replicas. The consistency level of its request says which replicas must also have
-// applied the writes before the client is answered, so that plain reads at a matching level see them.
+// A transaction always needs a majority of all replicas. In addition, the request's consistency level says which replicas must have
+// applied the writes before the client is answered. That ensures that plain reads at a matching level see the writes.
 
-// levelOf returns the level at which the replicas that have applied a transaction are counted. ANY and SERIAL count as ONE, because the
-// majority that every transaction needs already satisfies them.
+// levelOf returns the consistency level that decides how many replicas must apply a transaction. ANY and SERIAL become ONE, because every
+// transaction needs a majority, which already satisfies those levels.
 func levelOf(cl cql.Consistency) cql.Consistency {
 	if cl == cql.Any || cl == cql.Serial {
 		return cql.One

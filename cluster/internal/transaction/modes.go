@@ -125,10 +125,9 @@ func (m *Modes) open(ctx context.Context, table schema.UUID) error {
 	return nil
 }
 
-// ToClose returns the tables whose transactional_mode must be turned off before a schema change can drop them. If some transactional table
-// survives the change, the result is all transactional tables that the change drops. Otherwise the result is empty. The reason is that a
-// transaction may span a dropped table and a surviving one. It could not be recovered, because the votes of the dropped table would be
-// gone.
+// ToClose returns the tables whose transactional_mode must be turned off before a schema change can drop them. An unfinished transaction
+// may span a dropped table and a surviving one. It could not be recovered, because the votes of the dropped table would be gone. So if any
+// transactional table survives the change, the result lists all transactional tables that the change drops. Otherwise the result is empty.
 func (m *Modes) ToClose(s *schema.Snapshot, events []schema.Event) (tables []*schema.Table) {
 	dropped := func(t *schema.Table) bool {
 		return slices.ContainsFunc(events, func(e schema.Event) bool {

@@ -21,11 +21,11 @@ type order struct {
 	// Raise holds new values for the voter's horizon, which is a pair of times. The voter refuses ballots up to the first time. It may
 	// forget Paxos state up to the second time.
 	Raise horizon
-	// Land, unless nil, names a table whose transactional_mode is being turned on. The voter then answers successfully only if its node
-	// has no plain write to that table in flight, in a hint or in its batch log (see Options.Land).
+	// Land may name a table whose transactional_mode is being turned on. The voter then fails the order if its node still has a plain
+	// write to that table. Such a write may be in flight, in a hint or in the batch log (see Options.Land).
 	Land *schema.UUID
-	// Hold, unless 0, identifies a pause of all transactional writes (see Voter.Hold). The field For is the length of the pause, during
-	// which the voter accepts no new transactions. A length of 0 ends the pause.
+	// Hold identifies a pause of all transactional writes (see Voter.Hold), or is 0 for none. The next field is the length of the pause,
+	// during which the voter accepts no new transactions. A length of 0 ends the pause.
 	Hold uint64
 	For  time.Duration
 }
@@ -35,14 +35,13 @@ type status struct {
 	Horizon horizon
 	// Lacking says that the voter has lost Paxos state, so it may have accepted transactions that it does not know of.
 	Lacking bool
-	// Oldest is the time of the lowest ballot under which the voter stores an unfinished transaction, or the greatest int64 if it stores
-	// none.
+	// Oldest is the ballot time of the voter's oldest unfinished transaction. It is the greatest int64 if there is no such transaction.
 	Oldest int64
 	// Closed counts the voter's unfinished transactions that use a closed table, which is a table that accepts no new transactions.
 	// Rescues changes whenever the voter accepts a recovered transaction in such a table, or restarts (see Voter.closedRescues).
 	Closed  int
 	Rescues uint64
-	// Held is true if the pause of writes that order.Hold identifies was still in force when the voter got the request.
+	// Held is true if the request named a pause of writes (see order.Hold), and that pause was still in force.
 	Held bool
 	// Now is the voter's trusted time in microseconds. Blocked describes an unfinished transaction that the voter has failed to recover.
 	// Earlier versions send neither field.
@@ -50,8 +49,8 @@ type status struct {
 	Blocked string
 }
 
-// holds is a type that records the pauses of transactional writes that Voter.Hold has begun. It maps the id of each pause to the time at
-// which the pause ends. Until then, the voter accepts no new transactions.
+// This type records the pauses of transactional writes that Voter.Hold has begun. It maps the id of each pause to the time at which the
+// pause ends. Until then, the voter accepts no new transactions.
 type holds struct {
 	// This flag is false if no pause of writes is recorded. The voter can read the flag without the lock.
 	some  atomic.Bool

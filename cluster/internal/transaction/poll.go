@@ -23,7 +23,7 @@ type replicaSet struct {
 	// move, when the future replicas vote too.
 	readers, voters []*ring.Node
 	// quotas are the majorities that a Paxos step needs. The last entry is a majority of the replicas that serve reads. While data move,
-	// the list begins with a majority of the move's other replicas.
+	// the partition has both old and new replicas, and the list begins with a majority of the set that does not serve reads.
 	quotas []ring.Quota
 }
 
@@ -49,7 +49,7 @@ func (v *Voter) locate(partitions []partition) []replicaSet {
 type poll struct {
 	replicaSets []replicaSet
 	calls       []*call
-	// The callback awaits is optional, and runs once the poll has its majorities. If it returns true, the poll waits for further replies.
+	// This optional callback runs once the poll has its majorities. If it returns true, the poll waits for further replies.
 	awaits func(*poll) bool
 	// hasty ends the poll at the first refusal, because the remaining voters might never answer.
 	hasty bool
@@ -168,9 +168,9 @@ func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	return b, m
 }
 
-// level reports whether the voters of one partition have sent rows that contain all committed writes. That is certain only if each voter
-// read its rows knowing that the last ballot was over. Otherwise one voter may have read before a commit that another voter reports as
-// over.
+// level reports whether the rows that the voters of one partition have sent are certain to contain all committed writes. For that, each
+// voter must have known that the last ballot was over when it read its rows. Otherwise one voter may have read its rows before a commit,
+// while another voter reports that commit as finished.
 func (p *poll) level(replicaSet int) bool {
 	b, _ := p.top(replicaSet)
 	for _, v := range p.votes(replicaSet) {
@@ -181,8 +181,8 @@ func (p *poll) level(replicaSet int) bool {
 	return true
 }
 
-// quiet reports whether no transaction is running in any of the partitions. That needs two things: all voters knew that the last ballot
-// was over when they read their rows, and no voter has promised a ballot above its accepted one. The voters that have not answered cannot
+// quiet reports whether no transaction is running in any of the partitions. Two things must hold for each voter that has agreed. It knew
+// that the last ballot was over when it read its rows, and it has promised no ballot above its accepted one. The remaining voters cannot
 // hide a proposal, because a proposal needs the promises of a majority.
 func (p *poll) quiet() bool {
 	for i := range p.replicaSets {
@@ -198,8 +198,8 @@ func (p *poll) quiet() bool {
 	return true
 }
 
-// simultaneous reports whether each voter that has agreed holds all partitions of the poll. Such a voter has read them all in one moment,
-// under their locks.
+// simultaneous reports whether all partitions of the poll were read at the same moment. That is so if each voter that has agreed is a
+// voter for all of them, because a voter locks its partitions together.
 func (p *poll) simultaneous() bool {
 	return lists.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.replicaSets) == len(p.replicaSets) })
 }

@@ -18,8 +18,8 @@ type queues struct {
 	at map[partition]*queue
 }
 
-// queue holds the requests for one partition. The field taken counts the requests that may compete for the partition. The queue exists
-// only while that count is above 0, and requests wait only while it equals seatsEach.
+// queue holds the requests for one partition. It counts the requests that have been admitted to compete for the partition, and exists only
+// while that count is above 0. Requests wait only while the count equals seatsEach.
 type queue struct {
 	taken int
 	// waiting holds the requests that wait for the partition. It may still include requests that have given up, which are skipped when
@@ -30,16 +30,16 @@ type queue struct {
 // seat is a request's claim to compete for all its partitions. Every seat takes its partitions in sorted order, so there is no deadlock.
 type seat struct {
 	partitions []partition
-	// The field held counts the partitions for which the request may already compete. If partitions remain, the request waits for
-	// partitions[held].
+	// This is the number of partitions for which the request may already compete. If partitions remain, the request waits for the next one
+	// in its list.
 	held   int
 	left   bool
 	seated func()
 }
 
 // enter queues a request for its partitions, and returns the request's place in the queues (its seat). The second result is true if the
-// request may already compete for all its partitions. Otherwise the request must wait. When it gets its last partition, a call of
-// queues.leave returns the given callback.
+// request may already compete for all its partitions. Otherwise the request must wait. When another request's call of queues.leave ends
+// that wait, that call returns the callback that is given here.
 func (q *queues) enter(partitions []partition, seated func()) (*seat, bool) {
 	s := &seat{partitions: slices.SortedFunc(slices.Values(partitions), partition.compare), seated: seated}
 	q.mu.Lock()

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Reading returns a transaction that carries out rd, which must name its partitions and use no index. After the transaction has run, the
-// iterator has the live rows up to the read's limits, and rd.Now is the time at which they are live. The memory of the rows is charged to
-// the read's account.
+// Reading returns a transaction that carries out the read rd, and an iterator for its result. The read must name its partitions and use no
+// index. After the transaction has run, the iterator yields the live rows up to the read's limits. rd.Now is then the time against which
+// TTLs were checked. The memory of the rows is charged to the read's account.
 func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 	keys, after := rd.Keys, rd.After
 	// A later page skips the partitions that earlier pages have finished.
@@ -55,7 +55,7 @@ type keptRows struct {
 	// The first of these fields holds the partitions that the iterator has not reached yet. The second holds the current partition.
 	left []keptPartition
 	now  keptPartition
-	// The flag short is set if the read had more rows than were copied.
+	// This flag is set if the read had more rows than were copied.
 	short bool
 	err   error
 }

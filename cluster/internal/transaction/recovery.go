@@ -20,9 +20,9 @@ type proposal struct {
 
 func (x *run) isOwn(m *intent) bool { return x.proposed != nil && x.proposed.intent.id == m.id }
 
-// propose is step 2, the accept: it asks the voters of all partitions to store the proposed transaction, called an intent. The transaction
-// is committed as soon as a majority in each partition has done so under one ballot, because every later prepare then finds the intent and
-// proposes it again.
+// propose is step 2 of the protocol, the accept. It asks the voters of all partitions to store the proposed transaction, which is called
+// an intent. The transaction is committed as soon as a majority in each partition has stored it under one ballot. From then on, every
+// later prepare finds the intent and proposes it again.
 func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(*poll) {
 		if x.committed = x.isOwn(m); m.id != x.ballot {
@@ -32,9 +32,9 @@ func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	})), messaging.TransactionAccept, step{ballot: x.ballot, intent: &intent{id: m.id, epoch: m.epoch, partitions: m.partitions}})
 }
 
-// commit is step 3: it asks the replicas to apply the writes of a committed transaction, and runs the callback when a majority in each
-// partition has done so. Applying twice does no harm, because the writes keep their timestamp. So commit tries again, with the present
-// replicas, until the request times out.
+// commit is step 3 of the protocol. It asks the replicas to apply the writes of a committed transaction. The callback runs when a majority
+// in each partition has applied them. Applying twice does no harm, because the writes keep their timestamp. So after a failure, the method
+// looks the replicas up again and retries, until the request times out.
 func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	p := newPoll(replicaSets, func(p *poll) {
 		if p.met() {
@@ -80,8 +80,8 @@ func (x *run) succeed() {
 	x.end(nil)
 }
 
-// recoverIntent finishes or aborts a transaction whose stored proposal (intent) a prepare has found. It prepares all partitions of that
-// transaction under a new ballot. If the intent has the highest accepted ballot in each partition, the transaction may have been
+// recoverIntent finishes or aborts a transaction after a prepare has found its stored proposal (intent). It prepares all partitions of
+// that transaction under a new ballot. If the intent has the highest accepted ballot in each partition, the transaction may have been
 // committed, so it is proposed again. Otherwise it was never committed or is over already, and it is aborted.
 func (x *run) recoverIntent(m *intent) {
 	replicaSets, ok := x.locate(m.partitions)
@@ -127,9 +127,9 @@ func (x *run) recoverIntent(m *intent) {
 
 var errForgotten = errors.New("other nodes have recovered it, and no longer remember how")
 
-// abort makes an empty proposal in place of a transaction, so that no later ballot can commit the transaction. If the transaction is this
-// request's own, the votes show whether another node has already committed it during a recovery. The request reads and decides again only
-// if no node has committed it.
+// abort proposes an empty change in place of a transaction, so that no later ballot can commit the transaction. The transaction may be
+// this request's own, and another node may already have committed it during a recovery. The votes show whether that has happened. The
+// request runs again from its reads only if no node has committed the transaction.
 func (x *run) abort(m *intent, replicaSets []replicaSet) {
 	x.ask(newPoll(replicaSets, x.orRetry(func(p *poll) {
 		if !x.isOwn(m) {

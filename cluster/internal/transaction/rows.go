@@ -82,8 +82,8 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 	return reached(rd.RowLimit) || reached(rd.PartitionLimit) || rd.Distinct && live > 0
 }
 
-// fetch gets the rows that did not come with the votes. It uses ordinary reads at a quorum of the voters that have agreed, so replicas
-// that differ are repaired.
+// fetch gets the rows that did not come with the votes. It makes ordinary quorum reads on the voters that have agreed, so read repair
+// applies if the replicas differ.
 func (x *run) fetch(p *poll, r *rowsRead, then func()) {
 	left := 1
 	var voters []*ring.Node

@@ -27,7 +27,7 @@ type run struct {
 	ctx context.Context //nolint:containedctx // of the request
 	// request is nil if the run has no client. Such a run only recovers the unfinished transactions that it finds in its partitions.
 	request *request.Transaction
-	// The field wanted holds copies of the request's reads.
+	// This slice holds copies of the request's reads.
 	wanted     []*request.Read
 	partitions []partition
 	level      cql.Consistency
@@ -43,16 +43,16 @@ type progress struct {
 	// owner identifies the request when it waits for its turn at the voters. ballot is the request's current ballot, and is zero before
 	// the first prepare.
 	owner, ballot paxos.Ballot
-	// The field seen holds the highest ballot time that the request knows of. The request's next ballot must be above that time.
+	// This is the highest ballot time that the request knows of. The request's next ballot must be above that time.
 	seen int64
-	// The field now holds the time that the voters are asked to use for checking TTLs, in Unix seconds. It never goes back.
+	// The voters are asked to check TTLs against this time, which is in Unix seconds. It never goes back.
 	now int64
 	// reads are the request's reads as the voters get them. They have no filters, and they check TTLs against progress.now.
 	reads []*request.Read
 	// epoch identifies the metadata that were used to find the replicas for the current ballot.
 	epoch uint64
-	// The field proposed holds the run's own transaction, for as long as some voter may have accepted it. While the field is set, the run
-	// must learn the fate of that transaction before deciding again. The flag committed is set once a majority in each partition has
+	// This is the run's own transaction, for as long as some voter may have accepted it. While the field is set, the run must find out
+	// whether that transaction was committed before it computes new writes. The flag below is set once a majority in each partition has
 	// accepted the transaction.
 	proposed  *proposal
 	committed bool
@@ -67,11 +67,11 @@ type progress struct {
 	// time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
-	// The field queued lists the voters to which the request has sent a prepare. Until the request releases them, these voters may reserve
-	// partitions for the request or keep it in their waiting lines.
+	// These are the voters to which the request has sent a prepare. Until the request releases them, these voters may reserve partitions
+	// for the request or keep it in their waiting lines.
 	queued []*ring.Node
-	// The field flying points to the count of running writes that a TRUNCATE waits for. The request is included in that count during a
-	// ballot. The field is nil between ballots.
+	// This field points to the count of running writes that a TRUNCATE waits for. The request is included in that count during a ballot.
+	// The field is nil between ballots.
 	flying *atomic.Int64
 	stop   func() // stops the timer
 }
@@ -247,7 +247,7 @@ func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 }
 
 // orRetry wraps the callback of a poll, so that the callback runs only if the poll has its majorities. Otherwise the request tries again
-// under a new ballot: at once if a higher ballot has beaten it, and else after a pause.
+// under a new ballot. It does so at once if it has lost to a higher ballot, and after a pause in all other cases.
 func (x *run) orRetry(then func(*poll)) func(*poll) {
 	return func(p *poll) {
 		if p.met() {
@@ -275,8 +275,8 @@ func (x *run) orRetry(then func(*poll)) func(*poll) {
 	}
 }
 
-// patienceAfterRefusal is how long a poll still waits, after one voter has refused, for other voters that could make a majority. Without
-// this limit, one silent voter would use up all of the run's time.
+// patienceAfterRefusal limits how long a poll goes on after one voter has refused, while the other voters could still make a majority.
+// Without this limit, one silent voter would use up all of the request's time.
 const patienceAfterRefusal = 100 * time.Millisecond
 
 // ask sends a step to the voters of a poll. If the poll has no callback (p.then is nil), the voters are asked not to reply.

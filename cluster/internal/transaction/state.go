@@ -41,23 +41,23 @@ type state struct {
 	// intent is the transaction that the voter has accepted under its highest accepted ballot. If it is nil, all transactions up to that
 	// ballot are over: each of them is either applied by a majority in all its partitions, or will never be applied.
 	intent *intent
-	// The field rescued lists the latest transactions that a recovery has committed, under a later ballot than their first one. It holds
-	// their ids in ascending order. Ids with a time up to state.forgotten may be missing from the list.
+	// This list holds the ids of the latest transactions that a recovery has committed, in ascending order. A recovery commits a
+	// transaction under a later ballot than its first one. Ids with a time up to state.forgotten may be missing from the list.
 	rescued   []paxos.Ballot
 	forgotten int64
-	// intentSince is when the voter accepted the intent. checkedAt is when it last verified that no row of the partition has a timestamp
-	// above the promised ballot. Both are values of this node's own counter.
+	// intentSince is when the voter accepted the stored proposal. checkedAt is when the voter last verified that no row of the partition
+	// has a timestamp above the promised ballot. Both times come from this node's monotonic counter (see package clock).
 	intentSince, checkedAt int64
 }
 
 // maxRescued limits the length of state.rescued, the list of transactions that were committed by a recovery.
 const maxRescued = 32
 
-// allows reports whether no promise rules out a ballot.
+// allows reports whether the voter may accept a ballot without breaking a promise.
 func (s *state) allows(b paxos.Ballot) bool { return b == s.promised || b.Time > s.promised.Time }
 
-// accept stores a proposed transaction, or nil for an empty proposal, under a ballot that no promise rules out. It reports whether the
-// state has changed.
+// accept stores a proposed transaction, or nil for an empty proposal. The caller has checked that the ballot breaks no promise. The result
+// says whether the state has changed.
 func (s *state) accept(b paxos.Ballot, m *intent) bool {
 	// This is a repeated message. The transaction may be over by now, so it must not be stored again.
 	if s.accepted == b {
@@ -78,7 +78,8 @@ func (s *state) finish(b paxos.Ballot) bool {
 	return true
 }
 
-// rescue records that a transaction was committed under a later ballot than its own. Its first coordinator may still ask for its fate.
+// rescue records that a recovery has committed a transaction under a later ballot than its first one. The transaction's original
+// coordinator may still ask for the outcome.
 func (s *state) rescue(id paxos.Ballot) {
 	if i, found := slices.BinarySearchFunc(s.rescued, id, paxos.Ballot.Compare); !found {
 		s.rescued = slices.Insert(s.rescued, i, id)

@@ -16,11 +16,11 @@ type step struct {
 	// intent is the transaction that an accept or a commit is about. The transaction's writes are carried separately, in step.parts. An
 	// accept with a nil intent is an empty proposal.
 	intent *intent
-	// The field now holds the time that the voter should use for checking TTLs in a read or a prepare, in Unix seconds. The value 0 tells
-	// the voter to keep the partitions' own times. A coordinator sends 0 if it only recovers a transaction, if its client has named the
-	// time, or if it runs an earlier version.
+	// The voter should check TTLs against this time in a read or a prepare. The time is in Unix seconds, and 0 tells the voter to keep the
+	// partitions' own times. A coordinator sends 0 in three cases: it only recovers a transaction, its client has chosen the time, or it
+	// runs an earlier version.
 	now int64
-	// The flag last is set in the request's last step at the voter. The voter then stops reserving the partitions for the request, so that
+	// This flag is set in the request's last step at the voter. The voter then stops reserving the partitions for the request, so that
 	// waiting requests can go on.
 	last  bool
 	parts []part
@@ -34,7 +34,7 @@ type part struct {
 	partition
 	// electorate identifies the voters of the partition as the coordinator sees them: it is the ID of their ring.Electorate.
 	electorate uint64
-	// The flag written is set in a prepare if the transaction may write this partition.
+	// This flag is set in a prepare if the transaction may write this partition.
 	written bool
 	reads   []*request.Read
 	change  []byte
@@ -47,22 +47,22 @@ const (
 	agreed verdict = iota
 	// beaten means that the ballot is too low, and that a higher one would be accepted.
 	beaten
-	// later is the verdict which says that the coordinator must wait. Either a table accepts no new transactions now, or the nodes
-	// disagree on who votes.
+	// This verdict says that the coordinator must wait. Either a table accepts no new transactions now, or the nodes disagree on who
+	// votes.
 	later
 )
 
 // reply answers a step.
 type reply struct {
 	verdict verdict
-	// If the voter has refused the ballot as too low, the field beat holds the time that the next ballot must exceed. In the reply to
-	// TransactionNewest, it holds the time that the transaction's timestamp must exceed.
+	// If the voter has refused the ballot as too low, this is the time that the next ballot must exceed. In the reply to
+	// TransactionNewest, it is the time that the transaction's timestamp must exceed.
 	beat int64
-	// votes has one element for each partition of the step, if the voter has agreed to a read without a ballot, a prepare or an accept.
+	// votes has one element for each partition of the step. It is set only if the voter has agreed, and the step is a prepare, an accept
+	// or a read without a ballot.
 	votes []vote
-	// times[i] belongs to the partition of votes[i]. After the step, that partition checks TTLs against this time. The ticket is the
-	// current value of the voter's logical clock (see the type tickets). Both fields are set only if step.now was set, and an earlier
-	// version never sets them.
+	// times[i] is the time against which the partition of votes[i] checks TTLs after the step. The next field is the current value of the
+	// voter's logical clock (see the type tickets). Both fields are set only if step.now was set, and an earlier version never sets them.
 	times  []int64
 	ticket int64
 }

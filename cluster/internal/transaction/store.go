@@ -23,8 +23,8 @@ type store struct {
 	table *schema.Table
 	// The first two of these columns hold the state and the expiry time. The third column exists only in the rows of conditional writes.
 	cell, timeCell, legacy schema.ColumnID
-	// The flag used is set if system.paxos may hold Paxos state of transactions. While the flag is false, a single node neither reads nor
-	// stores such state.
+	// This flag is set if system.paxos may hold Paxos state of transactions. While the flag is false, a cluster of one node neither reads
+	// nor stores such state.
 	used    atomic.Bool
 	horizon atomic.Pointer[horizon]
 	// locks keep the state and the rows of a partition from changing while a step reads both. A lock is held until the step's change is
@@ -63,7 +63,8 @@ func newStore(o *Options) *store {
 	return s
 }
 
-// rowID turns the id of a table into the clustering value of the rows that hold its states. Applied to such a value, it returns the id.
+// rowID converts a table's id into the clustering value under which system.paxos stores the table's transaction state. The conversion is
+// its own inverse.
 func rowID(id schema.UUID) schema.UUID {
 	for i := 8; i < len(id); i++ {
 		id[i] ^= 0xff
@@ -169,9 +170,9 @@ func (s *store) expiryTimeOf(r *row.Row) int64 {
 	return 0
 }
 
-// leastExpiryTime returns the time for checking TTLs in a partition whose Paxos state a compaction has dropped. The result is horizon.Over
-// or the node's clock, whichever is earlier. The clock matters if all clocks were ahead for a while. horizon.Over then lies in the future,
-// and would make rows expire early in all partitions.
+// leastExpiryTime returns the time against which TTLs are checked in a partition whose Paxos state was dropped by a compaction. The result
+// is horizon.Over or the node's clock, whichever is earlier. The clock matters if all clocks were ahead for a while. horizon.Over then
+// lies in the future, and would make rows expire early in all partitions.
 func (s *store) leastExpiryTime() int64 { return min(s.horizon.Load().Over/1e6, s.Now().Unix()) }
 
 // appendRows appends the mutations that store some states.

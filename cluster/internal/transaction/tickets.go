@@ -6,17 +6,17 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 )
 
-// tickets is a logical clock that decides which of two requests is older in the voters' turns. With the nodes' own clocks, the requests of
-// a node whose clock is behind would always go first. So this clock jumps ahead whenever the node sees a later ticket. All nodes that
-// compete for a partition then agree to within the delay of a message. A ticket is never used as a timestamp, so it may be far from the
-// true time.
+// tickets is a logical clock whose times, called tickets, give each request an age. Voters serve the oldest request first. With plain
+// clocks, the requests of a node whose clock is behind would always go first. So the logical clock jumps ahead whenever the node sees a
+// later ticket. The clocks of all nodes that compete for a partition then differ by at most the delay of a message. A ticket is never used
+// as a timestamp, so it may be far from the true time.
 type tickets struct {
 	clock coordinator.Clock
 	// lead is how far the tickets are ahead of the node's clock, in microseconds. It only goes up.
 	lead atomic.Int64
 }
 
-// now is a method that returns the ticket for a request that arrives at this moment.
+// This method returns the ticket for a request that arrives at this moment.
 func (t *tickets) now() int64 { return t.clock.Now().UnixMicro() + t.lead.Load() }
 
 // follow moves the clock ahead, if needed, so that it is not behind a ticket that another node has drawn.

@@ -21,9 +21,9 @@ import (
 // First, rows from before the table became transactional, or from a restore, may have any timestamp. So a voter demands a ballot above the
 // timestamps of such rows.
 //
-// Second, a ballot's time may lie in the future. Such a time spreads, because a transaction's ballot must exceed the ballots of all its
-// partitions. As a timestamp it would hide plain writes until that time is reached. So a coordinator with such a ballot asks the voters
-// for the highest timestamp that it really has to exceed.
+// Second, a ballot's time may lie in the future. Such a time spreads to other partitions, because a transaction's ballot must exceed the
+// ballots of all its partitions. If it were used as a timestamp, it would hide plain writes until that time is reached. So a coordinator
+// with such a ballot asks the voters for the partitions' highest timestamp, and exceeds only that.
 
 // Two clocks count as equal if they differ by at most clockSlack. A time counts as being in the future if its lead exceeds farAhead. Both
 // constants are in microseconds.
@@ -49,9 +49,9 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 		then(x.ballot.Time)
 		return
 	}
-	// The coordinator asks for the partitions' highest timestamps in a round trip of its own. The voters cannot send them with their
-	// promises, because one voter may have promised before a commit that another voter reports as over, and would then miss that commit's
-	// timestamp.
+	// Ask for the partitions' highest timestamps in a separate round trip. Timestamps that came with the promises could be outdated. One
+	// voter may have promised before it applied a commit that another voter already reports as finished, so its reply would lack that
+	// commit's timestamp.
 	written := lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })
 	for i := range written {
 		s := &written[i]
@@ -78,8 +78,8 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 // rows.
 const searchedBlocks = 4
 
-// tellNewest answers TransactionNewest with an upper bound of the timestamps in the step's partitions. It reads a partition only if its
-// table has timestamps after the step's time. Otherwise the table's greatest timestamp is good enough.
+// tellNewest answers the verb TransactionNewest with an upper bound on the timestamps in the step's partitions. The greatest timestamp of
+// the whole table is good enough if it lies before the step's time. Only otherwise is the partition read.
 func (v *Voter) tellNewest(s *step) (*reply, error) {
 	r := &reply{}
 	for _, p := range s.parts {
@@ -88,8 +88,8 @@ func (v *Voter) tellNewest(s *step) (*reply, error) {
 			return nil, errUnknownTable
 		}
 		newest := v.Engine.MaxTimestamp(t.ID)
-		// If this node has lost the partition's rows, the table's greatest timestamp is no bound for them. The partition is read in that
-		// case too, so that the step fails with the error of the read.
+		// Also read the partition if this node has lost its rows. The table's greatest timestamp does not cover lost rows, so the step
+		// must fail, and the read makes it fail.
 		if newest >= s.now*1e6 || v.Gaps.HasKey(t, []byte(p.key)) {
 			var err error
 			if newest, err = v.newest(t, []byte(p.key), searchedBlocks); err != nil {
@@ -126,9 +126,9 @@ var errFarFuture = cql.Invalidf("A partition has data with a timestamp after the
 // of each partition again.
 func (v *Voter) Distrust() { v.distrusted.Store(v.Count()) }
 
-// check returns a timestamp that the next ballot in a partition must exceed, because rows that were not written by transactions may have
-// any timestamp. It returns 0 if the partition was already checked since such rows last arrived, or if the promised ballot is above all
-// timestamps of the table.
+// check returns a timestamp that the next ballot in a partition must exceed. This is needed because rows that were not written by
+// transactions may have any timestamp. The result is 0 in two cases: the partition was already checked after such rows last arrived, or
+// the promised ballot is above all timestamps of the table.
 func (v *Voter) check(e *entry) (newest int64, err error) {
 	t := v.Table(e.table)
 	if t == nil || e.checkedAt > v.distrusted.Load() && e.checkedAt/1000 > v.TruncatedAt(e.table) && t.TakesTransactions() {

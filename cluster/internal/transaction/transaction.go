@@ -1,8 +1,8 @@
-// Package transaction runs strictly serializable transactions over any partitions. A Runner coordinates them, and each replica
-// has a Voter. A transaction is one value of Paxos, for which a majority in each of its partitions votes. DESIGN.md has the
-// argument.
+// Package transaction runs strictly serializable transactions over any partitions. A Runner coordinates them, and each replica has a
+// Voter. Paxos decides each transaction as a single value, which needs the votes of a majority in each of the transaction's partitions.
+// DESIGN.md explains why that is correct.
 //
-// Both are state machines. They block only inside Options.Spawn, so the simulator can replay a run.
+// The Runner and the Voter are state machines. They block only inside Options.Spawn, so the simulator can replay a run.
 //
 // The package builds on the storage engine and cluster/internal/coordinator. It must not import cluster/internal/replica, which uses it.
 // Source of the idea: Gray and Lamport, "Consensus on Transaction Commit" (2006).
@@ -73,7 +73,8 @@ type Options struct {
 	// TruncatedAt returns when this node last truncated a table, or 0 for never. The time comes from Count, and is converted to
 	// milliseconds.
 	TruncatedAt func(table schema.UUID) int64
-	// Land returns nil once this node has no plain write to the table in flight, and keeps none as a hint or in its batch log.
+	// Land returns nil once this node has no pending plain write to the table. A write is pending while it is in flight, or is stored as a
+	// hint or in the batch log.
 	Land func(table schema.UUID) error
 	// Keep is the least time for which a voter keeps the state of a partition. A voter refuses ballots that are older than that.
 	Keep time.Duration
@@ -83,8 +84,8 @@ type Options struct {
 // safe for concurrent use.
 type Runner struct {
 	voter *Voter
-	// owners counts the requests, so that each request gets its own ballots. The count starts from the value of Options.Count, so that a
-	// restart repeats no number.
+	// This counter numbers the requests, so that no two requests have the same ballots. It starts from the value of Options.Count, so that
+	// a restart repeats no number.
 	owners atomic.Uint32
 	chores chores
 	queues queues

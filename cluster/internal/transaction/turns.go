@@ -14,15 +14,15 @@ const (
 	// lease is how long a voter keeps a partition reserved for a request after the request's last step. It bounds the wait for a request
 	// whose coordinator has died.
 	lease = time.Second
-	// fastReadPatience is how long a read without a ballot waits at a voter until no writer uses its partitions. After that time the read
-	// runs anyway. It then finds the writer, and its coordinator repeats the read with a ballot.
+	// fastReadPatience limits how long a read without a ballot waits at a voter for the writers in its partitions to finish. After that
+	// time the read runs anyway. It then finds the writer, and its coordinator repeats the read with a ballot.
 	fastReadPatience = 50 * time.Millisecond
 	// maxWaiting bounds the steps that wait at one voter.
 	maxWaiting = 4096
 )
 
-// turns is a type that makes the prepares for a partition wait while another transaction runs in that partition. This keeps competing
-// ballots from beating each other again and again. Safety does not depend on the waiting.
+// turns delays the prepares for a partition while another transaction runs in that partition. This keeps competing ballots from beating
+// each other again and again. Safety does not depend on the waiting.
 //
 // A request waits only for an older request, or for a request whose proposal is already accepted. A request of the second kind waits for
 // nobody, so there is no deadlock.

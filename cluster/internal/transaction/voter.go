@@ -24,10 +24,11 @@ type Voter struct {
 	tickets *tickets
 	blocked blocked
 	holds   holds
-	// The field distrusted holds the value that the node's counter had at the last call of Distrust.
+	// This is the time of the last call of Distrust, taken from the node's monotonic counter.
 	distrusted atomic.Int64
-	// closedRescues counts the recovered transactions that the voter has accepted in tables which take no new transactions. Drain watches
-	// it for changes. It begins at the value of the node's counter, so that a restart also changes it.
+	// closedRescues counts the recovered transactions that the voter has accepted in closed tables. A table is closed if it accepts no new
+	// transactions. Drain watches the count for changes. The count starts from the node's monotonic counter, so that a restart also
+	// changes it.
 	closedRescues atomic.Uint64
 }
 
@@ -111,8 +112,8 @@ func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.T
 	v.turns.await(&waiter{owner: s.owner, partitions: partitions, fastRead: s.ballot.IsZero(), deadline: deadline, run: run, drop: func() { done(nil, errNoTurn) }})
 }
 
-// fenced runs a step unless the coordinator's metadata are outdated. It checks that again after the step: if a move has advanced
-// meanwhile, a new replica may have copied this node's states without the step's change.
+// fenced runs a step unless the coordinator's metadata are outdated. It checks the metadata again after the step, because a change of
+// replicas may have advanced meanwhile. A new replica may then have copied this node's Paxos state before the step changed it.
 func (v *Voter) fenced(epoch uint64, f func() (*reply, error)) (*reply, error) {
 	if epoch < v.Fence() {
 		return nil, coordinator.ErrOutdated
