@@ -9,7 +9,7 @@ import (
 // cache holds statements up to a total size in bytes, and evicts the least recently used. It is safe for concurrent use. The order of
 // eviction is only approximate: a lookup does not update it while the lock is busy, because readers must not wait just for that.
 type cache[K comparable] struct {
-	mu       sync.RWMutex // guards the rest but epoch
+	mu       sync.RWMutex // guards all other fields except epoch
 	entries  map[K]*list.Element
 	order    list.List // most recently used first
 	bytes    int64

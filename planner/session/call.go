@@ -35,12 +35,13 @@ type call struct {
 	lits []parser.Literal
 	// texts holds the text of each literal in k.lits. The slice is never shared with a prepared statement, whose literals other requests
 	// use too.
-	texts    []string
-	key      []byte // keyspace, a zero byte, shape
+	texts []string
+	// This buffer holds the key for the plan cache: the keyspace, a zero byte, and the statement's text without its literals.
+	key      []byte
 	queried  string // the text of a QUERY or PREPARE
 	recent   recent
 	out      sink
-	turn     *turn // set for a read that takes turns with others
+	turn     *turn // set while a long read shares the processors with other long reads
 	trace    Trace
 	guard    guardrail.Guard
 	traced   bool
@@ -51,7 +52,7 @@ type call struct {
 	running *planner.Plan
 	// tab tracks the memory that is charged for the request's body, its plan and its computed values.
 	tab ram.Tab
-	// moved is true once the request runs outside the connection's goroutine; see the method move.
+	// This flag is true once the request has left the connection's goroutine; see call.move.
 	moved bool
 
 	// These fields are for the logs: the statement once it is known, the statements of a BATCH, and the keyspace in use.
@@ -188,8 +189,8 @@ func (k *call) answerSmall(st *statement, prepared bool, p *wire.QueryParams) er
 // answerInTurn executes st independently of the connection's other requests. A read first waits for one of the slots that limit concurrent
 // long reads, and for memory for a large answer. If no memory becomes free, the read fails and its client can retry later.
 //
-// Two kinds of reads take no slot, because they would hold it while they only wait: reads that involve other nodes, and lookups by key on
-// a slow disk.
+// Two kinds of reads take no slot: reads that involve other nodes, and lookups by key on a slow disk. Such reads would occupy the slot
+// while they are only waiting.
 func (k *call) answerInTurn(st *statement, prepared bool, p *wire.QueryParams) error {
 	switch st.plan.Body.(type) {
 	case *planner.SelectPlan, *planner.DescribePlan:
@@ -472,9 +473,9 @@ func (k *call) servePrepare() {
 	k.finish(nil)
 }
 
-// warnUse warns the client that a prepared statement depends on USE, because its table name has no keyspace. Each connection gets this
-// warning once. The last parameter is true if the request itself names a keyspace. Such a request always gets the warning, because
-// Cassandra handles it as if it came from a new connection. Source: ClientState.cloneWithKeyspaceIfSet.
+// warnUse warns the client that a prepared statement depends on USE, because the statement names a table without its keyspace. Each
+// connection gets this warning once. The last parameter is true if the request itself names a keyspace. Such a request always gets the
+// warning, because Cassandra handles it as if it came from a new connection. Source: ClientState.cloneWithKeyspaceIfSet.
 func (c *conn) warnUse(r *server.Request, used string, st *statement, own bool) {
 	c.mu.Lock()
 	warn := own || !c.warned

@@ -13,8 +13,8 @@ import (
 )
 
 // smallRows and smallBytes are the limits of a small answer. A read with a larger answer counts as heavy, and must first get one of the
-// slots that limit concurrent long reads. If an answer has more than smallRows rows, the statement is heavy from its next execution on. If
-// an answer grows beyond smallBytes, the current execution already counts as heavy.
+// slots that limit concurrent long reads. The row limit takes effect late: a statement that has exceeded it counts as heavy from its next
+// execution on. The byte limit takes effect at once, during the execution that exceeds it.
 const (
 	smallRows  = 500
 	smallBytes = 1 << 20

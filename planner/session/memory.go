@@ -108,9 +108,9 @@ func (k *call) patience() time.Duration {
 	return t.Write / 2
 }
 
-// retry runs a failed request again in two cases. If the request lacked memory, retry first waits for that memory. If the error is
-// request.ErrModeChanged, it runs the request again at once. retry returns true if it has taken over the request, and the caller must then
-// not finish the request.
+// retry runs a failed request again in two cases. If the request lacked memory, retry waits for that memory first. If the error is
+// request.ErrModeChanged, retry runs the request again at once. The result is true if the request is run again. The caller must then not
+// finish it.
 func (k *call) retry(err error) bool {
 	// The table's transactional mode has changed. Planning the statement again yields a plan for the new mode.
 	if errors.Is(err, request.ErrModeChanged) && time.Since(k.r.Arrived) < k.patience() {

@@ -15,18 +15,20 @@ const scanTurn = time.Millisecond
 
 const (
 	quietTime = 50 * time.Millisecond
-	crowd     = 128 // waiting reads per processor
+	// This many long reads may wait for each slot. Further reads may be refused.
+	crowd = 128
 )
 
 // scans limits the number of long reads that run concurrently, to keep one processor free. An idle processor notices a new request at
-// once, while a busy processor may take up to 10 ms. A read that holds one of the slots "has a turn", and the reads take turns.
+// once, while a busy processor may take up to 10 ms. Each running long read holds one of a fixed number of slots. The reads take turns in
+// the slots.
 type scans struct {
 	slots   chan struct{} // one for each read that can run
 	waiting atomic.Int32
-	// last is a semaphore for the processor that is kept free. It is nil if there is only one processor. A scan may borrow that processor
-	// if no short request has come for quietTime.
+	// This semaphore stands for the processor that is kept free. It is nil if there is only one processor. A scan may borrow that
+	// processor if no short request has come for quietTime.
 	last chan struct{}
-	// short is the arrival time of the latest short request, in nanoseconds since scans.born.
+	// This is the arrival time of the latest short request, in nanoseconds since scans.born.
 	short atomic.Int64
 	born  time.Time
 	// stalled is closed and replaced when the disk stalls.
@@ -81,7 +83,7 @@ type turn struct {
 	context.Context
 	s     *scans
 	since time.Time
-	over  bool // does not hold a slot
+	over  bool // set while the read holds no slot
 	// patience is how much longer the read may wait for slots. It is negative once the read has given up.
 	patience time.Duration
 	// cold reports whether the read mostly waits for the disk now. Such a read needs none of the slots for long reads. The function may be
@@ -89,7 +91,7 @@ type turn struct {
 	cold func() bool
 }
 
-// take waits for a turn, or until the read needs none.
+// take waits until the read gets one of the slots for long reads, or until it no longer needs one.
 func (t *turn) take() error {
 	t.over = true
 	if err := t.Context.Err(); err != nil {

@@ -43,11 +43,11 @@ type Options struct {
 	ReadLimits *exec.ReadLimits
 	// Overflow says what to do with cells whose expiry is too late to be stored.
 	Overflow exec.OverflowPolicy
-	// Waits reports whether a read by key, or a write, may wait for other nodes or the commit log. Such a request must not
-	// block others on its connection. Nil means never.
+	// Waits reports whether a write, or a read by key, may have to wait for other nodes or for the commit log. Such a request must not
+	// block the other requests of its connection. If Waits is nil, no request waits.
 	Waits func(write bool) bool
-	// Cold reports whether reads are likely to wait for the disk. The reads of one connection then run concurrently, because otherwise the
-	// disk would get only one at a time. Nil means never.
+	// Cold reports whether reads are likely to wait for the disk. The reads of one connection then run concurrently, so that the disk gets
+	// several requests at a time. If Cold is nil, the answer is always no.
 	Cold func() bool
 	// Clock converts the arrival time of a request to the node's wall time, and also returns the value for planner.Env.DeletedAt. If Clock
 	// is nil, the arrival time is the wall time.
@@ -140,7 +140,7 @@ func (h *Handler) NewConn(c *server.Conn) server.ConnHandler {
 // QueryProcessor.StatementInvalidatingListener.
 func (h *Handler) SchemaChanged(snap *schema.Snapshot) {
 	old := h.followed.Swap(snap)
-	if old == snap { // a change has many events
+	if old == snap { // one schema change causes a call for each of its events
 		return
 	}
 	if old == nil || altersTables(old, snap) {
@@ -341,12 +341,12 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string, tab *ram
 	return st, nil
 }
 
-// recent is the last prepared statement that a call executed. It can be used again without a cache lookup, as long as
-// the cache has not removed or replaced any entry.
+// recent remembers the last prepared statement that was executed through one call struct. The statement can be used again without a cache
+// lookup, as long as the cache has not removed or replaced any entry.
 type recent struct {
 	id    [16]byte
 	st    *statement
-	epoch uint64 // the cache's epoch before st was found
+	epoch uint64 // the cache's epoch, read before st was looked up
 	uses  uint32
 }
 

@@ -14,10 +14,12 @@ type sink struct {
 	k    *call
 	st   *statement
 	skip bool // the client requested rows without metadata
-	// told is true if the client has prepared the statement. The answer to PREPARE has then described the columns, as far as they were
-	// known at that time.
-	told  bool
-	have  []byte // the metadata id that a v5 client has; nil unless it executes a prepared statement
+	// This flag is true if the client has prepared the statement. The answer to PREPARE has then described the columns, as far as they
+	// were known at that time.
+	told bool
+	// This is the id of the result metadata that the client already has. It is nil unless a client with protocol v5 executes a prepared
+	// statement.
+	have  []byte
 	rows  wire.RowsWriter
 	begun bool
 	// small is true while the answer is expected to be small, so that the read runs without one of the slots for long reads.

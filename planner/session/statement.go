@@ -20,8 +20,8 @@ type statement struct {
 	resultID          [16]byte
 	// specBytes is the total encoded size of the metadata for the result columns and the bind markers.
 	specBytes int
-	// A prepared statement keeps its text and keyspace, so that it can be planned again after a schema change. keyspace is ""
-	// if the statement's table is qualified, or if no keyspace was in use.
+	// A prepared statement keeps its text and keyspace, so that it can be planned again after a schema change. The keyspace is "" if the
+	// statement names its table's keyspace itself, or if no keyspace was in use.
 	text, keyspace string
 	id             [16]byte
 	// literals holds the texts of the statement's own literals, in the order in which the statement has them.

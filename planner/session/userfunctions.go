@@ -13,8 +13,8 @@ import (
 type functionCaller struct {
 	k   *call
 	ctx context.Context
-	// own is the slot for long reads that the running user function has acquired. The function needs its own slot only if the request
-	// holds none.
+	// This is the slot for long reads that the running user function has acquired. The function acquires a slot only if its request holds
+	// none.
 	own *turn
 	// rested is the run time of the current user function call at its last Pause.
 	rested time.Duration

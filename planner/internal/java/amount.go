@@ -97,8 +97,8 @@ var amountForms = sync.OnceValues(func() (span, period *regexp.Regexp) {
 		regexp.MustCompile(`(?i)^([-+]?)P` + n + `Y)?` + n + `M)?` + n + `W)?` + n + `D)?$`)
 })
 
-// parseAmount matches the text of a Duration or Period against the given regular expression. It returns the captured groups and the first
-// four numbers. The numbers are negated if the text begins with a minus.
+// parseAmount matches the text of a Duration or Period against the given regular expression. It returns the captured groups, and the
+// values of the first four numeric groups. The numbers are negated if the text begins with a minus.
 func (m *machine) parseAmount(text units, form *regexp.Regexp, size int) (groups []string, numbers [4]int64) {
 	m.step(100 + 8*len(text))
 	s := m.goText(text)
@@ -171,8 +171,8 @@ func defineSpan() {
 	c.def("int getNano()", c.methods["toNanosPart"][0].run)
 }
 
-// defineSpanReaders adds two methods to Duration that convert to the unit u. For hours, they are toHours and toHoursPart. toHours counts
-// the hours in the whole duration, and toHoursPart counts only the hours that do not add up to a full day.
+// defineSpanReaders adds two methods to Duration for the unit u. For hours, they are toHours and toHoursPart. The first counts all hours
+// in the duration. The second counts only the hours that remain after the full days.
 func defineSpanReaders(u *timeUnit) {
 	cSpan.def("long to"+u.name+"()", func(m *machine, a args) value {
 		if m.step(20); u.length < time.Second {
@@ -266,7 +266,8 @@ func definePeriod() {
 	def := func(signatures string, run func(m *machine, p *period, a args) value) {
 		c.defTime(signatures, func(m *machine, a args) value { return run(m, a[0].o.(*period), a) })
 	}
-	// sum returns p + n*q. A huge n is clamped, so that the result still overflows a Java int but cannot overflow an int64.
+	// This function returns p + n*q. A huge n is clamped to a value that cannot overflow an int64. The result still overflows a Java int,
+	// as it must.
 	sum := func(m *machine, p, q *period, n int64) value {
 		if n != narrow(kInt, n) {
 			n = min(max(n, -1<<33), 1<<33)

@@ -12,8 +12,8 @@ var (
 	cOverflow  = declare("java.nio.BufferOverflowException : RuntimeException")
 )
 
-// buffer is a big-endian ByteBuffer. It covers a part of a backing array, which is in the field named whole. The field named bytes is the
-// covered part, so its length is the buffer's capacity. The offset says where that part begins in the array.
+// buffer is a big-endian ByteBuffer. It covers a part of a backing array. The byte slice is the covered part, so its length is the
+// buffer's capacity. The offset says where that part begins in the array.
 type buffer struct {
 	whole                   *array
 	bytes                   []byte

@@ -131,8 +131,8 @@ type calendar struct {
 	// stale is true if fields have been set and millis has not been recomputed from them yet.
 	stale bool
 	// These two flags track a quirk of Java's Calendar, which sometimes computes the time in milliseconds but only some of the fields. The
-	// flag partial is true in that state. The flag unsure is true if the time zone was changed in that state. If a field is set after such
-	// a change, Java combines it with fields that were never computed.
+	// first flag is true in that state. The second flag is true if the time zone was changed in that state. If a field is set after such a
+	// change, Java combines it with fields that were never computed.
 	partial, unsure bool
 }
 
@@ -195,8 +195,8 @@ func (x *calendar) complete() civil {
 	return x.setMillis(fromLocal(x.day()*dayMillis+clock, x.zone.Location))
 }
 
-// both returns a stamp that says how recently the pair of fields a and b was set: the higher of their two stamps. It returns 0 if either
-// field is unset.
+// This method says how recently the pair of fields a and b was set. It returns the higher of their two values in calendar.stamps, or 0 if
+// either field is unset.
 func (x *calendar) both(a, b int) int64 {
 	if min(x.stamps[a], x.stamps[b]) == 0 {
 		return 0
@@ -204,7 +204,7 @@ func (x *calendar) both(a, b int) int64 {
 	return max(x.stamps[a], x.stamps[b])
 }
 
-// or returns the value of the given field, or the given default if the field is unset.
+// This method returns the value of the given field, or the given default if the field is unset.
 func (x *calendar) or(field int, otherwise int64) int64 {
 	if x.stamps[field] == 0 {
 		return otherwise
@@ -302,8 +302,8 @@ func (x *calendar) add(field int, n int64) {
 	}
 }
 
-// addLocal moves the local time by the given number of milliseconds. If the move crosses a change of the zone's offset, addLocal
-// compensates for that change, unless the result would then fall on another day.
+// addLocal moves the local time by the given number of milliseconds. If the zone's offset changes on the way, addLocal compensates for
+// that change. It does not compensate if that would move the result to another day.
 func (x *calendar) addLocal(millis int64) {
 	l := x.zone.Location
 	local, moved := x.millis+offsetAt(x.millis, l)+millis, x.millis+millis

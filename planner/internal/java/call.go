@@ -181,8 +181,8 @@ func (in *inference) bindNamed(t *typ, given []*typ) []*typ {
 	return given
 }
 
-// infer binds the type variables in a parameter's type, so that the type matches the argument's type. The flag exact is true if arg is
-// itself a type argument, which must not be widened.
+// infer binds the type variables in a parameter's type, so that the type matches the argument's type. The first boolean is true if the
+// argument's type is itself a type argument, which must not be widened.
 func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	switch {
 	case arg.kind == kNull || arg.kind == kOpen:

@@ -21,8 +21,8 @@ type compiler struct {
 	// scratch evaluates constant expressions at compile time.
 	scratch *machine
 
-	// reachable is true if execution can reach the point in the code that is being compiled. The set compiler.assigned holds the variables
-	// that are definitely assigned at that point. Source: JLS 14.21 and 16.
+	// reachable is true if execution can reach the point in the code that is being compiled. The next field holds the variables that are
+	// definitely assigned at that point. Source: JLS 14.21 and 16.
 	reachable bool
 	assigned  varSet
 	// targets holds the enclosing statements that a break or continue can refer to, outermost first.
@@ -39,7 +39,7 @@ type variable struct {
 	final bool
 	// constant is set for a final variable with a constant initializer.
 	constant *expr
-	// caught is true for the parameter of a catch clause. If the code rethrows that parameter, only the checked exceptions listed in
+	// This flag is true for the parameter of a catch clause. If the code rethrows that parameter, only the checked exceptions listed in
 	// variable.rethrows can be thrown.
 	caught   bool
 	rethrows []*class

@@ -96,9 +96,9 @@ type civil struct {
 // firstGregorianDay is 15 October 1582, in days since 1970.
 const firstGregorianDay = -141427
 
-// ruled returns a time from which to read the UTC offset that Java's TimeZone uses for zone l at the given instant. From 1900 on, the
-// result is the instant itself. For earlier instants Java uses the zone's present standard offset, so the result is a date of the current
-// year that is outside summer time.
+// ruled maps an instant to the time at which the UTC offset of zone l must be looked up, so that the offset matches Java's TimeZone. From
+// 1900 on, that is the instant itself. For earlier instants, Java uses the zone's present standard offset. The result is then a date of
+// the current year that is outside summer time.
 func ruled(millis int64, l *time.Location) time.Time {
 	const year1900 = -2_208_988_800_000
 	if millis >= year1900 {

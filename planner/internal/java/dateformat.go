@@ -94,8 +94,8 @@ func (p datePart) isNumber() bool {
 	return p.count > 0 && !strings.ContainsRune("GaEzZX", rune(p.letter)) && (p.count <= 2 || p.field() != fieldMonth)
 }
 
-// of returns the number that the pattern element prints for the date c. If the element prints a word, the result is that word's index in
-// p.names.
+// This method returns the number that the pattern element prints for the date c. If the element prints a word, the result is that word's
+// index in p.names.
 func (p datePart) of(c civil) int64 {
 	switch v := c.field(p.field(), americanWeeks); p.letter {
 	case 'Y':
@@ -179,8 +179,8 @@ func (r *dateReader) number(width int) (n int64, length int) {
 	return narrow(kInt, n), length
 }
 
-// read parses the text for one pattern element, and reports whether the text matched. The flag abuts is true if another number follows
-// without a separator.
+// read parses the text for one pattern element, and reports whether the text matched. The boolean parameter is true if another number
+// follows without a separator.
 func (r *dateReader) read(p datePart, abuts bool) bool {
 	if p.count == 0 {
 		rest, ok := strings.CutPrefix(r.rest, string(rune(p.letter)))

@@ -17,8 +17,8 @@ const (
 	writable access = iota
 	// A fixedSize collection lets its elements be replaced, but not added or removed.
 	fixedSize
-	// An unchanging collection cannot be modified, but throws only for a call that would really change it. For example, removing a key
-	// that the map does not have succeeds.
+	// A collection with this access cannot be modified, but throws only for a call that would really change it. For example, removing a
+	// key that the map does not have succeeds.
 	unchanging
 	readOnly
 )
@@ -28,8 +28,8 @@ type list struct {
 	of     *class
 	access access
 	items  []object
-	// changes counts how often the list's size has changed, like Java's modCount. In a sublist, it is the underlying list's count as the
-	// sublist last saw it.
+	// This is how often the list's size has changed, like Java's modCount. A sublist stores the count of its underlying list, as of the
+	// last time that it looked.
 	changes int
 	// singleton is true for Collections.singletonList. Java lets that list be sorted, while sorting any other non-empty unmodifiable list
 	// throws an exception.

@@ -15,7 +15,7 @@ const (
 	// stepsPerPause is the number of interpreter steps between two checks of the time limit. A step is a unit of work of about 10 ns.
 	stepsPerPause = 20_000
 	// maxHeap limits the memory of a call or an aggregation, in bytes. The first freeHeap bytes are not charged to the request, because
-	// the memory that is charged for the statement's plan covers them.
+	// the charge for the statement's plan already covers them.
 	maxHeap, freeHeap = 64 << 20, 4 << 10
 	// minGarbage is the minimum number of bytes that must be allocated before the live objects are measured again.
 	minGarbage = 256 << 10
@@ -55,8 +55,8 @@ type machine struct {
 	began, resume time.Time
 	ran           time.Duration
 
-	// These three fields count memory in bytes. The field live is the size of the reachable objects at the last measurement. The field
-	// used adds all allocations since then, and so estimates the memory in use. The field paid is the amount that has been charged to the
+	// These three fields count memory in bytes. The first estimates the memory in use: it is the second field plus all later allocations.
+	// The second is the size of the reachable objects at the last measurement. The third is the amount that has been charged to the
 	// request.
 	used, live, paid int
 	tab              ram.Tab

@@ -165,8 +165,8 @@ func (v *tableView) remove(m *machine, o object) bool {
 
 func (v *tableView) iterate() *iterator {
 	t := v.t
-	// The variable last is the entry that the iterator returned most recently. If that entry is removed, the variable ahead remembers its
-	// successor.
+	// The first variable is the entry that the iterator returned most recently. If that entry is removed, the second variable remembers
+	// its successor.
 	var last, ahead *entry
 	passed, left, changes := 0, t.size, t.changes
 	check := func() {

@@ -37,8 +37,8 @@ func defineMoments() {
 	defineInstant()
 }
 
-// defineMoment adds the methods that all date and time classes of java.time share to the class c. The given formatter is the default for
-// the class's parse method.
+// defineMoment gives the class c the methods that all date and time classes of java.time share. The given formatter is the default for the
+// class's parse method.
 func defineMoment(c *class, iso *formatter) {
 	now := func(m *machine, a args) *moment {
 		z := defaultZone

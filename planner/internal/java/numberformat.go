@@ -271,7 +271,7 @@ func (f *numberFormat) readDigits(m *machine, text units) (number string, rest u
 		}
 		return i < len(text) && text[i] >= '0' && text[i] <= '9'
 	}
-	// commas is the position of the last grouping separator that no digit has followed yet, or -1.
+	// The last variable is the position of a grouping separator that no digit has followed yet, or -1 if there is none.
 	digits, point, end, commas := 0, false, 0, -1
 	for ; end < len(text); end++ {
 		if u := text[end]; isDigit(end) {

@@ -35,7 +35,7 @@ func (a args) float(i int) float64 { return floatOf(a[i].n) }
 func (a args) units(i int) units   { return as[sequence](a[i].o).units() }
 func (a args) array(i int) *array  { return as[*array](a[i].o) }
 
-// or returns argument i as an int, or the given default if the call has no such argument.
+// This method returns argument i as an int, or the given default if the call has no such argument.
 func (a args) or(i, otherwise int) int {
 	if i < len(a) {
 		return a.int(i)
@@ -54,8 +54,8 @@ func boolean(b bool) value {
 	return value{}
 }
 
-// as converts o to the Go type T that implements its class. If o is null or has another class, it throws the exception that Java would
-// throw.
+// This function converts the Java object o to the Go type T, which implements the expected Java class. If o is null or has another class,
+// it throws the exception that Java would throw.
 func as[T any](o object) T {
 	x, ok := o.(T)
 	if !ok {

@@ -38,8 +38,8 @@ type pattern struct {
 // i.
 type node func(x *matcher, i int) bool
 
-// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. Calling fragment.then with the
-// following piece links the two and returns the result. fragment.set is non-nil if the fragment matches exactly one character.
+// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. Its function takes the following piece,
+// links the two, and returns the result. Its character set is non-nil if the fragment matches exactly one character.
 type fragment struct {
 	then func(next node) node
 	set  charSet
@@ -108,7 +108,7 @@ func (p *patternParser) next(missing string) rune {
 	return p.src[p.i-1]
 }
 
-// until returns the text up to the next occurrence of the given character, and moves past that character.
+// This method returns the text up to the next occurrence of the given character, and moves past that character.
 func (p *patternParser) until(end rune) string {
 	n := slices.Index(p.src[p.i:], end)
 	if n < 0 {

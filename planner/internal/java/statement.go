@@ -215,7 +215,7 @@ func (t *target) round(m *machine, body action, weight int) (f flow, over bool) 
 	return t.after(f), f != normally && f != t.again.flow
 }
 
-// after returns how the statement t ends if its body ended with f. A break that refers to t makes t end normally.
+// This method returns how the statement t ends if its body ended with f. A break that refers to t makes t end normally.
 func (t *target) after(f flow) flow {
 	if f == t.exit.flow {
 		return normally

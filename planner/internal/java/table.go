@@ -191,8 +191,8 @@ func (t *table) indexOf(m *machine, e *entry) int {
 	return slices.Index(t.sorted, e)
 }
 
-// after returns the entry that follows e in iteration order, or the first entry if e is nil. The last parameter is the number of entries
-// up to and including e.
+// This method returns the entry that follows e in iteration order, or the first entry if e is nil. The last parameter is the number of
+// entries up to and including e.
 func (t *table) after(m *machine, e *entry, passed int) *entry {
 	switch {
 	case t.order == keyOrder:

@@ -143,7 +143,7 @@ func (f *timeField) check(v int64) int64 {
 	return v
 }
 
-// in returns the value of the field f in x. It throws if x lacks that field.
+// This method returns the value that the field f has in x. It throws if x lacks that field.
 func (f *timeField) in(x temporal) int64 {
 	v, ok := x.field(f)
 	if !ok {
@@ -152,7 +152,7 @@ func (f *timeField) in(x temporal) int64 {
 	return v
 }
 
-// with returns a copy of x in which the field f has the value v.
+// This method returns a copy of x in which the field f has the value v.
 func (x *moment) with(m *machine, f *timeField, v int64) *moment {
 	if f.unit == nil {
 		panic(unsupported("setting the field " + f.name))

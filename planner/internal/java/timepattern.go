@@ -16,7 +16,7 @@ const (
 	offsetPart
 	localOffsetPart // such as GMT+1
 	zonePart
-	regionPart // a zone that is no offset
+	regionPart // a zone with a name, as opposed to an offset
 	zoneNamePart
 	instantPart
 	optionalPart
@@ -42,7 +42,7 @@ type timePart struct {
 	// These fields are the minimum and maximum number of digits. For an offset, they count components instead: hours, minutes and seconds.
 	least, most int
 	sign        signRule
-	// leaves is the number of digits that parsing reserves for other numbers, which follow this number without a separator.
+	// Other numbers may follow this number without a separator. This is how many digits the parser must leave for them.
 	leaves int
 	style  textStyle
 	// colons is true if colons separate the hours, minutes and seconds of an offset.

@@ -27,7 +27,8 @@ const (
 	kArray
 	kVariable // only in the library's signatures
 	kWildcard // only as a type argument
-	kOpen     // a type argument that the arguments of a call leave open, so that it fits any target
+	// This kind marks a type argument that could not be inferred from the arguments of a call. It fits any target type.
+	kOpen
 )
 
 func (k kind) isPrimitive() bool { return k >= kBoolean && k <= kDouble }
@@ -235,7 +236,7 @@ func (t *typ) substitute(b bindings) *typ {
 	return t
 }
 
-// as returns the supertype of t that has class c, or nil.
+// This method returns the supertype of t that has class c, or nil.
 func (t *typ) as(c *class) *typ {
 	switch {
 	case t.kind != kClass || !t.class.extends(c):

@@ -17,7 +17,7 @@ func (e *Error) Error() string { return fmt.Sprintf("Line %d: %s", e.Line, e.Mes
 // Node is an expression or a statement.
 type Node interface{ Line() int }
 
-// At is the line of a node.
+// At is the source line on which a node stands.
 type At int
 
 // Line implements Node.
@@ -32,7 +32,7 @@ type Type struct {
 	Dims    int
 	// Bound is the bound of a wildcard, or nil.
 	Bound *Type
-	Super bool // Bound is a lower bound
+	Super bool // the bound is a lower bound, as in "? super T"
 }
 
 // The expressions.
