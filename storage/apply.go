@@ -39,7 +39,7 @@ const keepRecord = 1 << 20
 func (e *Engine) Apply(ms []request.Mutation) (Commit, error) { return e.write(ms, newWrite) }
 
 // ApplyDecided applies a write that can no longer be taken back, such as the commit of a transaction or a hint. Refusing such a write
-// would block whatever waits for it. So, unlike Apply, it skips the limits of Check, and it may use the space that change data capture
+// would block whatever waits for it. So ApplyDecided skips the limits of Check. It may also use the disk space that change data capture
 // keeps in reserve. A row whose key would be too long in a view is left out of that view. The call still fails while the node can write
 // nothing.
 func (e *Engine) ApplyDecided(ms []request.Mutation) (Commit, error) {
@@ -91,8 +91,8 @@ func viewed(v *table.State) *table.State {
 	return v
 }
 
-// apply writes the mutations as one commit log record. If a table's state is not the one that the viewCheck expects, apply writes nothing
-// and its boolean result is true.
+// apply writes the mutations as one commit log record. The viewCheck says which materialized views the caller has assumed. If that
+// assumption no longer holds, apply writes nothing and its boolean result is true.
 func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (commit Commit, changed bool, err error) {
 	if !e.taking.Load() {
 		return Commit{}, false, e.notTaking()
@@ -142,8 +142,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
-		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. With a lower
-		// number, its memtable would keep earlier log records from being deleted.
+		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. A lower number
+		// would make its memtable appear to need earlier log records, which then could not be deleted.
 		seq, err = e.log.LastSequence()+1, nil
 		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
 	}

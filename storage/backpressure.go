@@ -34,8 +34,8 @@ const (
 	// task merges.
 	defaultBacklogLimit = 40
 	// These constants set the write rate of a table whose compaction backlog has reached compaction_backlog_limit. At the limit, the rate
-	// is firstShare times compaction_throughput. The rate halves each time the backlog grows by another 1/halvingPart of the limit, but
-	// never falls below leastShare times compaction_throughput. Somewhere in that range, compaction keeps up with the writes.
+	// is firstShare times compaction_throughput. The rate halves each time the backlog grows by another 1/halvingPart of the limit. It
+	// never falls below leastShare times compaction_throughput. At some rate between these bounds, compaction keeps up with the writes.
 	firstShare, leastShare, halvingPart = 4.0, 1.0 / 32, 5
 	// maxBrake is the longest delay of one write. It is well below write_request_timeout.
 	maxBrake = 500 * time.Millisecond

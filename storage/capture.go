@@ -61,8 +61,9 @@ func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scrat
 	return seq, commit, err
 }
 
-// checkpointChanges checkpoints the change data capture log if the given new schema changes a captured table. Without the checkpoint, a
-// replay would use the new schema to decide which of the earlier records to capture.
+// checkpointChanges checkpoints the change data capture log if the given new schema changes a table with change data capture. After a
+// crash, the replay uses the newest schema to decide which records to capture. The checkpoint keeps it from applying that schema to
+// earlier records.
 func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 	if e.changes == nil || !e.ready.Load() {
 		return

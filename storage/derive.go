@@ -32,11 +32,12 @@ type viewHost struct {
 type deriver struct {
 	viewHost
 
-	now     int64
-	local   int64          // the time of tombstones
-	seen    []*table.State // read state of each mutation's table; nil for a table without views
+	now   int64
+	local int64 // the local deletion time for tombstones
+	// This list holds the table state that was read for each mutation. An entry is nil for a table without views.
+	seen    []*table.State
 	builder request.Builder
-	changes []request.Mutation // not routed yet
+	changes []request.Mutation // view updates that the ViewRouter has not seen yet
 	out     []request.Mutation
 	bytes   int
 	then    []func()
@@ -157,9 +158,9 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 }
 
-// applyPending passes the view updates collected for a base partition to the ViewRouter. The second argument is a threshold in bytes, and
-// applyPending does nothing unless the updates exceed it. If the updates are too large to share a commit log record with the write to the
-// base table, applyPending also writes them at once.
+// applyPending passes the collected view updates of a base partition to the ViewRouter. It does nothing unless the updates exceed the
+// second argument, which is a size in bytes. Normally the updates later share a commit log record with the write to the base table. If
+// they are too large for that, applyPending writes them at once.
 func (d *deriver) applyPending(base token.Token, above int) error {
 	if d.bytes <= above || len(d.changes) == 0 {
 		return nil

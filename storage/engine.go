@@ -57,13 +57,13 @@ type Commit = commitlog.Commit
 // Engine stores the tables of one node. All methods are safe for concurrent use, except Replay and Close.
 type Engine struct {
 	opts      Options
-	dir       string // "" in memory
+	dir       string // "" for an in-memory engine
 	bg        *background.Group
 	root      *folder.Root
-	manifest  *manifest.Manifest // nil in memory
+	manifest  *manifest.Manifest // nil for an in-memory engine
 	runs      manifest.RunJournal
 	ttls      manifest.TTLs
-	history   *manifest.History // nil in memory
+	history   *manifest.History // nil for an in-memory engine
 	tables    *table.Set
 	indexer   *indexing.Indexer
 	reader    *reading.Reader
@@ -76,11 +76,11 @@ type Engine struct {
 	views     viewHost
 
 	logDir  string             // folder of the commit log
-	lock    io.Closer          // lock on the folder; nil in memory
-	log     *commitlog.Log     // nil in memory
-	cache   *cache.Cache       // nil in memory
-	waits   *sstable.DiskWaits // nil in memory
-	budget  *sstable.Budget    // nil in memory
+	lock    io.Closer          // lock on the folder; nil for an in-memory engine
+	log     *commitlog.Log     // nil for an in-memory engine
+	cache   *cache.Cache       // nil for an in-memory engine
+	waits   *sstable.DiskWaits // nil for an in-memory engine
+	budget  *sstable.Budget    // nil for an in-memory engine
 	rows    *table.RowCache    // nil for none
 	changes *cdc.Log           // nil without change data capture
 	// compactions is nil for an in-memory engine. Code that calls the compaction manager may hold the lock Engine.change, but no other
@@ -105,9 +105,9 @@ type Engine struct {
 	bases [256]sync.Mutex
 	// change serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
 	change sync.Mutex
-	// The field "before" records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is
-	// unknown. The field "generation" is the generation number for the next schema. The field "waiting" lists the tables that have data on
-	// this node but no store, because the schema lacks them.
+	// The first field records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is unknown.
+	// The second field is the generation number for the next schema. The third lists the tables that have data on this node but are
+	// missing from the schema. Such tables have no store.
 	before     *manifest.Run
 	generation uint64
 	waiting    map[schema.UUID]bool

@@ -26,11 +26,10 @@ type Hooks struct {
 	// Bringing is called before SSTables from an import or a restore are added to a table. The engine syncs the commit log after the hook
 	// returns, so the hook's own writes are durable before the SSTables are added.
 	Bringing func(table *schema.Table)
-	// Admit returns an error if a table must not import the data that an operator has put in place before a start. Such data is SSTables
-	// in the table's folder, or archived commit log segments.
+	// Admit returns an error if a table must not import data at the node's start. That data is what an operator has put in place
+	// beforehand: SSTables in the table's folder, or archived commit log segments.
 	Admit func(table *schema.Table) error
-	// Losing is called before the engine gives up an SSTable whose rows no other SSTable has. If Losing returns an error, the SSTable
-	// stays.
+	// Losing is called before the engine gives up an SSTable and so loses its rows. If Losing returns an error, the SSTable stays.
 	Losing func(table *schema.Table, l Loss) error
 	// Replicated reports whether other nodes have all rows of a table. If they do, the node may start without a damaged SSTable of that
 	// table.

@@ -72,7 +72,7 @@ func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, aga
 	if err := it.Err(); err != nil {
 		return err
 	}
-	if st.Gone() { // the walk has ended early
+	if st.Gone() { // the table was dropped, so the scan has ended early
 		return ErrUnknownTable
 	}
 	x.SetBuilt()

@@ -10,7 +10,7 @@ import (
 )
 
 // A log that damage has cut short looks the same as a log whose end was torn by a power cut. Checksums cannot tell the two cases apart. So
-// the commit log and the manifest each hold evidence of how far the other must reach.
+// the commit log and the manifest are checked against each other. Each of them shows how long the other must be at least.
 
 // The manifest records the last sequence number of the commit log once per sync period, but no more often than every minNotePeriod.
 const minNotePeriod, defaultNotePeriod = time.Second, 10 * time.Second

@@ -66,7 +66,7 @@ func (e *Engine) runCleaner() {
 		err := e.releaseLog()
 		e.bg.Report(err, "release of the commit log")
 		if err == nil {
-			err = e.manifest.Sync() // whoever made the edit has reported its failure
+			err = e.manifest.Sync() // the code that made the edit has already reported the failure
 		}
 		var due <-chan time.Time
 		if !e.tables.DeleteObsolete() || err != nil {
@@ -77,7 +77,7 @@ func (e *Engine) runCleaner() {
 		case <-e.wakeCleaner:
 		case <-due:
 		case <-e.bg.Done():
-			e.tables.DeleteObsolete() // files that readers were still using
+			e.tables.DeleteObsolete() // deletes files that readers were still using earlier
 			return
 		}
 	}
@@ -196,8 +196,8 @@ func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
 	return next
 }
 
-// computePressure decides how writes must be throttled when the memtables use the given number of bytes. If writes are already refused for
-// the same reason, or already wait for memory, it returns the current pointer.
+// computePressure decides how writes must be throttled when the memtables use the given number of bytes. It returns the existing pressure
+// value if that already refuses writes for the same reason, or already makes them wait for memory.
 func (e *Engine) computePressure(used int64) *pressure {
 	old := e.throttle.pressure.Load()
 	if err := e.checkDisk(old != nil && errors.Is(old.refuse, errDiskFull), used); err != nil {
@@ -226,8 +226,9 @@ func (e *Engine) computePressure(used int64) *pressure {
 	return nil
 }
 
-// The disk counts as full when its free space, after subtracting what a flush of the memtables needs, is below a threshold. The threshold
-// is 1/minFreePart of the disk or minFree bytes, whichever is less. The disk stops counting as full at 1.25 times the threshold.
+// These constants decide when the disk counts as full. First, the space that a flush of the memtables needs is subtracted from the free
+// space. The disk is full if the rest is below a threshold. The threshold is 1/minFreePart of the disk or minFree bytes, whichever is
+// less. The disk stops counting as full at 1.25 times the threshold.
 const (
 	minFreePart = 20
 	minFree     = 1 << 30
@@ -288,8 +289,8 @@ func (e *Engine) releaseLog() error {
 	return e.log.Release(seq)
 }
 
-// stuck returns an error for writes if failing flushes have tied up too much memory, so that flushing the healthy tables cannot free
-// enough. Otherwise it returns nil.
+// This method returns the error with which writes are refused when failing flushes have tied up too much memory. Flushing the healthy
+// tables could not free enough then. Otherwise it returns nil.
 func (e *Engine) stuck() error {
 	held := int64(0)
 	var worst error

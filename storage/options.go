@@ -61,9 +61,9 @@ type Options struct {
 	MemtableSpace    int64
 	CleanupThreshold float64
 	FlushWriters     int // memtable_flush_writers; 0 is 2
-	// LogSpace is commitlog_total_space. 0 means the smallest of three sizes: 8 GiB, a quarter of the volume, and the memtable space,
-	// which counts as at least 1 GiB. The limit is needed because a start replays the whole log, and tables with few writes would
-	// otherwise keep the log from shrinking.
+	// LogSpace is commitlog_total_space. 0 means the smallest of three sizes: 8 GiB, a quarter of the volume, and the memtable space. For
+	// this purpose the memtable space counts as at least 1 GiB. The limit is needed because a start replays the whole log, and tables with
+	// few writes would otherwise keep the log from shrinking.
 	LogSpace        int64
 	ColumnIndexSize int // column_index_size, in bytes
 	// Tuning holds the settings that can change while the engine runs; nil means their defaults.
@@ -224,8 +224,8 @@ type CompactionOptions struct {
 	// Latest is the clock for the deletion times of new tombstones. The engine also derives numbers from it that must never repeat. This
 	// clock may be ahead of CompactionOptions.Now, which is also its default.
 	Latest func() time.Time
-	// Horizon, unless nil, limits the purging of tombstones from answers to other nodes. Such a purge takes the read's own time as the
-	// current time. If Horizon returns an earlier time, the purge uses that time instead.
+	// Horizon, unless nil, limits which tombstones are left out of the answers to other nodes. Whether a tombstone is old enough is
+	// normally decided against the read's own time. If Horizon returns an earlier time, that time is used instead.
 	Horizon func() time.Time
 }
 

@@ -22,8 +22,8 @@ const (
 	replayPart = 16
 	// minReplayBatch is the smallest batch worth handing to the workers, in bytes.
 	minReplayBatch = 64 << 10
-	// twoSegments is a ratio of the memtable space to the size of a commit log segment. If the actual ratio is at least this high, a
-	// replay reads the next segment while it applies the current one.
+	// A replay may hold two commit log segments in memory, and read the next while it applies the current one. It does so only if the
+	// memtable space is at least this many times the size of a segment.
 	twoSegments = 8
 )
 
@@ -46,7 +46,7 @@ type replay struct {
 	ended   sync.WaitGroup // counts running workers
 	// free holds the empty batches. There are two batches for each worker, so that one can be filled while the other is applied.
 	free  chan *replayBatch
-	most  int // bytes read between two batches
+	most  int // number of bytes to read before a batch is handed over
 	bytes int // bytes read since the last batch
 
 	// buffers holds the segment buffers; the last is being filled.
@@ -65,7 +65,8 @@ type replayTable struct {
 	number uint32
 	store  *table.Store
 	table  *schema.Table
-	done   uint64 // mutations up to this sequence number are in SSTables or void
+	// Mutations up to this sequence number are skipped, because they were already flushed or truncated.
+	done uint64
 }
 
 // segmentMemory is the buffer of one log segment.

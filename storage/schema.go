@@ -47,8 +47,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 		e.noteSchema(s, dropped)
 	}
 	viewed := s.Views().Len() > 0
-	// Keep the flag e.viewed, which says that materialized views exist, until the stores have been replaced. Until then, writes must still
-	// update the views of the old schema.
+	// Do not clear the flag for materialized views before the stores have been replaced. Until then, writes must still update the views of
+	// the old schema.
 	e.viewed.Store(viewed || e.viewed.Load())
 	indexes := e.tables.Replace(next, e.listed, s.ByID, changed)
 	e.viewed.Store(viewed)

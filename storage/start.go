@@ -150,8 +150,8 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 }
 
 // voidReplacedIndexes marks a table's classic (not storage-attached) indexes as not built if an operator has replaced some of the table's
-// SSTables. A file counts as replaced if it is newer than the manifest's last edit. So this function must make the first manifest edit of
-// a start. If another edit came first and the node then crashed, the next start would miss the replacement.
+// SSTables. A file counts as replaced if it is newer than the manifest's last edit. So no other manifest edit may come before this
+// function at the node's start. If another edit came first and the node then crashed, the next start would miss the replacement.
 func (e *Engine) voidReplacedIndexes() error {
 	var void []*index.Index
 	for st := range e.tables.All().Values() {
@@ -208,7 +208,7 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 	}
 	gone, _ := e.manifest.Log()
 	switch {
-	case found && e.opts.Restored && gone == 0 && first > 1: // the manifest was lost with the disk, the log was not
+	case found && e.opts.Restored && gone == 0 && first > 1: // the manifest was lost with its disk, but the commit log survived
 		gone = first - 1
 	case found:
 		return false, nil
@@ -227,7 +227,7 @@ func (e *Engine) openLog(stats *Stats) (emptied bool, err error) {
 		if e.changes != nil {
 			gone = max(gone, e.changes.Covered())
 		}
-		if emptied || e.opts.Restored || e.opts.Archive != nil { // an archive may hold segments of the former log
+		if emptied || e.opts.Restored || e.opts.Archive != nil { // new segment ids must differ from old ones in an archive
 			e.log.NumberFrom(uint64(e.opts.latest().UnixMilli()))
 		}
 	}

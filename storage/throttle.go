@@ -111,8 +111,8 @@ func overloaded(format string, args ...any) error {
 }
 
 // maxUnseen limits how far writes run ahead of the maintenance loop. Once 1/maxUnseen of the memtable space has been written since the
-// loop's last check, writers wait for the next check. Writers also wait when they may have used half of the free disk space, because each
-// byte needs room twice: in the commit log and in the flushed SSTable.
+// loop's last check, writers wait for the next check. They also wait once they may have used half of the free disk space. Each byte needs
+// room twice, in the commit log and in the flushed SSTable.
 const maxUnseen = 8
 
 // wrote is called by the log after it has written some bytes.

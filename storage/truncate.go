@@ -19,9 +19,9 @@ var ErrNotDurable = errors.New("the rows are gone, but may return after a crash"
 //
 // If the callback is nil, the data is gone from memory even after an error, but it may return at the next start.
 //
-// A caller that can accept a refusal passes a callback. Truncate calls it after the Discard hook has succeeded and a test write to the
-// disk has worked. The callback's own writes become durable before the truncation does. With a callback, an error means that the data is
-// still there, unless the error wraps ErrNotDurable.
+// A caller passes a callback if it wants a failure to leave the data in place. Truncate calls it after the Discard hook has succeeded and
+// a test write to the disk has worked. The callback's own writes become durable before the truncation does. With a callback, an error
+// means that the data is still there, unless the error wraps ErrNotDurable.
 func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -38,7 +38,7 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	err := e.beforeDiscard(list, false)
 	if ready != nil {
 		if err == nil && e.manifest != nil {
-			err = e.manifest.Commit(manifest.Edit(nil).Reached(0)) // changes nothing
+			err = e.manifest.Commit(manifest.Edit(nil).Reached(0)) // an empty edit, to test that the disk is writable
 		}
 		if err == nil {
 			err = vfs.InOrder(ready, e.Sync)
@@ -52,7 +52,7 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	}
 	if e.manifest != nil {
 		e.bg.Report(e.runs.NoteTruncation(e.manifest), "record of the last truncation")
-		e.tables.DeleteObsolete() // an operator may restore a snapshot with the same file names
+		e.tables.DeleteObsolete() // now, because an operator may restore files with the same names
 	}
 	return err
 }

@@ -53,7 +53,7 @@ func (e *Engine) applyWithViews(ms []request.Mutation, kind writeKind) (Commit, 
 		for again := true; again; {
 			stores := e.tables.All()
 			d = deriver{viewHost: e.views, now: e.opts.now().Unix(), local: e.opts.latest().Unix(), seen: make([]*table.State, len(ms))}
-			if err = d.derive(ms); err != nil { // a large update is written in parts, which can meet the drop of their view
+			if err = d.derive(ms); err != nil { // a large update is written in parts, and its view may be dropped meanwhile
 				again = errors.Is(err, ErrUnknownTable) && e.tables.All() != stores
 				continue
 			}

@@ -52,8 +52,8 @@ type strays struct {
 // stray collects the replayed mutations of one table that the schema lacks.
 type stray struct {
 	dropped bool
-	// These fields are commit log sequence numbers. Up to the first one, the table's mutations were already flushed or truncated before
-	// the replay. The second one belongs to the latest mutation replayed after that point, and is 0 if there is none.
+	// These fields are commit log sequence numbers. The table's mutations up to the first number were already flushed or truncated before
+	// the replay. The second number belongs to the latest mutation that was replayed, and is 0 if there is none.
 	done, last uint64
 	batch      []byte
 	// count is the number of mutations in batch.

@@ -28,19 +28,19 @@ type Answer struct {
 	Paid ram.Tab
 }
 
-// Partition is one partition of an answer. Unless Whole is set, it holds only the first of the requested rows.
+// Partition is one partition of an answer. It may be incomplete, and then holds only the first of the requested rows.
 type Partition struct {
 	Key      []byte
 	Token    token.Token
 	Deletion row.Deletion
 	Static   *row.Row // nil for none
-	// Items holds the partition's rows and range tombstone markers. If the flag Whole is set, the list has everything that the read asks
+	// Items holds the partition's rows and range tombstone markers. If Partition.Whole is set, the list has everything that the read asks
 	// for. Otherwise the list is complete only up to its last row, and a final marker closes any range deletion that is open at that row.
 	// A partial list without any row says nothing about the partition's rows.
 	Items []row.Unfiltered
 	Whole bool
-	// End is set only in a merged partition whose flag Whole is false. It is the clustering of the last row that the merge has covered.
-	// That row may be missing from Items, if one replica's answer has deleted it. End is not encoded.
+	// End is set only in an incomplete partition that was merged from several answers. It is the clustering of the last row that the merge
+	// has covered. That row may be missing from Items, if one replica's answer has deleted it. End is not encoded.
 	End [][]byte
 	// Doubted is used in reads with filters or an index. It is true if only some replicas returned the partition's rows, so that the
 	// coordinator must read those rows again. The flag is not encoded.
@@ -179,7 +179,7 @@ func (r *decoder) body(dst *row.Row) {
 	if r.large {
 		cells, deletes := r.Peek()
 		if deletes {
-			cells *= 2 // the reader gets a copy
+			cells *= 2 // a row with deletions is copied for the reader
 		}
 		r.pay(itemBytes + ram.Times(cells, row.CellBytes))
 	}

@@ -50,7 +50,7 @@ func (c *Cursor) Ended() bool { return c.left == 0 || c.in.Bad }
 // replica's later partitions.
 func (c *Cursor) Short() bool { return c.left == 0 && c.more || c.in.Bad }
 
-// Before reports whether the next partition of c sorts before the next partition of the given cursor.
+// Before reports whether the next partition of this cursor sorts before the next partition of the other cursor.
 func (c *Cursor) Before(other *Cursor) bool {
 	return comparePartitions(&Partition{Key: c.Key, Token: c.Token}, &Partition{Key: other.Key, Token: other.Token}) < 0
 }

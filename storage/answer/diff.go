@@ -181,7 +181,7 @@ func markers(list []row.Unfiltered) []*row.Marker {
 	return out
 }
 
-// between returns the slice between two positions, in whichever order they are given.
+// This function returns the slice between two positions, in whichever order they are given.
 func between(a, b row.Cut, l *row.Layout) row.Slice {
 	if row.CompareCuts(l.Table, a, b) > 0 {
 		a, b = b, a

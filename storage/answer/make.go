@@ -160,8 +160,8 @@ func (e *encoder) partition(p *row.Partition) error {
 	return p.Rows.Err()
 }
 
-// visible returns the part of a row to include in the answer: r itself, a copy in buf, or nil. It may include a cell
-// that the read did not ask for, because after merging that cell can decide whether the row exists.
+// visible returns the part of a row to include in the answer: r itself, a copy in buf, or nil. The result may include a cell that the read
+// did not ask for. When the replicas' answers are merged, that cell can decide whether the row exists.
 func (e *encoder) visible(buf, r *row.Row) *row.Row {
 	if !e.l.Drops && e.rd.Columns == nil {
 		return r

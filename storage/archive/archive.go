@@ -55,8 +55,8 @@ type Archiver struct {
 	// turn is a semaphore of capacity 1 that is held while segments are archived. It guards the fields below.
 	turn chan struct{}
 	last uint64 // id of the last archived segment
-	// cutAt is the sequence number of the last empty record that was appended to close a segment. The time Archiver.since says when writes
-	// were first seen in the current segment. That time is zero while the segment has no writes.
+	// cutAt is the sequence number of the last empty record that was appended to close a segment. The next field says when writes were
+	// first seen in the current segment. That time is zero while the segment has no writes.
 	cutAt   uint64
 	since   time.Time
 	failing bool
@@ -146,8 +146,9 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 const outgoingName = "archiving"
 
 // archive passes a segment to Options.Copy. From format.V7 on, it passes a copy of the segment instead, with the data folder's format
-// version in the header. Older programs refuse such a copy. They would otherwise restore it and cut expiry times after 2038 short. The
-// version cannot go into the log's own segment, because the first programs with V7 would treat that segment as torn and delete it.
+// version in the header. The version makes older programs refuse the copy. They would otherwise restore it and shorten all expiry times
+// that lie after 2038. The version cannot go into the log's own segment, because the first programs with V7 would treat that segment as
+// torn and delete it.
 func (a *Archiver) archive(ctx context.Context, segment string) error {
 	fsys, name, v := a.opts.FS, path.Base(segment), a.opts.Folder.Version()
 	if v < format.V7 {

@@ -43,10 +43,10 @@ type RestoreStats struct {
 	TornBytes                 int
 }
 
-// restoredName is the name of a journal in the engine's folder. The journal has one record for each pair of a segment and a point in time
-// that Restore has finished. It is always written whole, with restoredFence as its first and last record. These fences reveal a journal
-// that was cut short. With such a journal, old segments would be restored again, and deleted rows would come back. Older versions wrote no
-// fences, and read a fence as the record of an unknown segment.
+// restoredName is the name of a journal in the engine's folder. It has one record for each segment that Restore has finished, together
+// with the point in time of that restore. The journal is always written whole. Its first and last records are restoredFence, so that a
+// journal that was cut short can be recognized. Trusting such a journal would restore old segments again, and deleted rows would come
+// back. Older versions wrote no fences, and read a fence as the record of an unknown segment.
 const restoredName, restoredFence = "restored.journal", "-"
 
 // readRestored returns the records of the journal of restored segments, without the fence records at its ends.
@@ -157,7 +157,7 @@ func (r *restore) segment(ctx context.Context, name string) error {
 	return err
 }
 
-// record applies the mutations of a commit log record, except those that are later than the restore's point in time.
+// record applies the mutations of a commit log record. It skips mutations that are later than the restore's point in time.
 func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
 	ms, err := request.DecodeMutations(rec.Body, r.to.Table)
 	if err != nil {

@@ -96,9 +96,9 @@ func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, roun
 // every round to reread some SSTables. The memtable is flushed if those SSTables together are larger than this threshold.
 const worthFlushing = 1 << 20
 
-// holdsBack reports whether a store's memtable should be flushed before a repair round. That is so if the memtable is older than the given
-// duration, and its timestamps force the round to reread more than worthFlushing bytes of SSTables. Everything in a memtable counts as
-// newly arrived. So without a flush, an idle table would cause these reads in every round.
+// holdsBack reports whether a store's memtable should be flushed before a repair round. Everything in a memtable counts as newly arrived,
+// so the round must reread all SSTables with equally recent timestamps. Without a flush, an idle table would cause these reads in every
+// round. The result is true if the memtable is older than the given duration, and those SSTables hold more than worthFlushing bytes.
 func holdsBack(st *table.Store, stale time.Duration) bool {
 	v := st.Acquire()
 	defer v.Release()
@@ -133,7 +133,7 @@ func (t *Tracker) Finish(id, round schema.UUID, full time.Time) {
 	rec.begun, rec.settled = slices.Delete(rec.begun, i, i+1), append(outside(rec.settled, next.Range), next)
 }
 
-// outside returns the list without the baselines that overlap the given range. It changes the list in place.
+// This function removes the baselines that overlap the given range from the list, in place.
 func outside(list []Baseline, r token.Range) []Baseline {
 	return slices.DeleteFunc(list, func(b Baseline) bool { return b.Range.Contains(r.End) || r.Contains(b.Range.End) })
 }
@@ -215,7 +215,7 @@ func (t *Tracker) Replacing(id schema.UUID, task *compaction.Task, removed []*co
 	return func(replaced bool) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		rec.dropLosing(task, t.partitioner) // a round may have begun meanwhile
+		rec.dropLosing(task, t.partitioner) // again, because a repair round may have begun meanwhile
 		settle := func(id string, live bool) {
 			if rec.known[id] = true; !live {
 				delete(rec.known, id)
@@ -236,7 +236,7 @@ func (rec *record) dropLosing(task *compaction.Task, p token.Partitioner) {
 	if task.Kind != compaction.Cleanup && task.Kind != compaction.Scrub {
 		return
 	}
-	kept := token.Union(p, task.Ranges...) // a scrub has none
+	kept := token.Union(p, task.Ranges...) // a scrub has no ranges, so it may drop rows anywhere
 	loses := func(b Baseline) bool { return len(token.Union(p, b.Range).Without(kept)) > 0 }
 	rec.settled, rec.begun = slices.DeleteFunc(rec.settled, loses), slices.DeleteFunc(rec.begun, loses)
 }

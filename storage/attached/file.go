@@ -15,7 +15,7 @@ import (
 var ErrUnusable = errors.New("the index file is unusable")
 
 type directory struct {
-	// The field Of identifies the SSTable to which the index file belongs.
+	// This field identifies the SSTable to which the index file belongs.
 	Of string
 	// Rows holds the parts of the map from row ids to primary keys. Sum is a checksum over the 32-bit hashes of all primary keys.
 	Rows []part
@@ -33,8 +33,8 @@ type part struct {
 	// Count is the number of entries in the part.
 	Count int
 	Blobs []blob
-	// Guide is the search tree of a part that holds index terms. Tokens holds the sampled tokens of a part that maps row ids to primary
-	// keys. Both are nil in the files that older versions wrote.
+	// Guide is set in a part that holds index terms, and is the search tree over those terms. Tokens is set in a part that maps row ids to
+	// primary keys, and holds a sample of the tokens. Both are nil in the files that older versions wrote.
 	Guide  *guide        `json:",omitempty"`
 	Tokens *tokenSamples `json:",omitempty"`
 	// The remaining fields are set only in a part of a vector index. Flat is true if a build tried a search graph for these vectors, and

@@ -36,7 +36,7 @@ func (g *guide) excludes(in span) bool {
 type guideWriter struct {
 	guide
 	entries []byte
-	due     int // the offset from which on the next term gets an entry
+	due     int // the first term at or after this offset gets the next entry
 }
 
 func newGuideWriter(longestTerm int) *guideWriter {

@@ -27,7 +27,7 @@ type Memtable struct {
 type filling struct {
 	*Index
 	memory
-	// whole is set once the index covers all rows of the memtable. The field "filled" is the number of entries that the index had at that
+	// This flag is set once the index covers all rows of the memtable. The next field is the number of entries that the index had at that
 	// moment.
 	whole  atomic.Bool
 	filled int
@@ -72,7 +72,7 @@ func (f *filling) isSame(x *Index) bool {
 	return f.signature == x.signature && f.Def.Column.ID == x.Def.Column.ID
 }
 
-// of returns the memtable's instance of the index x if that instance covers all rows, and nil otherwise.
+// This method returns the memtable's instance of the index x if that instance covers all rows, and nil otherwise.
 func (m *Memtable) of(x *Index) *filling {
 	for _, f := range m.all() {
 		if f.isSame(x) && f.whole.Load() {

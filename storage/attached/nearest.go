@@ -116,8 +116,8 @@ func (l *leaders) offer(e index.Entry, r *row.Row) {
 	}
 }
 
-// beats reports whether a hit with the given score is too weak for the result. That is so if the search already has enough rows, and each
-// of them scores higher by more than tieMargin.
+// beats reports whether the best rows so far rule out a hit with the given score. That is so if the search already has enough rows, and
+// each of them scores higher by more than tieMargin.
 func (l *leaders) beats(score float32) bool {
 	if len(l.list) < l.wanted {
 		return false
@@ -126,8 +126,8 @@ func (l *leaders) beats(score float32) bool {
 	return score < last-tieMargin*float32(math.Abs(float64(last)))
 }
 
-// areSafeFrom reports whether the vector search can stop at a hit with the given score. It can if no such hit could displace one of the
-// best rows so far, or if more than tieRows tied hits have been read.
+// areSafeFrom reports whether the vector search can stop at a hit with the given score. It can stop if the score is too low to displace
+// any of the best rows so far. It can also stop once more than tieRows tied hits have been read.
 func (l *leaders) areSafeFrom(score float32) bool {
 	if len(l.list) >= l.wanted && score <= l.list[l.wanted-1].score {
 		l.ties++

@@ -20,8 +20,8 @@ import (
 // offset in 8 bytes, the magic number, and the CRC-32C of all preceding bytes. Numbers have the byte order of the machine, so the magic
 // number also reveals a file from a machine with another byte order.
 //
-// Older versions wrote no guides, and no checksums of the directory and the pages. They ignore these additions, so the magic number is the
-// same and files can be streamed in both directions.
+// Older versions wrote no search trees for terms (guides), and no checksums of the directory and the pages. They ignore these additions,
+// so the magic number is the same and files can be streamed in both directions.
 const (
 	magic      = 0x48415801 // the last byte counts the changes of the format
 	footerSize = 16
@@ -33,7 +33,7 @@ const (
 
 // Options say how a file is read.
 type Options struct {
-	// The field Of identifies the SSTable to which the file must belong.
+	// This field identifies the SSTable to which the file must belong.
 	Of          string
 	Partitioner token.Partitioner
 	// Cache, Waits and Handles may be nil.

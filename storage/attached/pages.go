@@ -60,7 +60,8 @@ type stretch struct {
 	b    []byte
 }
 
-// from returns the bytes from the given file offset to the end of the stretch. It returns nil if the offset lies outside the stretch.
+// This method returns the bytes from the given file offset to the end of the stretch. It returns nil if the offset lies outside the
+// stretch.
 func (s *stretch) from(at int64) []byte {
 	if i := uint64(at - s.base); i < uint64(len(s.b)) {
 		return s.b[i:]
@@ -129,9 +130,8 @@ func must(b []byte, err error) []byte {
 	return b
 }
 
-// read returns at least n bytes, starting at the given file offset. If the bytes are not cached, it reads from the disk, and the last
-// argument is the offset up to which that disk read continues. If the last argument is 0, the disk is never read, and the result is nil
-// for bytes that are not cached.
+// read returns at least n bytes, starting at the given file offset. If the bytes are not cached, it reads from the disk, up to the offset
+// in the last argument. If that argument is 0, the disk is never read, and the result is nil for bytes that are not cached.
 func (w *window) read(at int64, n int, until int64) ([]byte, error) {
 	if at < 0 || n < 0 || int64(n) > w.Length-at {
 		return nil, fmt.Errorf("%d bytes at %d lie outside of the file", n, at)

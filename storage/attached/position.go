@@ -16,8 +16,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // position identifies a row by its primary key. If it has no clustering, it identifies a whole partition.
 type position struct {
 	index.Entry
-	// print is a 32-bit hash of the row's primary key, and so is the same in all memtables and SSTables. A row's cells may lie in several
-	// memtables and SSTables. So the results of restrictions are intersected by this hash, and not by row id.
+	// This is a 32-bit hash of the row's primary key. Unlike a row id, it is the same in all memtables and SSTables. A row's cells may lie
+	// in several of them, so the results of different restrictions are intersected by this hash.
 	print uint32
 }
 
@@ -29,7 +29,7 @@ func printOf(t *schema.Table, key []byte, clustering [][]byte, buf *[]byte) uint
 		b, _ = appendTerm(b, t.Clustering[i].Type, v)
 	}
 	*buf = b
-	return crc32.Checksum(b, castagnoli) * 0x9e3779b1 // the high bits of a CRC do not spread by themselves
+	return crc32.Checksum(b, castagnoli) * 0x9e3779b1 // the multiplication mixes the CRC into the high bits
 }
 
 // store copies p into an arena.

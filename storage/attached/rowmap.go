@@ -147,8 +147,8 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 }
 
 // samplesAround narrows the search for a token down to the rows between two neighbouring token samples. The predicate must report whether
-// a token prefix lies beyond the place that is sought. The first result is the row id of the last sample for which the predicate is false.
-// The second result is the row id of the next sample.
+// a token prefix is greater than the one that is sought. The first result is the row id of the last sample for which the predicate is
+// false. The second result is the row id of the next sample.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })

@@ -98,7 +98,7 @@ func NewSearch(sources Sources, r *request.Read) *Search {
 		return s
 	}
 	s.findWindows()
-	if r.Keys != nil && s.windowRows() < pageSize { // the partition is read faster than searched
+	if r.Keys != nil && s.windowRows() < pageSize { // reading a small partition is faster than searching the index
 		return s
 	}
 	s.usable = true
@@ -218,7 +218,7 @@ func (s *Search) Worthwhile() bool {
 	case p.count <= 8*pageSize:
 		return true
 	case r.RowLimit > 0 && r.RowLimit <= 8*pageSize:
-		// With a small limit a scan would end soon, unless the matches are clustered. So use the index only if it is clearly better.
+		// A scan with a small limit would end soon, unless all matches lie close together. So use the index only if it is clearly better.
 		return p.spansOneTerm() && len(s.others) == 0 || p.count < s.rows()/2
 	default:
 		return s.expected() < float64(s.rows())*scanCost/candidateCost

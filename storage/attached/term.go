@@ -226,7 +226,7 @@ func (k termKind) eachOfValue(r *written, v []byte, yield func([]byte)) {
 // span is the range of terms [low, high). If high is nil, the range has no upper limit.
 type span struct{ low, high []byte }
 
-// after returns the smallest term that is greater than the given one.
+// This function returns the smallest term that is greater than the given one.
 func after(term []byte) []byte { return append(slices.Clip(term), 0) }
 
 func only(term []byte) span { return span{term, after(term)} }

@@ -311,8 +311,8 @@ type fileCursor struct {
 	spans  []span
 	// parts holds the parts of the index that the cursor has not begun to read.
 	parts []part
-	// The field batch holds the next row ids of the current part, and the iterator yields the ids after those. All these ids are relative
-	// to c.base, the part's first row id. The ids that remain to be returned lie in [c.at, c.end).
+	// The slice below holds the next row ids of the current index part, and this iterator yields the ids after them. All these ids are
+	// relative to c.base, the part's first row id. The ids that remain to be returned lie in [c.at, c.end).
 	ids   roaring.IntPeekable
 	batch []uint32
 	buf   [batchRows]uint32

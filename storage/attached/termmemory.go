@@ -145,8 +145,8 @@ type memoryCursor struct {
 	search *Search
 	spans  []span
 	shard  int
-	// The field "from" is the primary key at which the search of the current shard continues. The field "found" holds the entries to
-	// return next. The primary keys of those entries are stored in the field "chunks".
+	// The first field is the primary key at which the search of the current shard continues. The second holds the entries to return next.
+	// The third is the memory in which the primary keys of those entries are stored.
 	from   index.Entry
 	found  []foundEntry
 	chunks slab.Chunks

@@ -18,7 +18,7 @@ type vectorReader struct {
 	// chunk.
 	sizes [vector.TwinArray + 1]int
 	shift int
-	// inOrder is the window for the sequential reads of the method Run. Batch reads use the array "scattered", which has one window for
+	// The first window serves the sequential reads of the method Run. Batch reads use the array of windows below. It has one window for
 	// each item of a batch, so that all items are valid at once.
 	inOrder, ids, center window
 	scattered            [vector.Batch]window

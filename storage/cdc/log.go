@@ -61,8 +61,9 @@ type Log struct {
 
 	writing sync.Mutex // guards the files, taken and covered; taken before the other locks
 	// taken holds the changes that Flush has removed from l.pending but has not written yet.
-	taken   []change
-	covered uint64 // no record up to here is missing
+	taken []change
+	// All commit log records up to this position have been captured.
+	covered uint64
 
 	// mu guards the fields below. To modify them, a goroutine must hold the mutex l.writing as well.
 	mu       sync.Mutex
@@ -316,7 +317,7 @@ func (l *Log) Release(position uint64) (err error) {
 		return fmt.Errorf("%w: the last one is %d", ErrAhead, l.last)
 	}
 	if s := l.segments[len(l.segments)-1]; position == l.last && s.size > 0 {
-		if err = l.write(s, nil); err == nil { // a failed write may have left a part of a line
+		if err = l.write(s, nil); err == nil { // first cut off any partial line that a failed write has left
 			err = l.roll()
 		}
 	}
@@ -326,8 +327,8 @@ func (l *Log) Release(position uint64) (err error) {
 	return err
 }
 
-// Status describes the log of changes. The log holds the changes with positions in the range (Released, Last]. The fields Used and Space
-// are the log's size and its size limit, in bytes.
+// Status describes the log of changes. The log holds the changes with positions in the range (Released, Last]. The two other fields are
+// the log's size and its size limit, in bytes.
 type Status struct {
 	Released, Last uint64
 	Used, Space    int64

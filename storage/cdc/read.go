@@ -73,7 +73,8 @@ type Cursor struct {
 	read  segment // the part of the current segment that has been read
 }
 
-// Cursor returns a cursor for the changes after the given position. The position 0 selects all changes that the log still has.
+// Cursor returns a cursor that reads the changes which follow the given position. The position 0 selects all changes that the log still
+// has.
 func (l *Log) Cursor(after uint64) *Cursor {
 	if after == 0 {
 		after = l.Status().Released

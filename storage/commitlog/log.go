@@ -91,15 +91,15 @@ type Log struct {
 
 	mu   sync.Mutex // guards the rest
 	room sync.Cond  // signalled when buffered decreases or err is set
-	// These fields give the position of the next record. The field "segment" is the id of the record's segment, and "first" is the first
-	// sequence number in that segment. The field "seq" is the record's own sequence number, and "pos" is its offset.
+	// These four fields give the position of the next record. The first is the id of the record's segment, and the second is the first
+	// sequence number in that segment. The third is the record's own sequence number, and the fourth is its offset in the segment.
 	segment, first, seq uint64
 	pos                 int
 	// open is true if the current segment accepts records. Otherwise the next record starts a new segment.
 	open bool
-	// cut is true if the current segment accepts no more records although it has room.
+	// This flag is true if the current segment accepts no more records although it has room.
 	cut bool
-	// closed lists the earlier segments, oldest first. The field "durable" is the id of the newest segment whose header is on disk.
+	// This list holds the earlier segments, oldest first. The next field is the id of the newest segment whose header is on disk.
 	closed  []segmentInfo
 	durable uint64
 	// unnoticed counts the bytes since the last call of Notify.
@@ -107,18 +107,18 @@ type Log struct {
 	// synced is the offset up to which the current segment is on disk.
 	synced int
 	sums   summer
-	// parts holds the records that wait to be written, in order. The field "buffered" is their total size in bytes. The field "spare"
+	// This list holds the records that wait to be written, in order. The next field is their total size in bytes. The field after that
 	// keeps old buffers for reuse.
 	parts    []part
 	buffered int
 	spare    [][]byte
 	point    *syncPoint // completed when everything appended so far is synced
 	asked    bool       // a sync was requested
-	idle     bool       // the syncer is waiting for kick
+	idle     bool       // the goroutine that syncs is asleep and must be woken
 	late     bool       // periodic mode: the last sync is overdue, so appends wait
 	full     bool       // the disk is too full to write accepted records, so their writers wait
-	// prepared is the id of the newest segment whose disk space is allocated. The field "ready" lists the segments that have their space
-	// but no records yet. The field "lack" is the error that kept the next segment from being allocated, or nil.
+	// This is the id of the newest segment whose disk space is allocated. The list below holds the segments that have their space but no
+	// records yet. The error says why the next segment could not be allocated, or is nil.
 	prepared uint64
 	ready    []file
 	lack     error
@@ -137,15 +137,16 @@ type Log struct {
 	writing sync.Mutex // held while writing records; guards the fields below; taken before mu
 	file    file       // the segment being written
 	ended   []file     // earlier segments that are not synced yet, oldest first
-	past    []part     // already written, reused for the next parts
+	past    []part     // a list whose records were written; its memory is reused
 
-	// The following fields belong to the goroutine that syncs the log. The field taken is the sequence number of the first record that
-	// this goroutine has not seen yet. The field crowd estimates the number of concurrent writers. The estimate is the number of records
-	// that the last sync made durable, plus the number that arrived during that sync.
+	// The following fields belong to the goroutine that syncs the log. The first is the sequence number of the oldest record that this
+	// goroutine has not seen yet. The second estimates the number of concurrent writers. The estimate is the number of records that the
+	// last sync made durable, plus the number that arrived during that sync.
 	taken, crowd uint64
 	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
 	hasty int
-	// sealed is the id of the newest segment whose header has a seal, which says that all earlier segments are on disk.
+	// This is the id of the newest sealed segment. A seal is a mark in a segment's header which says that all earlier segments are on
+	// disk.
 	sealed uint64
 }
 

@@ -51,8 +51,8 @@ func (l *Log) sizeLocked() int64 {
 	return n
 }
 
-// Excess returns the sequence number up to which records must be released, so that the log shrinks to the given size in bytes. It returns
-// 0 if the log is small enough, or consists only of the current segment.
+// Excess says how much of the log must be released to shrink it to the given size in bytes. The result is the sequence number of the last
+// record to release. It is 0 if the log is small enough, or consists only of the current segment.
 func (l *Log) Excess(size int64) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -149,7 +149,8 @@ func (l *Log) segments() ([]uint64, error) {
 	return ids, nil
 }
 
-// lastSealed returns the newest sealed segment, or 0.
+// lastSealed returns the id of the newest sealed segment, or 0. A seal is a mark in a segment's header which says that all earlier
+// segments are on disk.
 func (l *Log) lastSealed(ids []uint64) (uint64, error) {
 	for _, id := range slices.Backward(ids) {
 		b, err := l.begin(id)
@@ -212,8 +213,8 @@ type replayer struct {
 	next   uint64 // expected sequence number; 0 before the first segment
 }
 
-// segment replays one segment. It returns false if this segment and all later ones must be deleted. That happens when a power failure has
-// lost the beginning of this segment, or records before it.
+// segment replays one segment. It returns false if this segment and all later ones must be deleted. That happens after a power failure, if
+// the beginning of this segment or the end of the previous one never reached the disk.
 func (r *replayer) segment(id uint64) (there bool, err error) {
 	name := segmentName(id)
 	f, err := r.log.fs.Open(path.Join(r.log.dir, name))
@@ -274,8 +275,8 @@ func (r *replayer) segment(id uint64) (there bool, err error) {
 	return true, nil
 }
 
-// synced reports whether a segment is known to have been synced beyond the offset pos. It is called when there is no valid record at that
-// offset, so true means that the segment is damaged.
+// This method reports whether a segment is known to have been synced beyond the offset pos. It is called when there is no valid record at
+// that offset, so true means that the segment is damaged.
 func (r *replayer) synced(b []byte, id uint64, pos int) bool {
 	if id < r.log.sealed {
 		return true
@@ -285,8 +286,8 @@ func (r *replayer) synced(b []byte, id uint64, pos int) bool {
 }
 
 // find searches the rest of a segment for valid records, starting at the offset pos. Each record stores how far the segment had been
-// synced when the record was made. find returns the record that proves the furthest sync, and that record's position. The position is -1
-// if there is no valid record.
+// synced when the record was made. find returns the record with the highest such value, and that record's position. The position is -1 if
+// there is no valid record.
 func (r *replayer) find(b []byte, id uint64, pos int, next uint64) (best record, at int) {
 	at = -1
 	for ; pos+recordHeader <= len(b); pos += alignment {

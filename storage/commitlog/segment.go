@@ -106,7 +106,7 @@ func checkSegment(b []byte, name string) error {
 	return format.Check(name, format.Version(binary.LittleEndian.Uint32(b[8:])))
 }
 
-// appendSeal appends the seal of a segment.
+// appendSeal appends the seal of a segment. The seal is a mark in the segment's header which says that all earlier segments are on disk.
 func appendSeal(dst []byte, id uint64) []byte {
 	var b [8]byte
 	binary.LittleEndian.PutUint64(b[:], id)

@@ -43,8 +43,9 @@ func (l *Log) runBatch() {
 	}
 }
 
-// Waiting for more writers before a sync does not always pay off. Suppose that there are fewer writers than fewWriters, and that waiting
-// for them took longer than a sync. The next hastySyncs syncs then skip the wait, as long as the number of writers stays that low.
+// Before a sync, the log may wait for more writers, but that does not always pay off. The wait has failed if there are fewer writers than
+// fewWriters, and it took longer than a sync. The wait is then skipped for the next hastySyncs syncs, as long as the number of writers
+// stays that low.
 const (
 	fewWriters = 8
 	hastySyncs = 100
@@ -132,8 +133,8 @@ func (l *Log) runPeriodic() {
 	for {
 		l.mu.Lock()
 		size, asked, closing, next := l.buffered, l.asked, l.closing, l.seq
-		// Count as idle only if no record has arrived since the last iteration. An append must wake an idle syncer, and under load that
-		// would happen after every Flush. While records keep coming, the timer wakes the syncer often enough.
+		// Go idle only if no record has arrived since the last iteration. Once this goroutine is idle, the next append must wake it, and
+		// under load that would happen after every Flush. While records keep coming, the timer wakes the goroutine often enough.
 		quiet := size == 0 && next == seen
 		l.idle, seen = quiet && !asked && !closing, next
 		l.mu.Unlock()

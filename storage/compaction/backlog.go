@@ -16,8 +16,8 @@ import (
 // startup, and any backlog that an import or a stream adds. It also inherits the backlog that accumulates while its compaction is
 // disabled, fails, or finds nothing to do.
 
-// leap is the most that flushes and compactions can add to a backlog between two measurements. A larger rise is treated as inherited: it
-// does not slow writes.
+// leap is the most that flushes and compactions can add to a backlog between two measurements. A larger rise must have another cause, such
+// as an import, and does not slow writes.
 const leap = 8
 
 // backlog is what the manager knows of one table's backlog.

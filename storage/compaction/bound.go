@@ -15,7 +15,7 @@ import (
 // org.apache.cassandra.db.compaction.CompactionController.getPurgeEvaluator.
 type purgeBounds struct {
 	store  Store
-	moment Moment // nil until a key is requested, and after letGo
+	moment Moment // the store's state; nil until a key is requested, and after letGo
 	inputs map[string]bool
 	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must be requested in
 	// ascending order, so the three fields below can sweep over this list.
@@ -68,8 +68,8 @@ func (b *purgeBounds) refresh() {
 	slices.SortFunc(b.others, func(x, y other) int { return x.first.Compare(y.first) })
 }
 
-// at returns the SSTables outside of the task whose key range contains k. Successive calls must pass keys in ascending order. If the store
-// has changed, the method first loads the store's new state.
+// This method returns the SSTables outside of the task whose key range contains k. Successive calls must pass keys in ascending order. If
+// the store has changed, the method first loads the store's new state.
 func (b *purgeBounds) at(k Key) []*other {
 	if b.moment == nil || !b.moment.Current() {
 		b.refresh()
@@ -89,9 +89,9 @@ func (b *purgeBounds) at(k Key) []*other {
 	return b.active
 }
 
-// of returns the lowest timestamp, in microseconds, that a partition's data may have outside of the task, in memtables or other SSTables.
-// It returns false if the partition has no data there. SSTables that are newer than all inputs are ignored, because no tombstone of an
-// input can hide their data.
+// This method returns the lowest timestamp that a partition's data may have outside of the task, in memtables or other SSTables. The
+// timestamp is in microseconds. The boolean result is false if the partition has no data there. SSTables that are newer than all inputs
+// are ignored, because no tombstone of an input can hide their data.
 func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	least = math.MaxInt64
 	for _, o := range b.at(Key{tok, key}) {

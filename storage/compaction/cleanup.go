@@ -13,8 +13,8 @@ import (
 
 // cleanup is the progress of one call of CleanupBy. The manager's mutex guards its fields.
 type cleanup struct {
-	// left holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges such an SSTable,
-	// the compaction's outputs take its place in the set.
+	// This set holds the ids of the SSTables that may still have data outside of the node's ranges. When a compaction merges such an
+	// SSTable, the compaction's outputs take its place in the set.
 	left idSet
 	// stopped is true if one of the cleanup's tasks was stopped, which ends the cleanup.
 	stopped bool
@@ -96,7 +96,7 @@ func (m *Manager) cleanIfFree(ctx context.Context, st *member, c *cleanup, t *Ta
 	job := m.claimLocked(st, t)
 	m.mu.Unlock()
 	err := m.inSlot(ctx, job, t)
-	if err == nil || errors.Is(err, ErrGone) { // a truncation has removed the data
+	if err == nil || errors.Is(err, ErrGone) { // ErrGone means that a truncation has removed the data
 		return
 	}
 	m.mu.Lock()
@@ -118,7 +118,7 @@ func (c *cleanup) follow(job *Job) {
 	}
 }
 
-// inside reports whether the key range of an SSTable lies in one of the ranges.
+// This function reports whether the key range of an SSTable lies within one of the ranges.
 func inside(t *Table, ranges []token.Range) bool {
 	return slices.ContainsFunc(ranges, func(r token.Range) bool {
 		if !r.Contains(t.First.Token) || !r.Contains(t.Last.Token) {

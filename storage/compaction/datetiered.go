@@ -20,8 +20,8 @@ type dateTiered struct {
 // have.
 type target struct{ size, position, limit int64 }
 
-// older returns the time window before t. Windows grow with age. So if t begins on a boundary of the next larger window size, and that
-// size is allowed, the result has the larger size.
+// This method returns the time window that precedes t. Windows grow with age. The result has the next larger size if t begins on a
+// boundary of that size, and that size is allowed.
 func (t target) older(base int64) target {
 	if t.position%base > 0 || t.size*base > t.limit {
 		return target{t.size, t.position - 1, t.limit}

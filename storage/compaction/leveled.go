@@ -15,16 +15,15 @@ const (
 	maxLevels = 9
 	// maxL0 is the maximum number of level 0 SSTables in one task. If there are more, they are first merged by size.
 	maxL0 = 32
-	// starved is the number of tasks that may run without writing to the highest level. After that, a task includes one SSTable of that
-	// level.
+	// This many tasks may run without writing to the highest level. After that, a task includes one SSTable of that level.
 	starved = 25
 	// fullScore is the threshold for compacting a level. The strategy compares it with the level's size divided by its target size.
 	fullScore = 1.001
 )
 
 const (
-	// Level 0 is merged into level 1 when it has reached its target size. It is merged earlier if it is at least 1/l1Ratio as large as the
-	// SSTables of level 1 that the merge would rewrite.
+	// Level 0 is merged into level 1 when it has reached its target size. An earlier merge is allowed if it is cheap: the affected
+	// SSTables of level 1 must be at most l1Ratio times as large as level 0.
 	l1Ratio = 4
 	// An SSTable of level 0 counts as tiny if it is at most 1/tinyPart of sstable_size_in_mb.
 	tinyPart = 128
@@ -256,9 +255,9 @@ func oldestL0(free []*Table, running *overlapIndex) (picked []*Table) {
 	return picked
 }
 
-// smallest returns the small SSTables of level 0 that are worth merging into one SSTable of level 0, or nil. An SSTable takes part only if
-// it is tiny, or if all smaller SSTables together are about as large as it is. That rule keeps the number of times that a byte is
-// rewritten logarithmic.
+// This method picks small SSTables of level 0 that are worth merging within that level. It returns nil if there are none. An SSTable takes
+// part only if it is tiny, or if all smaller SSTables together are about as large as it is. With that rule, each byte is rewritten only a
+// logarithmic number of times.
 //
 // Deviation: Cassandra merges all of a small level 0 after each flush.
 func (s *leveled) smallest(tables []*Table) (worth []*Table) {

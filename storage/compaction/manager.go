@@ -99,7 +99,7 @@ type Manager struct {
 	history          []Entry
 	stats            Stats
 	started, closed  bool
-	turns            uint64 // number of background tasks started
+	turns            uint64 // number of background tasks that were started
 	rand             *rand.Rand
 }
 
@@ -118,7 +118,7 @@ type member struct {
 	turn uint64
 	// written is the total size of the outputs that the store's tasks have written, in bytes.
 	written int64
-	// background counts the running background tasks. The flag "failing" is true if the last such task failed or lacked disk space.
+	// This is the number of running background tasks. The flag below is true if the last such task failed or lacked disk space.
 	background int
 	failing    bool
 	backlog    backlog
@@ -219,9 +219,9 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 	return merge.LapseOf(t, m.now().Unix(), m.opts.LongestTTL(t.ID))
 }
 
-// PurgeLimit returns the deletion time, in Unix seconds, from which on a table's tombstones must be kept regardless of their age. Other
-// nodes may still have data that these tombstones hide. The boolean result is true if other nodes have the table too. A nil PurgeLimit
-// means that there are no other nodes.
+// PurgeLimit returns a cutoff time in Unix seconds. A table's tombstones from that time or later must be kept, regardless of their age.
+// Other nodes may still have data that these tombstones hide. The boolean result is true if other nodes have the table too. A nil
+// PurgeLimit means that there are no other nodes.
 type PurgeLimit func(t *schema.Table) (from int64, shared bool)
 
 // Purger returns the rules that say which tombstones of the table t can be purged at the given time, which is in Unix seconds.

@@ -32,11 +32,11 @@ type options struct {
 	singleUplevel bool
 
 	windowSeconds  int64
-	ticksPerSecond int64 // unit: timestamps
+	ticksPerSecond int64 // timestamp units per second
 	expiredEvery   int64 // seconds
 	baseSeconds    int64
 	maxWindow      int64 // seconds
-	maxAgeTicks    int64 // unit: timestamps; 0 for no limit
+	maxAgeTicks    int64 // in the unit of timestamps; 0 for no limit
 	scaling        []int
 	targetSize     int64
 	shardMinSize   int64

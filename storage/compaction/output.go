@@ -32,8 +32,8 @@ type output struct {
 
 	level   int
 	onLevel int64 // bytes written to the current level
-	sizes   int   // number of task.Sizes used
-	bounds  int   // number of task.Bounds passed
+	sizes   int   // how many entries of task.Sizes are used up
+	bounds  int   // how many tokens of task.Bounds have been passed
 }
 
 // written is a finished SSTable with the size of its data on disk.

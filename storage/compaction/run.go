@@ -186,9 +186,9 @@ func (m *Manager) room(s Store) (int64, error) {
 	return int64(float64(free) * usable), nil
 }
 
-// fit returns as many of a task's inputs as the disk has room to compact, and reserves that room. It allows for the room that running jobs
-// still need. Create the purgeBounds after this call: an input that is left out can keep tombstones from being purged, like any other
-// SSTable outside of the task (CASSANDRA-18507).
+// fit leaves out inputs of a task until the disk has room to compact the rest. It reserves that room, and returns the remaining inputs.
+// The room that running jobs still need does not count as free. Create the purgeBounds after this call: an input that is left out can keep
+// tombstones from being purged, like any other SSTable outside of the task (CASSANDRA-18507).
 func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 	if len(inputs) == 0 {
 		return nil, nil

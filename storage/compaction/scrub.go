@@ -122,8 +122,8 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	defer src.Close()
 	var order merge.CheckedRows
 	damaged = map[int64]bool{}
-	// These are the last two distinct tokens of intact partitions, with the earlier token first. A lost range begins at the earlier token,
-	// because a damaged partition may share the later one.
+	// These are the last two distinct tokens of intact partitions, with the earlier token first. A lost range must begin at the earlier
+	// token, because a damaged partition may have the same token as the last intact one.
 	var sound, last token.Token
 	// seen is the number of damaged partitions that precede the last intact partition.
 	seen := 0

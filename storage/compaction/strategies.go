@@ -135,7 +135,7 @@ func (s *Strategies) Singles(v *Inventory, tables []*Table, kind Kind) []*Task {
 	s.groups(v) // creates the strategies
 	return lists.Map(tables, func(t *Table) *Task {
 		alone := *v
-		alone.Tables, alone.All, alone.GCBefore = []*Table{t}, nil, math.MinInt64 // nothing is dropped unread
+		alone.Tables, alone.All, alone.GCBefore = []*Table{t}, nil, math.MinInt64 // so that no SSTable is dropped unread as expired
 		task := s.byState[stateOf(t)].Rewrite(&alone, alone.Tables)
 		task.Kind, task.Reducible = kind, false
 		return task

@@ -44,9 +44,11 @@ type Table struct {
 	First, Last Key
 
 	MinTimestamp, MaxTimestamp int64 // of all data in the SSTable
-	MinLocal, MaxLocal         int64 // seconds; row.NoLocal if some data neither expires nor is deleted
-	MaxTTL                     int32 // seconds; 0 if nothing expires
-	DropTimes                  []sstable.DropTime
+	// These are the lowest and highest local deletion time, in seconds. The value row.NoLocal stands for data that neither expires nor is
+	// deleted.
+	MinLocal, MaxLocal int64
+	MaxTTL             int32 // seconds; 0 if nothing expires
+	DropTimes          []sstable.DropTime
 
 	Level      int
 	RepairedAt int64 // Unix milliseconds; 0 if unrepaired

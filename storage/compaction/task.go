@@ -128,13 +128,13 @@ type Task struct {
 type Inventory struct {
 	// Now and GCBefore are Unix seconds. Tombstones from before GCBefore can be purged.
 	Now, GCBefore int64
-	// HoldBelow delays purging. A tombstone whose write timestamp is below HoldBelow is purged only when both its deletion time and its
-	// write timestamp are before GCBefore. See merge.Purger.
+	// HoldBelow is a write timestamp that delays purging. A tombstone with a lower write timestamp is purged only when both its deletion
+	// time and its write timestamp are before GCBefore. See merge.Purger.
 	HoldBelow int64
 	// Lapse says which expired data can be purged in addition to the tombstones from before GCBefore.
 	Lapse merge.Lapse
-	// Tables holds the live SSTables of one repair state. The field All holds every live SSTable of the store, because any of them can
-	// keep a tombstone from being purged.
+	// The first list holds the live SSTables of one repair state. The second holds every live SSTable of the store, because any of them
+	// can keep a tombstone from being purged.
 	Tables, All []*Table
 	// Running holds the ids of SSTables in running tasks.
 	Running map[string]bool
@@ -223,7 +223,7 @@ func (s idSet) meets(tables []*Table) bool {
 	return slices.ContainsFunc(tables, func(t *Table) bool { return s[t.ID] })
 }
 
-// without returns a new slice with the SSTables of the first list that are not in the second list.
+// This function returns a new slice with the SSTables of the first list that are not in the second list.
 func without(tables, drop []*Table) []*Table {
 	gone := setOf(drop)
 	return lists.Filter(tables, func(t *Table) bool { return !gone[t.ID] })

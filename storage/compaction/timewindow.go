@@ -60,8 +60,8 @@ func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table
 // lapsed returns the SSTables that would be fully expired if purging did not have to wait for a repair. These SSTables are compacted
 // instead of dropped. They may hold real tombstones, which must wait for the repair, and their statistics do not show whether they do.
 //
-// The output of such a compaction holds only tombstones, and so has no TTL. Later calls still return that output, because it could keep
-// the other SSTables from being purged.
+// The output of such a compaction holds only tombstones, and so has no TTL. Later calls still include that output in their result. If it
+// were left out, it could keep the other SSTables from being purged.
 func (v *Inventory) lapsed(candidates []*Table) []*Table {
 	if v.Lapse.Before <= v.GCBefore {
 		return nil

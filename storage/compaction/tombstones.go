@@ -20,7 +20,7 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 		return false
 	}
 	if p := v.purger(); p.Holds(t.MinTimestamp, t.MinTimestamp) {
-		// Even the SSTable's oldest tombstone has a timestamp that the purger must keep.
+		// Nothing could be purged: even the SSTable's oldest tombstone must still be kept.
 		return false
 	}
 	ratio := t.droppableRatio(v.GCBefore)
@@ -43,7 +43,8 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 			continue
 		}
 		others = append(others, x)
-		// Stop early if this one SSTable already prevents the purge. Among many wide SSTables the first one usually does.
+		// Stop early if this one SSTable already prevents the purge. If there are many SSTables with wide token ranges, the first one
+		// usually does.
 		one := others[len(others)-1:]
 		if expired = expired && expiredBeside(one); !expired && !enoughOutside(one) {
 			return false

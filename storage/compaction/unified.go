@@ -17,8 +17,8 @@ type unified struct {
 	checked int64
 }
 
-// leastCoverage is the smallest meaningful fraction of the token space that an SSTable can cover. A smaller fraction, such as a single
-// partition has, is ignored. Source: org.apache.cassandra.db.compaction.ShardManager.MINIMUM_TOKEN_COVERAGE.
+// leastCoverage is the smallest meaningful fraction of the token space that an SSTable can cover. A smaller fraction is ignored. An
+// SSTable with a single partition is an example. Source: org.apache.cassandra.db.compaction.ShardManager.MINIMUM_TOKEN_COVERAGE.
 const leastCoverage = 1.0 / (1 << 48)
 
 // The number of shards is at most base_shard_count << maxShardShift.
@@ -192,8 +192,8 @@ func (s *unified) groups(sets [][]*Table, threshold int) (out [][][]*Table) {
 	return out
 }
 
-// oldest chooses the SSTables to compact from a group of overlapping sets. It takes all the SSTables, unless there are too many for one
-// task. In that case it takes the oldest SSTables, and enough of them that the output reaches a higher level. Source:
+// This method chooses the SSTables to compact from a group of overlapping sets. It takes all the SSTables, unless there are too many for
+// one task. In that case it takes the oldest SSTables, and enough of them that the output reaches a higher level. Source:
 // UnifiedCompactionStrategy.Bucket.constructPick.
 func (s *unified) oldest(level, overlap int, sets [][]*Table) []*Table {
 	var all []*Table

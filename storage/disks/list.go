@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ListName is the name of a file in the first data directory. The file lists the other data directories, one per line. Without it, a start
-// could mistake the SSTables of an unmounted disk for SSTables that an operator has removed. A start fails if the file lists a directory
+// ListName is the name of a file in the first data directory. The file lists the other data directories, one per line. Without the list, a
+// starting node could not tell an unmounted disk from SSTables that an operator has removed. A start fails if the file lists a directory
 // that is missing from the settings.
 //
 // The file has no checksum line (vfs.Seal), because older versions would read that line as a directory. Instead, an empty first and last

@@ -32,7 +32,7 @@ type Set struct {
 	mu sync.Mutex // guards the rest
 	// turns holds the round-robin position for each folder, so that every table is spread over the directories.
 	turns  map[string]int
-	chosen map[string]int // the directories of the latest new SSTables
+	chosen map[string]int // the directory that was chosen for each recent new SSTable
 }
 
 // maxRemembered limits the entries in the maps Set.made and Set.chosen. Forgetting an entry is harmless. At worst it causes an extra sync,
@@ -46,7 +46,7 @@ func New(fsys vfs.FS, dirs ...string) *Set {
 	return s
 }
 
-// Within returns the second path relative to the directory dir. The boolean result is true if that path is dir itself or lies below dir.
+// Within reports whether a path is the directory dir itself or lies below it. It also returns the path relative to dir.
 func Within(dir, name string) (string, bool) {
 	dir, name = path.Clean(dir), path.Clean(name)
 	if dir == "." {
@@ -134,8 +134,8 @@ func (s *Set) absent(at string, err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || i > 0 && s.lost[i].Load()
 }
 
-// first looks for a file in each data directory. It calls f with each real path that the file can have, and returns the first successful
-// result. It reports the file as missing only if it is missing in every directory.
+// This function looks for a file in each data directory. It calls f with each real path that the file can have, and returns the first
+// successful result. It reports the file as missing only if it is missing in every directory.
 func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, worst error) {
 	for _, at := range s.Places(name) {
 		v, err := f(at)
@@ -149,7 +149,8 @@ func first[T any](s *Set, name string, f func(at string) (T, error)) (none T, wo
 	return none, worst
 }
 
-// all calls f with the real path of a file or folder in each data directory. The file or folder must exist in at least one directory.
+// This method calls f with the real path of a file or folder in each data directory. The file or folder must exist in at least one
+// directory.
 func (s *Set) all(name string, f func(at string) error) error {
 	var missing, failed error
 	found := false

@@ -199,7 +199,7 @@ func (d *disk) Space(dir string) (free, total int64, err error) {
 // touch sets the modification time of a changed file from the simulated wall clock, as the kernel would on a machine whose clock is wrong.
 func (m *Machine) touch(name string) {
 	if m.ahead.Load() != 0 {
-		_ = os.Chtimes(name, m.Wall(), m.Wall()) // an open file may have lost its name
+		_ = os.Chtimes(name, m.Wall(), m.Wall()) // fails if the open file has been renamed or removed
 	}
 }
 

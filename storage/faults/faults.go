@@ -41,7 +41,7 @@ type Order struct {
 	Clock  time.Duration
 	Disk   Condition
 	System FileSystem
-	// The field Only restricts failing writes and syncs to the files whose names contain this text.
+	// If this text is set, writes and syncs fail only for the files whose names contain it.
 	Only string
 	// Stall makes all changes and syncs of the disk block for this long, counted from now.
 	Stall time.Duration

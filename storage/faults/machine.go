@@ -18,7 +18,7 @@ import (
 
 // Machine is a wall clock and a disk that obey orders. It is safe for concurrent use.
 type Machine struct {
-	ahead  atomic.Int64 // a time.Duration
+	ahead  atomic.Int64 // how far the wall clock is ahead, as a time.Duration
 	system FileSystem
 
 	// mu is held during each change of the disk, and guards all the fields below.
@@ -29,7 +29,7 @@ type Machine struct {
 	inodes    int   // the free inodes of a disk that has run out of them
 	stalled   time.Time
 	fuse      int
-	dead      bool // the fuse has blown or the power is cut
+	dead      bool // the disk has stopped for good (see Order.Fuse and Order.Cut)
 	unsynced  unsynced
 }
 

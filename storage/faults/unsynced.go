@@ -201,7 +201,7 @@ func (n *inode) cut(r *rand.Rand) (*Remains, error) {
 	if r.IntN(2) == 0 {
 		size = n.synced
 	}
-	// kept chooses how many of the unsynced sectors survive: 0 for none, 1 for about half, and 2 for all.
+	// This number chooses how many of the unsynced sectors survive: 0 for none, 1 for about half, and 2 for all.
 	kept := r.IntN(3)
 	for _, i := range slices.Sorted(maps.Keys(n.sectors)) {
 		if s, at := n.sectors[i], i*sector; at < size && (s.dropped || at+sector > info.Size() && size > info.Size() || r.IntN(2) >= kept) {

@@ -18,11 +18,11 @@ import (
 // Folder is the folder of one table's SSTables. Its methods are safe for concurrent use, except Recover.
 type Folder struct {
 	ID  schema.UUID
-	Dir string // "" in memory
+	Dir string // "" for an in-memory engine
 	// OfIndex marks the hidden table of an index.
 	OfIndex bool
-	// Recover sets both flags. The flag Touched is true if an operator replaced live files before the start. The flag Tidy is true if the
-	// folder held nothing but live SSTables, snapshots and backups.
+	// Recover sets both flags. The first is true if an operator replaced live files before the start. The second is true if the folder
+	// held nothing but live SSTables, snapshots and backups.
 	Touched, Tidy bool
 
 	root *Root

@@ -125,16 +125,16 @@ func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 }
 
 // isBroughtBack is called for an SSTable that the manifest lists as removed. It reports whether an operator has since put another SSTable
-// into the folder under the same name. The operator's file must have been modified after the last write of the manifest. If the clock has
-// jumped, the removed file can pass that test too. So the file's modification time must also differ from the removed file's, which is the
-// second argument.
+// into the folder under the same name. Such a file was modified after the last write of the manifest. If the clock has jumped, the removed
+// file can pass that test too. So the file's modification time must also differ from the second argument, which is the modification time
+// of the removed file.
 func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
 }
 
 // isForeign reports whether an SSTable's statistics lack this node's host id. It is called for SSTables that the manifest lists as
-// unfinished, to recognise one that an operator has copied from another node under the same name.
+// unfinished. An operator may have copied an SSTable from another node under the same name, and the host id reveals that.
 func (f *Folder) isForeign(d sstable.Descriptor) bool {
 	if f.root.HostID == nil {
 		return false
@@ -152,8 +152,9 @@ func (f *Folder) isForeign(d sstable.Descriptor) bool {
 // missing SSTables from the manifest and from the given map of live SSTables. If nothing shows that the operator intended this, it returns
 // an error, because rows would be lost.
 //
-// The second map lists the SSTables that are in the folder. The slice lists the removed SSTables whose files Folder.sweep has kept. Those
-// files do not show intent, since a crash leaves them too. If dropReplaced succeeds, they count as the operator's files.
+// The second map lists the SSTables that are in the folder. The slice lists SSTables that the manifest marks as removed, but whose files
+// Folder.sweep has kept. Those files do not prove that the operator was at work, because a crash can leave them too. If dropReplaced
+// succeeds, they count as the operator's files.
 func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, spared []sstable.Descriptor,
 	meant bool, stats *Findings) error {
 	var gone []sstable.Descriptor
@@ -190,7 +191,7 @@ func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manif
 		delete(live, d)
 		stats.Replaced = append(stats.Replaced, path.Join(f.Dir, d.String()))
 	}
-	if f.OfIndex { // rebuilt from the rows
+	if f.OfIndex { // an index can be rebuilt from the table's rows
 		ed = ed.Built(f.ID, false)
 	}
 	if err := f.root.Manifest.Commit(ed); err != nil || !marked {

@@ -73,8 +73,9 @@ func (f *Folder) CheckEdits(advice string) error {
 // sweep deletes the files of removed and half-written SSTables in the folder. Its first result holds the remaining SSTables, which are
 // live or belong to the operator.
 //
-// If the boolean argument is true and live SSTables are missing, sweep keeps the removed SSTables that are complete, and returns them as
-// its second result. An operator may have restored these SSTables from a snapshot with their old file times.
+// The boolean argument makes sweep careful when live SSTables are missing. An operator may then have restored a snapshot with its old file
+// times, and the restored SSTables may be ones that the manifest lists as removed. So sweep keeps the removed SSTables that are complete,
+// and returns them as its second result.
 func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor]bool, spared []sstable.Descriptor, err error) {
 	names, err := f.root.FS.List(f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,7 +102,7 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		}
 	}
 	f.Tidy = tidy
-	void := map[sstable.Descriptor]bool{} // value: true if the SSTable was only begun
+	void := map[sstable.Descriptor]bool{} // the value is true if the SSTable was never finished
 	// If the folder has no live SSTable, or a live SSTable is missing, a restore may have replaced the folder's content. Restored files
 	// may have their old times.
 	t := f.root.Manifest.Entry(f.ID)

@@ -37,7 +37,7 @@ func RemoveSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error
 			}
 		}
 	}
-	if err := fsys.SyncDir(dir); !errors.Is(err, fs.ErrNotExist) { // the folder of a dropped table goes once it is empty
+	if err := fsys.SyncDir(dir); !errors.Is(err, fs.ErrNotExist) { // a dropped table's folder is removed once it is empty
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

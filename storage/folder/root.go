@@ -23,7 +23,7 @@ var ErrNoFiles = errors.New("this node keeps everything in memory and has no fil
 // Root is the folder of an engine. It holds the manifest, and a folder for each keyspace.
 type Root struct {
 	FS  vfs.FS
-	Dir string // "" in memory
+	Dir string // "" for an in-memory engine
 	// HostID is the host id in the SSTables that this node has written. It may be nil.
 	HostID     *schema.UUID
 	Restored   bool // an operator has put a snapshot of the whole node in place
@@ -74,17 +74,18 @@ func (r *Root) VersionFor(needs sstable.Needs) sstable.Version {
 }
 
 // Commit edits the manifest, and retries until the edit is durable or the engine closes. The edit takes effect in memory at once. If the
-// engine closes first, the next start may or may not find the edit, and the files for both outcomes are still there.
+// engine closes before the edit is durable, the next start may or may not find it. The files that are needed in either case still exist
+// then.
 func (r *Root) Commit(ed manifest.Edit) {
 	for pauses, err := background.Pauses(), r.Manifest.Commit(ed); err != nil && !r.Background.Stopped(); err = r.Manifest.Sync() {
 		r.Background.Report(err, "manifest")
-		_ = backoff.Sleep(r.Background.Context(), pauses.Next()) // a last attempt follows the stop
+		_ = backoff.Sleep(r.Background.Context(), pauses.Next()) // if the engine stops, one last attempt follows
 	}
 }
 
-// Conclusions returns the manifest edit that the next startup would make for the files that an operator has replaced. A startup recognises
-// such files because they are newer than the manifest. An offline tool must include the result in its own first edit. Any edit makes the
-// manifest newer than the files, so the next startup would no longer notice them.
+// Conclusions returns a manifest edit that records which files an operator has replaced. Normally the next startup makes that edit. It
+// recognises such files because they are newer than the manifest. An offline tool must include the result in its own first edit. Any edit
+// makes the manifest newer than the files, so the next startup would no longer notice them.
 func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	touched := false
 	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
@@ -105,9 +106,9 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	return ed, err
 }
 
-// SortOutUnknown handles the tables that the manifest lists but that are missing from the given set. It deletes the files of their
-// indexes. If such a table was dropped, its SSTables are passed to the Saver, unless that is nil, and are then deleted. Any other such
-// table keeps its SSTables until its schema arrives. If it has any SSTables, it is reported to the last callback.
+// SortOutUnknown handles the tables that are in the manifest but not in the given set. It always deletes the files of their indexes. The
+// SSTables of a dropped table are passed to the Saver, if there is one, and are then deleted. A table that is not known to be dropped
+// keeps its SSTables until its schema arrives. If such a table has any SSTables, it is reported to the last callback.
 func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, save Saver, waits func(id schema.UUID, dir string), stats *Findings) error {
 	// The value in this map is true if the table has files.
 	unknown := map[schema.UUID]bool{}
@@ -155,9 +156,9 @@ func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UU
 	return r.Manifest.Commit(ed)
 }
 
-// SkipGenerations makes a restored node skip ahead in its SSTable generation numbers, to the number of seconds since 2020. Otherwise the
-// node would reuse numbers that it had already used after the restored backup was made. Later backups may hold other files under those
-// numbers, and a differential backup would mistake these files for the new SSTables.
+// SkipGenerations is called on a node that was restored from a backup. It raises the SSTable generation numbers to the number of seconds
+// since 2020. Otherwise the node would use numbers again that it had used after the backup was made. Later backups may hold other files
+// under those numbers, and a differential backup would mistake these files for the new SSTables.
 func (r *Root) SkipGenerations(tables map[schema.UUID]bool, now time.Time) error {
 	if !r.Restored {
 		return nil

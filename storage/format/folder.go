@@ -57,7 +57,7 @@ func ReadMark(fsys vfs.FS, dir string) (*Mark, error) {
 	if _, err := fmt.Sscanf(first, "helenus format %d", &m.Version); err != nil || m.Version == 0 {
 		return nil, fmt.Errorf("%s does not contain the folder's format version: expected \"helenus format 1\", found %.40q. %s", name, first, advice)
 	}
-	id, _, _ := strings.Cut(rest, "\n") // what follows is the rest of a damaged seal
+	id, _, _ := strings.Cut(rest, "\n") // anything after the id is left over from a damaged checksum line
 	m.Node, _ = strings.CutPrefix(strings.TrimSpace(id), "node ")
 	return m, Check(dir, m.Version)
 }

@@ -22,7 +22,7 @@ type Version uint32
 //	SSTable                      its name: Cassandra's versions
 const (
 	V1 Version = 1 // written by the first release
-	V2 Version = 2 // moves in the metadata log; SSTables in several folders, which data.directories lists
+	V2 Version = 2 // moves in the metadata log; several data directories, listed in the file data.directories
 	V3 Version = 3 // user functions and aggregates in the schema
 	V4 Version = 4 // compact tables, masks, constraints, comments and labels in the schema
 	V5 Version = 5 // SASI indexes and index_analyzer in the schema

@@ -32,7 +32,7 @@ const (
 	minShard = 1 << 20
 	// Keys get 1/keyShare of the budget.
 	keyShare = 8
-	// Cached pages may always use at least 1/leastPages of their budget, no matter how much memory Cache.Hold has reserved.
+	// Cached pages may always use the fraction 1/leastPages of their budget, no matter how much memory Cache.Hold has reserved.
 	leastPages = 4
 	// Cache.Hold changes the space for pages only in steps. One step is 1/holdSteps of the budget for pages.
 	holdSteps = 256
@@ -117,7 +117,7 @@ func (c *Cache) Page(file uint64, page int64) []byte {
 }
 
 // Wants reports whether a page that is not cached should be added. A full cache admits pages that it has evicted lately, and a sample of
-// the others. Otherwise every uniformly random read of a large table would allocate one page and evict another.
+// the others. If it admitted all pages, random reads of a large table would each allocate one page and evict another.
 func (c *Cache) Wants(file uint64, page, size int64) bool {
 	if c == nil {
 		return false

@@ -18,8 +18,8 @@ const ways = 8
 type keySet struct {
 	tags [ways]uint64
 	keys [ways]keyEntry
-	// These fields implement CLOCK eviction. The clock hand points to the next slot to consider for eviction. The bit set "used" marks
-	// each slot that was read since the hand last passed that slot.
+	// These fields implement CLOCK eviction. The clock hand points to the next slot to consider for eviction. The bit set marks each slot
+	// that was read since the hand last passed that slot.
 	used uint8
 	hand uint8
 }
@@ -182,7 +182,7 @@ func (c *Cache) PutKey(file uint64, h1, h2 int64, e Entry) {
 }
 
 // EachKey calls f with the cached keys of the given files, until f returns false. The cache stores only the low 32 bits of a file's
-// number, so the given map must lead from those bits to the full number. The lowest bit of h1 is not preserved, which is harmless because
+// number, so the given map must translate those bits to the full number. The lowest bit of h1 is not preserved, which is harmless because
 // Key and PutKey ignore that bit.
 func (c *Cache) EachKey(files map[uint32]uint64, f func(file uint64, h1, h2 int64, e Entry) bool) {
 	if c == nil {

@@ -10,10 +10,10 @@ import (
 // and such a page goes directly to the main queue if it is added again. So one scan of a large file does not evict the pages that are read
 // often.
 type shard struct {
-	mu    sync.RWMutex // guards the rest but the atomic counters
+	mu    sync.RWMutex // guards all other fields except the atomic counters
 	index index
 	slots []slot
-	free  int32 // first free slot; free slots are linked by next
+	free  int32 // the first free slot; the free slots form a linked list
 	small queue
 	main  queue
 	limit int64
@@ -33,8 +33,10 @@ type slot struct {
 	b          []byte
 	prev, next int32
 	hash       uint32
-	uses       atomic.Uint32 // number of reads since it was added or last moved to the tail of the main queue, at most maxUses
-	inMain     bool
+	// This counter holds the number of reads since the page was added, or was last moved to the tail of the main queue. It is at most
+	// maxUses.
+	uses   atomic.Uint32
+	inMain bool
 }
 
 // queue is a linked list of slots, oldest first, with their total bytes.

@@ -1,9 +1,8 @@
 // Package index implements secondary indexes. An Index maps each indexed value to the rows that had it.
 //
-// An index entry is only a hint where to look. It is added for every written value, after the value itself. A read
-// compares each row that it finds with the value, so overwritten, deleted and expired values do not appear, in whatever
-// order they were written. Entries whose value is gone for good are then removed. Source:
-// org.apache.cassandra.index.internal.
+// An index entry is only a hint where to look. An entry is added for every written value, after the value itself is stored. A read checks
+// that each row it finds still has the value. So overwritten, deleted and expired values do not appear, in whatever order they were
+// written. An entry is then removed if its value is gone for good. Source: org.apache.cassandra.index.internal.
 package index
 
 import (

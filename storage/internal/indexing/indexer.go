@@ -37,8 +37,9 @@ type Indexer struct {
 // Options configure an Indexer.
 type Options struct {
 	Partitioner   token.Partitioner
-	MemtableSpace int64       // in bytes; a build uses a fraction of it
-	Ready         func() bool // reports whether the engine has started; until then Check does nothing
+	MemtableSpace int64 // in bytes; a build uses a fraction of it
+	// Ready reports whether the engine has started. Until then, Indexer.Check does nothing.
+	Ready func() bool
 }
 
 // New returns an indexer for a set of tables. Its goroutine starts with the first work.
@@ -87,7 +88,7 @@ func (ix *Indexer) run() {
 		clear(ix.due)
 		ix.mu.Unlock()
 		var failed []*table.Store
-		// Build the indexes without graphs first, because reads test all rows until these exist.
+		// First build the indexes without their vector search graphs. That is quick, and reads must test all rows until the indexes exist.
 		for _, graphs := range []bool{false, true} {
 			due = slices.DeleteFunc(due, func(st *table.Store) bool {
 				err := ix.catchUp(st, updating{graphs: graphs})

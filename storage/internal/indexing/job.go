@@ -48,7 +48,7 @@ func (j *indexJob) step(n int) error {
 	switch {
 	case j.bg.Stopped(), j.file.Obsolete(), j.tables.Get(st.ID) != st, st.Truncations() != j.truncations:
 		return errObsolete
-	case len(st.Current().Attached) < j.indexes: // an index was dropped, so another Check follows
+	case len(st.Current().Attached) < j.indexes: // an index was dropped, so a new job will follow
 		return errObsolete
 	case j.how.stop != nil:
 		return j.how.stop()
@@ -85,7 +85,7 @@ func (ix *Indexer) Running() (list []compaction.Info) {
 // updating holds the options of Indexer.update, which brings an SSTable's index file in line with the table's indexes.
 type updating struct {
 	graphs bool // also build the graphs
-	anew   bool // keep nothing of the file
+	anew   bool // copy nothing from the previous index file
 	// stop, unless nil, is polled during the work. If it returns an error, the work ends with that error.
 	stop func() error
 }

@@ -141,7 +141,7 @@ func (v *View) matches(key []byte, r *row.Row) bool {
 // entry describes the view row of a base row.
 type entry struct {
 	there bool
-	cell  *row.Cell // cell of the extra column
+	cell  *row.Cell // the cell of the view's additional key column (View.extra)
 	value []byte    // value of that cell
 }
 
@@ -187,8 +187,8 @@ func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) reque
 }
 
 // remove removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the view row
-// too. Otherwise remove writes an expired row marker instead of a deletion. A deletion would also hide the row's older cells if the row
-// returned later.
+// too. Otherwise remove writes an expired row marker. A deletion would go too far: it would still hide the row's older cells if the row
+// returned to the view later.
 func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	v.begin(b, c, c.Before, e)
 	if at := v.removedAt(c, e); at > c.Deleted.Timestamp {
