@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"encoding/json"
+	"hash/fnv"
 	"net/netip"
 	"slices"
 	"time"
@@ -33,6 +34,9 @@ type card struct {
 	// Wall is the time of the wall clock when the node started, in Unix microseconds. Began can be later than that if the clock ran ahead
 	// during an earlier run.
 	Wall int64 `json:"wall,omitempty"`
+	// Members is a checksum of the members' ids and addresses, as the node knows them. In a large ring, the list of members makes up
+	// nearly all of an answer. So an answer leaves the list out if the caller has the same checksum. Older versions leave the field 0.
+	Members uint64 `json:"members,omitempty"`
 }
 
 // precedes compares two processes that have the same host id, and reports whether the process that c describes started first. The later
@@ -93,13 +97,26 @@ func (d *discovery) began() int64 {
 
 // card returns this node's description of itself. The node must belong to a cluster.
 func (m *Machine) card() *card {
-	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1), m.life.wall}
+	return &card{m.state.Cluster.ID, m.disk.host, m.place(), m.life.history, m.life.began, max(m.env.Now().Sub(m.life.started), 1), m.life.wall, m.membersSum()}
+}
+
+// membersSum returns the checksum for card.Members, which is never 0.
+func (m *Machine) membersSum() uint64 {
+	if t := m.View().Topology; t != m.summed {
+		h := fnv.New64a()
+		for _, n := range t.Nodes() {
+			_, _ = h.Write(n.Internode.AppendTo(slices.Clone(n.ID[:]))) // writing to a hash cannot fail
+		}
+		m.summed, m.sum = t, h.Sum64()|1
+	}
+	return m.sum
 }
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }
 
-// describe returns this node's answer to a Discover request, without the parts that depend on the caller.
-func (m *Machine) describe() *discovery {
+// describe returns this node's answer to a Discover request, without the fields Seen, Twin and HasData. The parameter is the caller's
+// checksum of the members, or 0.
+func (m *Machine) describe(members uint64) *discovery {
 	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
 	if m.state == nil {
 		d.Claim = m.claim()
@@ -107,6 +124,9 @@ func (m *Machine) describe() *discovery {
 	}
 	s := m.View()
 	d.Cluster, d.Epoch, d.Generation, d.Card = &s.Cluster, s.Epoch, s.Generation, m.card()
+	if members == d.Card.Members {
+		return d
+	}
 	for _, n := range s.Topology.Nodes() {
 		d.Nodes = append(d.Nodes, NodeRecord{ID: n.ID, Internode: n.Internode, Native: n.Native, DC: n.DC, Rack: n.Rack})
 		if l := s.predecessor(n.ID); len(n.Tokens) == 0 && l != nil {
@@ -124,9 +144,11 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
 	}
-	c, d := new(card), m.describe()
+	c := new(card)
+	err := json.Unmarshal(r.Body, c)
+	d := m.describe(c.Members)
 	switch {
-	case json.Unmarshal(r.Body, c) != nil:
+	case err != nil:
 		d.HasData = m.opts.HasData != nil && m.state != nil && m.opts.HasData(m.state.Schema)
 	case m.state == nil:
 		m.Knock(c.Internode, false)

@@ -148,6 +148,9 @@ type Machine struct {
 	// This flag is set while this node's proposal to update its own addresses is pending.
 	telling    bool
 	relearning bool
+	// sum is the checksum of the members in the topology "summed". See card.Members.
+	summed *ring.Topology
+	sum    uint64
 	// reunion is set only if all nodes were restored from snapshots, so that no node had a Raft log. It then describes the new log that
 	// was started during this run.
 	reunion *reunion

@@ -263,11 +263,18 @@ func (r *roll) answered(at netip.AddrPort, d *discovery) {
 		m.witnessed(true)
 	}
 	r.met[raftID(d.Host)] = true
+	seek := func(id schema.UUID, at netip.AddrPort) {
+		if _, here := r.present[id]; !here && id != d.Host {
+			r.call(at)
+		}
+	}
 	r.locate(at, d)
 	for i := range d.Nodes {
-		n := &d.Nodes[i]
-		if _, here := r.present[n.ID]; !here && n.ID != d.Host {
-			r.call(n.Internode)
+		seek(d.Nodes[i].ID, d.Nodes[i].Internode)
+	}
+	if len(d.Nodes) == 0 { // the other node knows the same members as this one
+		for _, n := range m.View().Topology.Nodes() {
+			seek(n.ID, n.Internode)
 		}
 	}
 }
