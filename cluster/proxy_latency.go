@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -18,7 +19,7 @@ import (
 // proxyTimes holds the latencies of client requests in nanoseconds, by kind and by table. Source:
 // org.apache.cassandra.metrics.ClientRequestsMetricsHolder, TableMetrics.coordinatorReadLatency.
 type proxyTimes struct {
-	counts [kinds]atomic.Int64
+	counts [kinds]percore.Counter
 	failed [kinds]failures
 	kinds  [kinds]latency.Histogram
 	// tables maps a table id to its *tableTimes.
@@ -59,7 +60,7 @@ const (
 type tableTimes struct {
 	kinds [writes + 1]latency.Histogram
 	// written counts the unconditional writes to the table. A live migration out of this cluster needs the exact number.
-	written atomic.Int64
+	written percore.Counter
 }
 
 // timedShare is the sampling rate for latencies on a node without peers. Such a node times only one of every timedShare requests, because

@@ -111,8 +111,7 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 			return Commit{}, false, err
 		}
 	}
-	e.tables.BeginWrite()
-	defer e.tables.EndWrite()
+	defer e.tables.BeginWrite().End()
 	stores := e.tables.All()
 	var sampled *table.Store
 	var begun time.Time

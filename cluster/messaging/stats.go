@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/percore"
 )
 
 // Tally counts messages and the bytes of their bodies.
@@ -72,8 +73,9 @@ type VerbStats struct {
 
 // verbStats holds the live counters from which a VerbStats is made.
 type verbStats struct {
-	sent, received, dropped, droppedReplies atomic.Int64
-	queue, answer                           latency.Histogram
+	sent, received          percore.Counter
+	dropped, droppedReplies atomic.Int64
+	queue, answer           latency.Histogram
 }
 
 // stats holds the Messenger's counters that do not belong to one peer.

@@ -15,7 +15,7 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // floors lists, for each package, what it may import of ours (ARCHITECTURE.md shows the picture). Everyone may import
-// cql/backoff, cql/invariant, cql/lists, cql/persistent, cql/ram, cql/tuning and cql/wake. A package without a row here fails the
+// cql/backoff, cql/invariant, cql/lists, cql/percore, cql/persistent, cql/ram, cql/tuning and cql/wake. A package without a row here fails the
 // test: give it its floor before its code.
 var floors = map[string]string{
 	".": "cluster/instance cluster/instance/config storage/vfs",
@@ -92,7 +92,7 @@ var floors = map[string]string{
 	"cluster/linear":             "",
 	"cluster/serial":             "",
 	"cluster/internal/gossip":    "cluster/messaging",
-	"cluster/messaging":          "cql cql/certs cql/latency cql/socket",
+	"cluster/messaging":          "cql cql/certs cql/latency cql/socket cql/workers",
 	"cluster/faultnet":           "",
 	"cluster/spareport":          "",
 	"cluster/internal/paxos":     "cql/schema",
@@ -184,6 +184,7 @@ var floors = map[string]string{
 	"cql/ram":              "cql",
 	"cql/latency":          "",
 	"cql/socket":           "",
+	"cql/percore":          "",
 	"cql/persistent":       "",
 	"cql/workers":          "",
 	"cql/token":            "",
@@ -238,7 +239,7 @@ func TestFloors(t *testing.T) {
 				return err
 			}
 			ours, ok := strings.CutPrefix(name, module+"/")
-			if ok && !slices.Contains(strings.Fields(allowed+" cql/backoff cql/invariant cql/lists cql/wake cql/persistent cql/ram cql/tuning"), ours) {
+			if ok && !slices.Contains(strings.Fields(allowed+" cql/backoff cql/invariant cql/lists cql/wake cql/percore cql/persistent cql/ram cql/tuning"), ours) {
 				t.Errorf("%s imports %s, which is not on a floor below %s", rel, ours, pkg)
 			}
 		}

@@ -5,16 +5,59 @@ package latency
 import (
 	"math/bits"
 	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/percore"
 )
 
 // Histogram counts non-negative values. The width of a bucket is at most an eighth of its lowest value. It is safe for
 // concurrent use, and the zero value is empty. It corresponds to
 // org.apache.cassandra.metrics.DecayingEstimatedHistogramReservoir, but without decay.
 type Histogram struct {
-	buckets  [496]atomic.Int64
-	sum, min atomic.Int64 // min is the lowest value plus one, 0 if there is none
-	max      atomic.Int64
-	window   atomic.Pointer[window] // nil until Summary needs it
+	first tally
+	// spread is nil until cores contend for the first tally. From then on, each core counts in one of these.
+	spread atomic.Pointer[[8]tally]
+	min    atomic.Int64 // min is the lowest value plus one, 0 if there is none
+	max    atomic.Int64
+	window atomic.Pointer[window] // nil until Summary needs it
+}
+
+// tally holds the sum of some values, and the number of those values in each bucket.
+type tally struct {
+	sum     atomic.Int64
+	buckets [buckets]atomic.Int64
+}
+
+const buckets = 496
+
+// total adds up one word of all the histogram's tallies.
+func (h *Histogram) total(word func(*tally) *atomic.Int64) int64 {
+	n := word(&h.first).Load()
+	if spread := h.spread.Load(); spread != nil {
+		for i := range spread {
+			n += word(&spread[i]).Load()
+		}
+	}
+	return n
+}
+
+func (h *Histogram) sum() int64 { return h.total(func(t *tally) *atomic.Int64 { return &t.sum }) }
+
+func (h *Histogram) inBucket(i int) int64 {
+	return h.total(func(t *tally) *atomic.Int64 { return &t.buckets[i] })
+}
+
+// addToSum adds v to the sum of a tally, and returns that tally.
+func (h *Histogram) addToSum(v int64) *tally {
+	if h.spread.Load() == nil {
+		if _, ok := percore.TryAdd(&h.first.sum, v); ok {
+			return &h.first
+		}
+		h.spread.CompareAndSwap(nil, new([8]tally))
+	}
+	spread := h.spread.Load()
+	t := &spread[percore.Index()%len(spread)]
+	t.sum.Add(v)
+	return t
 }
 
 // Each power of two has 2^subBits buckets.
@@ -40,8 +83,7 @@ func ceiling(bucket int) int64 {
 
 // Add counts a value.
 func (h *Histogram) Add(v int64) {
-	h.buckets[bucketOf(v)].Add(1)
-	h.sum.Add(v)
+	h.addToSum(v).buckets[bucketOf(v)].Add(1)
 	for at := h.min.Load(); (at == 0 || v+1 < at) && !h.min.CompareAndSwap(at, v+1); at = h.min.Load() {
 	}
 	for at := h.max.Load(); v > at && !h.max.CompareAndSwap(at, v); at = h.max.Load() {
@@ -50,8 +92,8 @@ func (h *Histogram) Add(v int64) {
 
 // Count returns the number of values.
 func (h *Histogram) Count() (n int64) {
-	for i := range h.buckets {
-		n += h.buckets[i].Load()
+	for i := range buckets {
+		n += h.inBucket(i)
 	}
 	return n
 }
@@ -68,16 +110,16 @@ type Distribution struct {
 
 // Distribution returns the summary.
 func (h *Histogram) Distribution() Distribution {
-	var counts [len(h.buckets)]int64
+	var counts [buckets]int64
 	var d Distribution
 	for i := range counts {
-		counts[i] = h.buckets[i].Load()
+		counts[i] = h.inBucket(i)
 		d.Count += counts[i]
 	}
 	if d.Count == 0 {
 		return d
 	}
-	d.Mean, d.Min, d.Max = float64(h.sum.Load())/float64(d.Count), max(h.min.Load()-1, 0), h.max.Load()
+	d.Mean, d.Min, d.Max = float64(h.sum())/float64(d.Count), max(h.min.Load()-1, 0), h.max.Load()
 	for _, p := range [...]struct {
 		part float64
 		to   *int64

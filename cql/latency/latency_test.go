@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 )
 
 // TestHistogram compares percentiles with those of the sorted values. They may be too high by at most an eighth.
@@ -42,5 +43,21 @@ func TestHistogram(t *testing.T) {
 		if b := bucketOf(v); ceiling(b) < v || b > 0 && ceiling(b-1) >= v {
 			t.Errorf("%d is in bucket %d, which ends at %d", v, b, ceiling(b))
 		}
+	}
+}
+
+// TestSpread checks that a histogram keeps its values when cores begin to count apart.
+func TestSpread(t *testing.T) {
+	var plain, spread Histogram
+	for v := range int64(1000) {
+		if v == 400 {
+			spread.spread.Store(new([8]tally))
+		}
+		plain.Add(v)
+		spread.Add(v)
+	}
+	now := time.Now()
+	if a, b := plain.Summary(now, 0), spread.Summary(now, 0); plain.Distribution() != spread.Distribution() || a.Sum != b.Sum || a.Quantile(0.9) != b.Quantile(0.9) {
+		t.Errorf("got %+v, want %+v", spread.Distribution(), plain.Distribution())
 	}
 }

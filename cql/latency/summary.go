@@ -50,10 +50,10 @@ type window struct {
 }
 
 func (h *Histogram) mark() mark {
-	m := mark{counts: counts{first: bucketOf(h.min.Load() - 1)}, sum: h.sum.Load()}
+	m := mark{counts: counts{first: bucketOf(h.min.Load() - 1)}, sum: h.sum()}
 	m.of = make([]int64, max(bucketOf(h.max.Load())-m.first+1, 0))
 	for i := range m.of {
-		m.of[i] = h.buckets[m.first+i].Load()
+		m.of[i] = h.inBucket(m.first + i)
 		m.n += m.of[i]
 	}
 	return m

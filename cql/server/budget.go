@@ -3,15 +3,19 @@ package server
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/percore"
 )
 
 // budget counts bytes against a limit that all connections share.
 type budget struct {
 	limit   int64
-	used    atomic.Int64
+	used    percore.Gauge
 	waiting atomic.Int32
 	// This field counts the used bytes that belong to requests which are waiting in Request.AwaitRoom.
 	parked atomic.Int64
+
+	trying sync.Mutex // held during tryTake
 
 	mu sync.Mutex    // guards ch
 	ch chan struct{} // closed when bytes are returned; nil while nobody waits
@@ -47,12 +51,13 @@ func (b *budget) take(n int64) { b.used.Add(n) }
 // tryTake counts n bytes unless that would exceed the limit, and reports whether it did. A failed call does not wake the goroutines that
 // wait for the budget. Those goroutines call tryTake too, so their failed calls would wake each other forever.
 func (b *budget) tryTake(n int64) bool {
-	for used := b.used.Load(); used+n <= b.limit; used = b.used.Load() {
-		if b.used.CompareAndSwap(used, used+n) {
-			return true
-		}
+	b.trying.Lock()
+	defer b.trying.Unlock()
+	if b.used.Reaches(b.limit - n + 1) {
+		return false
 	}
-	return false
+	b.used.Add(n)
+	return true
 }
 
 // give hands n bytes back to the budget.
@@ -69,7 +74,7 @@ func (b *budget) give(n int64) {
 }
 
 // over reports whether the limit is reached.
-func (b *budget) over() bool { return b.used.Load() >= b.limit }
+func (b *budget) over() bool { return b.used.Reaches(b.limit) }
 
 // wait blocks until the callback returns true, and then returns true. It runs the callback again whenever bytes come back to the budget,
 // and whenever the first channel receives a value. That channel may be nil. If the second channel is closed, wait gives up and returns

@@ -3,8 +3,11 @@
 package workers
 
 import (
+	"math/rand/v2"
 	"sync"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/percore"
 )
 
 // restTime is the interval at which unneeded goroutines are stopped.
@@ -12,8 +15,33 @@ const restTime = time.Second
 
 // Pool is a pool of goroutines. The zero value is ready. It is safe for concurrent use and must not be copied.
 type Pool struct {
+	// A large machine uses one part for every coresPerPart cores, so that its cores do not all wait for one lock.
+	parts   [16]part
 	running sync.WaitGroup
+}
 
+const coresPerPart = 4
+
+// Go runs f on a goroutine of the pool. The pool has no size limit; the caller must limit the number of calls.
+func (p *Pool) Go(f func()) {
+	i := 0
+	// The part is drawn at random. With one part for each core, every part would grow to the size that the busiest caller needs.
+	if n := min(percore.Cores()/coresPerPart, len(p.parts)); n > 1 {
+		i = rand.IntN(n)
+	}
+	p.parts[i].start(f, &p.running)
+}
+
+// Close waits until all functions have finished and the goroutines have stopped.
+func (p *Pool) Close() {
+	for i := range p.parts {
+		p.parts[i].close()
+	}
+	p.running.Wait()
+}
+
+// part holds some of the goroutines of a Pool.
+type part struct {
 	mu     sync.Mutex // guards the fields below
 	closed bool
 	idle   []chan func() // waiting goroutines; the last one is used first, because its memory is still in the processor's cache
@@ -21,13 +49,13 @@ type Pool struct {
 	timed  bool          // a check is scheduled
 }
 
-// Go runs f on a goroutine of the pool. The pool has no size limit; the caller must limit the number of calls.
-func (c *Pool) Go(f func()) {
+// start runs f on an idle goroutine, or else on a new one.
+func (c *part) start(f func(), running *sync.WaitGroup) {
 	c.mu.Lock()
 	n := len(c.idle) - 1
 	if n < 0 {
 		c.mu.Unlock()
-		c.running.Go(func() { c.work(f) })
+		running.Go(func() { c.work(f) })
 		return
 	}
 	next := c.idle[n]
@@ -38,7 +66,7 @@ func (c *Pool) Go(f func()) {
 }
 
 // work runs f and then further functions, until the goroutine is stopped.
-func (c *Pool) work(f func()) {
+func (c *part) work(f func()) {
 	next := make(chan func(), 1)
 	for ok := true; ok; f, ok = <-next {
 		f()
@@ -50,7 +78,7 @@ func (c *Pool) work(f func()) {
 
 // rest adds the calling goroutine to the idle list. The goroutine then receives its next function on the given channel. The result is
 // false if the pool has been closed.
-func (c *Pool) rest(next chan func()) bool {
+func (c *part) rest(next chan func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -65,7 +93,7 @@ func (c *Pool) rest(next chan func()) bool {
 }
 
 // look is called at the interval restTime. It stops the goroutines that have been idle for that whole interval.
-func (c *Pool) look() {
+func (c *part) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.endLocked(min(c.spare, len(c.idle)))
@@ -76,7 +104,7 @@ func (c *Pool) look() {
 }
 
 // endLocked stops the n goroutines that have been idle for the longest time.
-func (c *Pool) endLocked(n int) {
+func (c *part) endLocked(n int) {
 	for _, next := range c.idle[:n] {
 		close(next)
 	}
@@ -85,11 +113,10 @@ func (c *Pool) endLocked(n int) {
 	c.idle = c.idle[:left]
 }
 
-// Close waits until all functions have finished and the goroutines have stopped.
-func (c *Pool) Close() {
+// close stops the idle goroutines. Each other goroutine stops when its function has finished.
+func (c *part) close() {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.closed = true
 	c.endLocked(len(c.idle))
-	c.mu.Unlock()
-	c.running.Wait()
 }

@@ -19,10 +19,15 @@ func deep(n int) byte {
 	return room[n%64] + 1
 }
 
+// onePart is a Pool as a small machine uses it.
+type onePart struct{ Pool }
+
+func (p *onePart) Go(f func()) { p.parts[0].start(f, &p.running) }
+
 // TestReuse checks that goroutines are reused, and stopped when they are no longer needed.
 func TestReuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var c Pool
+		var c onePart
 		before := runtime.NumGoroutine()
 		var wg sync.WaitGroup
 		for range 100 {
@@ -83,7 +88,7 @@ func TestClose(t *testing.T) {
 func BenchmarkGo(b *testing.B) {
 	var c Pool
 	defer c.Close()
-	for name, start := range map[string]func(func()){"crew": c.Go, "go": func(f func()) { go f() }} {
+	for name, start := range map[string]func(func()){"pool": c.Go, "go": func(f func()) { go f() }} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			done := make(chan struct{})

@@ -4,12 +4,16 @@ import (
 	"container/list"
 	"sync"
 	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/percore"
 )
 
 // cache holds statements up to a total size in bytes, and evicts the least recently used. It is safe for concurrent use. The order of
 // eviction is only approximate: a lookup does not update it while the lock is busy, because readers must not wait just for that.
 type cache[K comparable] struct {
-	mu       sync.RWMutex // guards all other fields except epoch
+	mu percore.RWMutex // guards all other fields except epoch
+	// ordering lets the holder of a read lock change or read the order of eviction.
+	ordering sync.Mutex
 	entries  map[K]*list.Element
 	order    list.List // most recently used first
 	bytes    int64
@@ -26,7 +30,7 @@ type entry[K comparable] struct {
 
 const (
 	// touchEvery samples the use of prepared statements: only one in touchEvery executions updates the cache's eviction order. An update
-	// needs the write lock, which is too expensive to take on every execution.
+	// needs a lock that all cores share, which is too expensive to take on every execution.
 	touchEvery = 64
 	// entryBytes is the fixed memory of a cached statement, in bytes. It is added to the size that statement.weigh estimates.
 	entryBytes = 2048
@@ -38,21 +42,20 @@ func newCache[K comparable](maxBytes int64) *cache[K] {
 
 // get returns the statement that is cached under the given key, or nil.
 func (c *cache[K]) get(key K) *statement {
-	c.mu.RLock()
+	held := c.mu.RLock()
 	e := c.entries[key]
 	var st *statement
 	if e != nil {
 		st = e.Value.(*entry[K]).st
 	}
-	c.mu.RUnlock()
+	held.RUnlock()
 	return st
 }
 
 // getBytes returns the statement that is cached under the given key, or nil. It takes the key as bytes, so that the caller need not
 // allocate a string.
 func getBytes(c *cache[string], key []byte) *statement {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
+	defer c.mu.RLock().RUnlock()
 	if e := c.entries[string(key)]; e != nil {
 		return e.Value.(*entry[string]).st
 	}
@@ -61,8 +64,9 @@ func getBytes(c *cache[string], key []byte) *statement {
 
 // used marks the given key as recently used, so that its statement is evicted later. It does nothing if the lock is busy.
 func (c *cache[K]) used(key K) {
-	if c.mu.TryLock() {
-		defer c.mu.Unlock()
+	defer c.mu.RLock().RUnlock()
+	if c.ordering.TryLock() {
+		defer c.ordering.Unlock()
 		if e := c.entries[key]; e != nil {
 			c.order.MoveToFront(e)
 		}
@@ -108,8 +112,9 @@ func (c *cache[K]) retain(keep func(*statement) bool) {
 
 // all returns the statements, most recently used first, and the number of evictions.
 func (c *cache[K]) all() (sts []*statement, evicted int64) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
+	defer c.mu.RLock().RUnlock()
+	c.ordering.Lock()
+	defer c.ordering.Unlock()
 	for e := c.order.Front(); e != nil; e = e.Next() {
 		sts = append(sts, e.Value.(*entry[K]).st)
 	}

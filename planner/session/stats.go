@@ -1,15 +1,14 @@
 package session
 
 import (
-	"sync/atomic"
-
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/latency"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/percore"
 )
 
 // counters counts executions. Source: org.apache.cassandra.metrics.CQLMetrics.
-type counters struct{ executed, regular atomic.Int64 }
+type counters struct{ executed, regular percore.Counter }
 
 // PreparedStatement describes a cached prepared statement. Keyspace is "" if the statement does not depend on one.
 type PreparedStatement struct {

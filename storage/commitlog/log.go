@@ -133,6 +133,7 @@ type Log struct {
 
 	// These are the sequence numbers of the last record that was appended, and of the last record that was passed to the operating system.
 	last, written atomic.Uint64
+	flushers      flushers
 
 	writing sync.Mutex // held while writing records; guards the fields below; taken before mu
 	file    file       // the segment being written
@@ -202,7 +203,7 @@ func (c Commit) Done() bool {
 // Open returns the log in dir, which must exist. It reads and writes nothing before ReplayInto.
 func Open(fs vfs.FS, dir string, opts Options) *Log {
 	l := &Log{fs: fs, dir: dir, opts: opts.withDefaults(), kick: make(chan struct{}, 1), rolled: make(chan struct{}, 1), point: newSyncPoint()}
-	l.room.L = &l.mu
+	l.room.L, l.flushers.ended.L = &l.mu, &l.flushers.mu
 	return l
 }
 
@@ -257,27 +258,8 @@ func (l *Log) appendUpTo(limit int, pieces [][]byte) (uint64, Commit, error) {
 		l.mu.Unlock()
 		return 0, Commit{}, err
 	}
-	p := l.partLocked()
-	seq := l.seq
-	sum = l.sums.sum(sum, l.segment, uint32(l.pos), uint32(length), seq, uint32(l.synced))
-	buf := p.buf
-	buf = binary.LittleEndian.AppendUint32(buf, uint32(length))
-	buf = binary.LittleEndian.AppendUint32(buf, sum)
-	buf = binary.LittleEndian.AppendUint64(buf, seq)
-	buf = binary.LittleEndian.AppendUint32(buf, uint32(l.synced))
-	buf = append(buf, 0, 0, 0, 0)
-	for _, b := range pieces {
-		buf = append(buf, b...)
-	}
-	for len(buf)%alignment != 0 {
-		buf = append(buf, 0)
-	}
-	p.buf = buf
-	l.last.Store(l.seq)
-	l.seq++
-	l.pos += size
-	before := l.buffered
-	l.buffered += size
+	seq, before := l.seq, l.buffered
+	l.bufferLocked(pieces, length, sum)
 	var c Commit
 	if l.opts.Mode != Periodic || l.late || l.full {
 		c.point = l.point
@@ -298,6 +280,29 @@ func (l *Log) appendUpTo(limit int, pieces [][]byte) (uint64, Commit, error) {
 		l.opts.Notify()
 	}
 	return seq, c, nil
+}
+
+// bufferLocked adds a record to the buffer. The pieces have the given total length in bytes, and the given checksum.
+func (l *Log) bufferLocked(pieces [][]byte, length int, sum uint32) {
+	p, size := l.partLocked(), align(recordHeader+length)
+	sum = l.sums.sum(sum, l.segment, uint32(l.pos), uint32(length), l.seq, uint32(l.synced))
+	buf := p.buf
+	buf = binary.LittleEndian.AppendUint32(buf, uint32(length))
+	buf = binary.LittleEndian.AppendUint32(buf, sum)
+	buf = binary.LittleEndian.AppendUint64(buf, l.seq)
+	buf = binary.LittleEndian.AppendUint32(buf, uint32(l.synced))
+	buf = append(buf, 0, 0, 0, 0)
+	for _, b := range pieces {
+		buf = append(buf, b...)
+	}
+	for len(buf)%alignment != 0 {
+		buf = append(buf, 0)
+	}
+	p.buf = buf
+	l.last.Store(l.seq)
+	l.seq++
+	l.pos += size
+	l.buffered += size
 }
 
 // awaitRoomLocked waits until a record of the given size fits into a segment whose disk space is allocated. It returns an error if the
@@ -372,19 +377,23 @@ func (l *Log) Flush() error {
 	if l.opts.Mode != Periodic || l.written.Load() >= last {
 		return nil
 	}
-	l.writing.Lock()
-	l.mu.Lock()
-	failed := l.err != nil
-	l.mu.Unlock()
-	if l.written.Load() < last && !failed {
-		_ = l.writeLocked() // the syncer retries
+	if l.flushers.lead(&l.written, last) {
+		l.writeUpTo(last)
+		l.flushers.end()
 	}
-	done := l.written.Load() >= last
-	l.writing.Unlock()
-	if done {
+	if l.written.Load() >= last {
 		return nil
 	}
 	return l.Sync()
+}
+
+// writeUpTo writes the buffered records, unless the record with the given sequence number is written already.
+func (l *Log) writeUpTo(last uint64) {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	if l.written.Load() < last && !l.Failed() {
+		_ = l.writeLocked() // the syncer retries
+	}
 }
 
 // Failed reports whether a write or a sync has failed, after which the log takes no record any more.

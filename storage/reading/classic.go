@@ -128,8 +128,7 @@ func (s *classicRead) cleanEntry(v *table.State, e index.Entry, clustering [][]b
 			return
 		}
 	}
-	s.reader.tables.BeginWrite()
-	defer s.reader.tables.EndWrite()
+	defer s.reader.tables.BeginWrite().End()
 	if s.store.Current() != v {
 		return
 	}

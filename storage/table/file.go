@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -41,7 +42,7 @@ type File struct {
 	// known caches the description of this SSTable for the compaction strategies.
 	known atomic.Pointer[compaction.Table]
 	// filterFalse and filterTrue count the Bloom filter's false and true positives.
-	filterFalse, filterTrue atomic.Int64
+	filterFalse, filterTrue percore.Counter
 }
 
 // openTable opens an SSTable with one reference.

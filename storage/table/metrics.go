@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -18,8 +19,8 @@ const (
 
 // Metrics counts the operations on one table. Source: org.apache.cassandra.metrics.TableMetrics.
 type Metrics struct {
-	writes, reads atomic.Int64 // reads of partitions
-	scans         atomic.Int64 // reads of ranges
+	writes, reads percore.Counter // reads of partitions
+	scans         percore.Counter // reads of ranges
 	flushes       atomic.Int64
 	flushBytes    atomic.Int64
 	// The first three histograms hold the durations of sampled reads, scans and writes, in nanoseconds. The last one counts, for every
@@ -122,11 +123,11 @@ func (m *Metrics) Latencies() Latencies {
 	return Latencies{m.readTime.Distribution(), m.scanTime.Distribution(), m.writeTime.Distribution(), m.tablesPerRead.Distribution()}
 }
 
-// CountWrite counts a write and returns the new count.
+// CountWrite counts a write. It returns a number that rises by one with each write, so that the caller can pick every n-th write.
 func (m *Metrics) CountWrite() int64 { return m.writes.Add(1) }
 
 // SamplesWrite reports whether the next write should be timed, and its duration passed to WriteTook.
-func (m *Metrics) SamplesWrite() bool { return m.writes.Load()%sampleWrites == 0 }
+func (m *Metrics) SamplesWrite() bool { return m.writes.Own()%sampleWrites == 0 }
 
 // WriteTook records the duration of a sampled write.
 func (m *Metrics) WriteTook(d time.Duration) { m.writeTime.Add(int64(d)) }

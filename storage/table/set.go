@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
@@ -93,7 +94,7 @@ type Set struct {
 	// freezing a memtable. These operations lock the gate exclusively. Each write takes a shared lock before it appends to the commit log,
 	// and keeps the lock until its data are in the memtable. While a write holds the lock, it waits for the disk only if the log's buffer
 	// is full.
-	gate sync.RWMutex
+	gate percore.RWMutex
 }
 
 // NewSet returns a set without tables.
@@ -112,17 +113,18 @@ func (ts *Set) All() *Stores { return ts.stores.Load() }
 // Get returns the store of a table, or nil.
 func (ts *Set) Get(id schema.UUID) *Store { return ts.stores.Load().At(id) }
 
-// BeginWrite begins a write. Until EndWrite, the tables, their indexes and their active memtables are not replaced. Several writes can run
-// at once.
-func (ts *Set) BeginWrite() { ts.gate.RLock() }
+// Write is a write that has begun. Until its end, the tables, their indexes and their active memtables are not replaced.
+type Write struct{ gate *sync.RWMutex }
 
-// EndWrite ends the write that BeginWrite has begun.
-func (ts *Set) EndWrite() { ts.gate.RUnlock() }
+// BeginWrite begins a write. Several writes can run at once.
+func (ts *Set) BeginWrite() Write { return Write{ts.gate.RLock()} }
 
-// AsWrite calls the given function between BeginWrite and EndWrite.
+// End ends the write.
+func (w Write) End() { w.gate.RUnlock() }
+
+// AsWrite calls the given function between BeginWrite and Write.End.
 func (ts *Set) AsWrite(add func()) {
-	ts.gate.RLock()
-	defer ts.gate.RUnlock()
+	defer ts.BeginWrite().End()
 	add()
 }
 

@@ -121,7 +121,7 @@ type WriteBuffers struct {
 }
 
 // Apply writes a mutation to the memtable and the indexes. seq is the sequence number of its log record.
-// Call it between BeginWrite and EndWrite, or while no memtable can be frozen.
+// Call it between BeginWrite and Write.End, or while no memtable can be frozen.
 func (st *Store) Apply(m *request.Mutation, seq uint64, sc *WriteBuffers) error {
 	d := st.Current()
 	d.Mem.wrote(seq)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -18,6 +19,8 @@ type pace struct {
 	// took is a histogram of the latencies of recent reads, in microseconds.
 	took  atomic.Pointer[latency.Histogram]
 	reads atomic.Int64
+	// offered counts all reads. When many cores read the table, only a sample of the reads is recorded.
+	offered percore.Counter
 	// wait is the delay before a speculative retry, in microseconds. While it is 0, half the timeout is used.
 	wait atomic.Int64
 	// policy is the value of speculative_retry from which the current delay was computed.
@@ -100,6 +103,9 @@ func (b *block) speculateLocked() {
 // add records a read's latency. From time to time it recomputes the delay of speculative retries: periodically, after reads 1, 2, 4 and so
 // on, and when the policy changes.
 func (p *pace) add(took time.Duration, policy string) {
+	if !p.offered.Sample() {
+		return
+	}
 	h, n := p.took.Load(), p.reads.Add(1)
 	h.Add(took.Microseconds())
 	old := p.policy.Load()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
@@ -19,6 +20,8 @@ type speeds struct {
 
 type speed struct {
 	micros atomic.Int64 // moving average
+	// answers counts the answers of the node. When many cores receive them, only a sample of the quick ones is recorded.
+	answers percore.Counter
 }
 
 // smoothing is the window of the moving average, in answers.
@@ -46,6 +49,9 @@ func (s *speeds) add(n *ring.Node, took time.Duration, err error) {
 	}
 	x := s.of(n.ID)
 	old := x.micros.Load()
+	if max(took.Microseconds(), old) < asleep.Microseconds() && !x.answers.Sample() {
+		return
+	}
 	x.micros.Store(old + (took.Microseconds()-old)/smoothing) // a lost update does no harm
 }
 

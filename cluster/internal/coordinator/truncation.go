@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -18,7 +19,7 @@ import (
 type truncations struct {
 	// flying holds two counters of running writes. New writes are added to flying[turn%2], so that the method Land can wait for the other
 	// counter to reach 0.
-	flying [2]atomic.Int64
+	flying [2]percore.Counter
 	turn   atomic.Uint32
 	// landing is a mutex that is held while the method Land waits for the running writes to end.
 	landing sync.Mutex
@@ -48,9 +49,7 @@ const landedEvery = time.Millisecond
 // Depart counts a write as under way, so that a TRUNCATE waits for it. The caller must subtract 1 from the returned counter when the write
 // has ended and any hint for it is stored.
 func (c *Coordinator) Depart() *atomic.Int64 {
-	slot := &c.truncations.flying[c.truncations.turn.Load()%2]
-	slot.Add(1)
-	return slot
+	return c.truncations.flying[c.truncations.turn.Load()%2].Enter()
 }
 
 // maxWriteStop is the longest time for which a truncation blocks writes. The limit is needed because the truncation's coordinator may have
