@@ -19,6 +19,7 @@ type inbound struct {
 	// member is set if the peer belongs to this node's cluster.
 	member bool
 	r      reader
+	tasks  tasks
 	// These are the statistics since the last call of inbound.flush. The next call adds them to inbound.total.
 	count InboundStats
 	now   int64 // a recent clock reading, for deadlines
@@ -57,6 +58,10 @@ var errGone = fmt.Errorf("connection: %w", net.ErrClosed)
 // run serves the connection until it ends.
 func (c *inbound) run() error {
 	c.r.dec.room = c.admitLarge
+	c.tasks = tasks{m: c.m, pause: func() {
+		c.flush()
+		c.gather()
+	}}
 	for {
 		if err := c.r.fill(); err != nil {
 			return err
@@ -65,17 +70,12 @@ func (c *inbound) run() error {
 		c.p.heard.Store(c.now)
 		c.gather()
 		m, err := c.r.next()
-		for n := 1; m != nil; n++ {
-			if err := c.take(m); err != nil {
-				return err
+		for ; m != nil; m, err = c.r.next() {
+			if err = c.take(m); err != nil {
+				break
 			}
-			if n%replyBatch == 0 {
-				c.flush()
-				c.gather()
-			}
-			m, err = c.r.next()
 		}
-		if err != nil {
+		if c.tasks.run(); err != nil {
 			return err
 		}
 		c.flush()
@@ -87,7 +87,7 @@ func (c *inbound) take(m *message) error {
 	if m.kind != kindRequest {
 		// This is a reply to one of this node's own requests. It was too large for the connection that carried the request. So the peer
 		// has sent it over the connection that the peer opened for large messages.
-		c.p.answer(m, c.now)
+		c.p.answer(m, c.now, &c.tasks)
 		return nil
 	}
 	if m.owned {
@@ -110,14 +110,14 @@ func (c *inbound) take(m *message) error {
 	c.m.stats.verb(m.verb).received.Add(1)
 	q := &Request{From: c.hello.addr, Epoch: m.epoch, Trace: m.trace, Deadline: c.m.began.Add(time.Duration(deadline)), Body: m.body}
 	if !m.answer {
-		f(q, nil)
+		c.tasks.add(m.verb, task{handler: f, request: q})
 		return nil
 	}
 	id, err := c.admit(m, deadline)
 	if err != nil {
 		return err
 	}
-	f(q, func(body []byte, err error) { c.answer(id, body, err) })
+	c.tasks.add(m.verb, task{handler: f, request: q, reply: func(body []byte, err error) { c.answer(id, body, err) }})
 	return nil
 }
 
@@ -194,6 +194,7 @@ func (c *inbound) release() {
 
 // await waits until the callback has succeeded in reserving capacity.
 func (c *inbound) await(ok func() bool) error {
+	c.tasks.run() // the collected requests hold capacity until they are answered
 	c.flush()
 	begun := c.m.clock()
 	if !c.m.turnstile.wait(ok, c.done) {

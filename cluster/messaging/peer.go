@@ -202,7 +202,7 @@ func (p *peer) connect(lane Lane) {
 // listen reads answers from an outbound connection until it ends.
 func (p *peer) listen(lane Lane, c *link) {
 	defer p.m.running.Done()
-	r := p.m.newReader(c)
+	r, replies := p.m.newReader(c), &tasks{m: p.m}
 	err := r.fill()
 	for err == nil {
 		p.heard.Store(r.now)
@@ -212,9 +212,9 @@ func (p *peer) listen(lane Lane, c *link) {
 				err = errFrame("a request where answers come")
 				break
 			}
-			p.answer(m, r.now)
+			p.answer(m, r.now, replies)
 		}
-		if err == nil {
+		if replies.run(); err == nil {
 			err = r.fill()
 		}
 	}
@@ -222,8 +222,8 @@ func (p *peer) listen(lane Lane, c *link) {
 	p.lose(lane, c)
 }
 
-// answer completes a call with the peer's reply.
-func (p *peer) answer(m *message, now int64) {
+// answer completes a call with the peer's reply. It adds the call's callback to the given tasks.
+func (p *peer) answer(m *message, now int64, later *tasks) {
 	p.mu.Lock()
 	c, ok := p.calls.take(m.id)
 	p.mu.Unlock()
@@ -233,9 +233,9 @@ func (p *peer) answer(m *message, now int64) {
 	}
 	p.m.stats.verb(c.verb).answer.Add(now - c.begun)
 	if m.kind == kindFailure {
-		c.done(nil, parseFailure(m.body))
+		later.add(c.verb, task{reply: c.done, err: parseFailure(m.body)})
 	} else {
-		c.done(m.body, nil)
+		later.add(c.verb, task{reply: c.done, body: m.body})
 	}
 }
 

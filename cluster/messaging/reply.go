@@ -8,25 +8,32 @@ import (
 
 // answer completes an admitted request with the handler's result. Duplicate and late answers are dropped.
 func (c *inbound) answer(id uint64, body []byte, err error) {
+	// A small answer is queued under the same lock, because all cores that serve the peer share that lock.
+	small, now := err == nil && len(body) <= min(largeMessage, c.m.limits.MaxMessage), c.m.clock()
 	c.mu.Lock()
 	s, ok := c.served.take(id)
 	if ok {
 		c.room.give(s.cost)
 	}
-	c.mu.Unlock()
-	if ok {
-		c.reply(&s, body, err)
-		c.m.turnstile.open()
+	if ok && small {
+		c.sendLocked(new(c.outgoing(&s, body, now)))
 	}
+	c.mu.Unlock()
+	if ok && !small {
+		c.reply(&s, body, err)
+	}
+	c.m.turnstile.open()
+}
+
+// outgoing returns the message that answers a request with the given body.
+func (c *inbound) outgoing(s *served, body []byte, now int64) outgoing {
+	return outgoing{header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, to: c.host, queued: now, deadline: s.deadline}
 }
 
 // reply sends an answer. If possible, a large answer goes over this node's own outbound connection for large messages, so that it does not
 // delay small answers.
 func (c *inbound) reply(s *served, body []byte, err error) {
-	o := outgoing{
-		header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, to: c.host,
-		queued: c.m.clock(), deadline: s.deadline,
-	}
+	o := c.outgoing(s, body, c.m.clock())
 	if err == nil && o.size > c.m.limits.MaxMessage {
 		err = errAnswer
 	}
@@ -46,6 +53,10 @@ var errAnswer = &Failure{Reason: cql.ReasonReadSize, Text: "the answer is larger
 func (c *inbound) send(o *outgoing) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.sendLocked(o)
+}
+
+func (c *inbound) sendLocked(o *outgoing) {
 	if !c.ended && c.replies.push(o) && !c.gathering && !c.replies.writing {
 		c.replies.writing = true
 		c.m.running.Add(1)

@@ -24,6 +24,8 @@ type trait struct {
 	lane Lane
 	late bool // executed even after its deadline
 	open bool // accepted from nodes outside the cluster too
+	// shared is set if the messages of the verb may be handled in any order, and on several goroutines at once.
+	shared bool
 }
 
 // traits is the table of all verbs. Source: org.apache.cassandra.net.Verb.
@@ -47,8 +49,8 @@ var traits = [...]trait{
 	LogAwait:    {name: "TCM_CURRENT_EPOCH_REQ", lane: Urgent, open: true},
 	LogFetch:    {name: "TCM_FETCH_PEER_LOG_REQ", lane: Urgent},
 
-	Write:        {name: "MUTATION_REQ", lane: Small},
-	Read:         {name: "READ_REQ", lane: Small},
+	Write:        {name: "MUTATION_REQ", lane: Small, shared: true},
+	Read:         {name: "READ_REQ", lane: Small, shared: true},
 	ReadRange:    {name: "RANGE_REQ", lane: Small},
 	ReadParts:    {name: "_READ_PARTS", lane: Small},
 	PaxosRead:    {name: "_PAXOS_READ", lane: Small},

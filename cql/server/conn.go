@@ -102,6 +102,9 @@ type Conn struct {
 	// The flag "last" is used during a shutdown, which closes the connections that are registered for events after all others. It becomes
 	// true when only such connections are still open.
 	last bool
+	// crowded is true if the latest read from the socket may have brought enough requests to share them with other cores.
+	crowded bool
+	ahead   *ahead // nil unless requests are being shared
 
 	wmu   sync.Mutex // held while writing to the socket; taken before mu
 	iov   net.Buffers
@@ -233,17 +236,10 @@ func (c *Conn) end(linger bool) {
 func (c *Conn) loop() (linger bool) {
 	var e wire.Envelope
 	for {
-		var in []byte
-		if c.in != nil {
-			in = c.in.b[c.r:c.w]
-		}
-		var n int
 		var err error
-		e, n, err = c.dec.Next(in)
-		c.r += n
-		switch {
+		switch e, err = c.next(); {
 		case err == nil:
-			if c.previous = n; !c.dispatch(&e) {
+			if !c.dispatch(&e) {
 				return true
 			}
 			c.trim()

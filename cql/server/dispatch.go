@@ -50,10 +50,7 @@ func (c *Conn) request(e *wire.Envelope) bool {
 		r = requests.Get().(*Request)
 		c.req = r
 	}
-	r.conn = c
-	r.Version, r.Opcode, r.Flags, r.Stream = e.Version, e.Opcode, e.Flags, e.Stream
-	r.Body, r.copied, r.Arrived = e.Body, e.Copied, c.arrived
-	r.prefix.Payload = e.Payload
+	r.fill(c, e, c.arrived)
 	if c.srv.rate != nil && !c.pace(r) || c.full() && !c.admit(r) {
 		return c.ctx.Err() == nil
 	}

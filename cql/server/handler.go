@@ -12,6 +12,8 @@ type ConnHandler interface {
 	// Serve handles a QUERY, PREPARE, EXECUTE or BATCH. It is called on the connection's goroutine, one request after
 	// another. Before it returns it must either answer r (with Begin and Reply, or Error), or take it over with Detach
 	// or Go. After MayStall, the next call can begin before this one has returned. A panic is answered with a server error.
+	//
+	// When a client sends many EXECUTE requests at once, other goroutines call Serve for some of them at the same time.
 	Serve(r *Request)
 	// Closed is called once, after the connection has ended and all its requests were answered.
 	Closed()

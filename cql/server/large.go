@@ -27,7 +27,7 @@ func (c *Conn) reserve(n int) bool { return c.hold(c.held.chunk, int64(n)) }
 
 // trim releases the decoder's large buffers after a message was handled, and returns their memory to the budget.
 func (c *Conn) trim() {
-	if c.held.decoder == 0 || c.dec.InFrame() {
+	if c.held.decoder == 0 || c.dec.InFrame() || c.ahead != nil {
 		return
 	}
 	c.dec.Trim(largeMemory)

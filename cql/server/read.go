@@ -36,6 +36,7 @@ func (c *Conn) fill() error {
 			if c.arrived = time.Now(); c.throw && n >= backlogBytes && stage(c.stage.Load()) == stageReady {
 				c.readBacklog()
 			}
+			c.crowded = c.mayShare(n)
 			return nil
 		}
 		if !errors.Is(err, os.ErrDeadlineExceeded) {

@@ -67,6 +67,14 @@ func putOutput(o *wire.Output) {
 	outputs.Put(o)
 }
 
+// fill makes an unused Request stand for a message of the connection c.
+func (r *Request) fill(c *Conn, e *wire.Envelope, arrived time.Time) {
+	r.conn = c
+	r.Version, r.Opcode, r.Flags, r.Stream = e.Version, e.Opcode, e.Flags, e.Stream
+	r.Body, r.copied, r.Arrived = e.Body, e.Copied, arrived
+	r.prefix.Payload = e.Payload
+}
+
 // Context returns the request's context. The context ends when the client disconnects, when the server is closed, or when the request has
 // been answered with a timeout.
 func (r *Request) Context() context.Context {
@@ -218,12 +226,19 @@ func (r *Request) Detach() {
 
 // letGo counts r as a request that runs outside the connection's goroutine, and keeps the memory of its body valid.
 func (c *Conn) letGo(r *Request) {
-	switch {
-	case r.copied:
+	in := c.in
+	if r.copied {
 		c.dec.Abandon()
-	case c.in != nil:
-		c.in.hold()
-		r.chunk = c.in
+		in = nil
+	}
+	c.countRunning(r, in)
+}
+
+// countRunning counts r against the limits on running requests. The given read buffer, which may be nil, is kept until r ends. The method
+// is safe for concurrent use.
+func (c *Conn) countRunning(r *Request, in *chunk) {
+	if r.chunk = in; in != nil {
+		in.hold()
 	}
 	c.async.Add(1)
 	c.flying.Add(1)

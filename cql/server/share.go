@@ -1,0 +1,127 @@
+package server
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/cql/workers"
+)
+
+// Most drivers open one connection to each node. So that such a client can use more than one core, a connection that receives many
+// prepared statements at once shares them with idle cores. They may then run in any order, as they do in Cassandra.
+const (
+	// mostAhead limits how many requests are decoded before the first of them runs.
+	mostAhead = 1024
+	// mostShared is the size of the largest request that is shared, in bytes.
+	mostShared = 4 << 10
+)
+
+// ahead holds the messages that a connection has decoded but not handled yet.
+type ahead struct {
+	*workers.Backlog[wire.Envelope]
+	// last is the message that follows the shared requests. If none could be decoded, err is the decoder's error.
+	last wire.Envelope
+	err  error
+}
+
+// mayShare reports whether it is worth looking for requests to share, after one read from the socket has brought n bytes.
+func (c *Conn) mayShare(n int) bool {
+	if c.compression != wire.NoCompression { // only this goroutine sets the field, so it needs no lock
+		n *= 8
+	}
+	// A rate limit and the refusal of a burst both judge one request after another, so they rule out sharing.
+	return n >= backlogBytes && stage(c.stage.Load()) == stageReady && !c.throw && c.srv.rate == nil
+}
+
+// next returns the next message for the connection's own goroutine, or an error of the decoder.
+func (c *Conn) next() (wire.Envelope, error) {
+	if c.ahead == nil {
+		e, err := c.decode()
+		if !c.crowded || err != nil || !isShareable(&e) {
+			return e, err
+		}
+		c.ahead = c.decodeAhead(e)
+	}
+	a := c.ahead
+	if e := a.Take(); e != nil {
+		return *e, nil
+	}
+	c.ahead = nil
+	return a.last, a.err
+}
+
+// decode takes one message from the input buffer.
+func (c *Conn) decode() (wire.Envelope, error) {
+	var in []byte
+	if c.in != nil {
+		in = c.in.b[c.r:c.w]
+	}
+	e, n, err := c.dec.Next(in)
+	if c.r += n; err == nil {
+		c.previous = n
+	}
+	return e, err
+}
+
+func isShareable(e *wire.Envelope) bool {
+	return e.Opcode == wire.OpExecute && len(e.Body) <= mostShared
+}
+
+// decodeAhead decodes the requests that follow e and can be shared, and offers them to other cores together with e.
+func (c *Conn) decodeAhead(e wire.Envelope) *ahead {
+	a := &ahead{last: e}
+	list := make([]wire.Envelope, 0, 2*workers.WorthSharing)
+	for ; a.err == nil && isShareable(&a.last) && len(list) < mostAhead; a.last, a.err = c.decode() {
+		if a.last.Copied { // the decoder reuses the memory of such a body for the next message
+			a.last.Body, a.last.Copied = bytes.Clone(a.last.Body), false
+		}
+		list = append(list, a.last)
+	}
+	h := &helpers{conn: c, in: c.in, arrived: c.arrived}
+	a.Backlog = workers.Share(list, h.start, h.serve)
+	return a
+}
+
+// helpers describes the goroutines that help a connection with the requests of one read from its socket.
+type helpers struct {
+	conn *Conn
+	// in is the read buffer that holds the bodies of the requests.
+	in      *chunk
+	arrived time.Time
+}
+
+// start runs f on a new goroutine. Until f returns, the helper counts as a running request. So the connection neither ends nor overwrites
+// its read buffer.
+func (h *helpers) start(f func()) {
+	c := h.conn
+	h.in.hold()
+	c.async.Add(1)
+	c.flying.Add(1)
+	c.srv.workers.Go(func() {
+		defer c.left()
+		defer h.in.release()
+		f()
+	})
+}
+
+// serve handles requests until none is left. If the connection reaches one of its limits, serve leaves the rest to the connection's own
+// goroutine, which knows whether to wait or to refuse.
+func (h *helpers) serve(b *workers.Backlog[wire.Envelope]) {
+	c := h.conn
+	// A helper's request is in the same state as a request whose connection was handed to a new goroutine.
+	own := &shift{relieved: true}
+	for !c.full() {
+		e := b.Take()
+		if e == nil {
+			return
+		}
+		r := requests.Get().(*Request)
+		r.fill(c, e, h.arrived)
+		r.detached, r.relieved, own.passedOn = true, own, false
+		c.served.Add(1)
+		c.countRunning(r, h.in)
+		c.call(r)
+		own.end(r)
+	}
+}

@@ -1,0 +1,47 @@
+package workers
+
+import (
+	"sync/atomic"
+
+	"github.com/helenusdb/helenus/cql/percore"
+)
+
+// Waking a core costs as much as several requests. So a helper is called only while at least WorthSharing items are left.
+const WorthSharing = 32
+
+// Backlog is a list of work that one goroutine, its owner, has received at once. The owner works through the list from its start, and
+// offers it to a helper goroutine. Go's scheduler runs the helper only if a core is idle. That helper then calls a further helper, and so
+// on. If all cores are busy, the owner does all the work, and has paid for just one goroutine.
+type Backlog[T any] struct {
+	items   []T
+	taken   atomic.Int64
+	helpers atomic.Int32
+	start   func(func())
+	help    func(*Backlog[T])
+}
+
+// Share returns a Backlog of the given items, which the caller must not change any more. The caller must then call Take until it returns
+// nil. The function start must run its argument on a new goroutine. Each such helper goroutine runs the function help, which takes items
+// for as long as it likes.
+func Share[T any](items []T, start func(func()), help func(*Backlog[T])) *Backlog[T] {
+	b := &Backlog[T]{items: items, start: start, help: help}
+	b.callHelper()
+	return b
+}
+
+func (b *Backlog[T]) callHelper() {
+	if int64(len(b.items))-b.taken.Load() >= WorthSharing && int(b.helpers.Add(1)) < percore.Cores() {
+		b.start(func() {
+			b.callHelper()
+			b.help(b)
+		})
+	}
+}
+
+// Take returns the next item that nobody has taken, or nil if there is none. It is safe for concurrent use.
+func (b *Backlog[T]) Take() *T {
+	if i := b.taken.Add(1) - 1; i < int64(len(b.items)) {
+		return &b.items[i]
+	}
+	return nil
+}
