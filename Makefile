@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -80,6 +80,13 @@ sample: ## a real Cassandra writes the small set of its files in storage/testdat
 race: ## the tests under the race detector, with three seeds of the simulator and without the moves on 48 nodes (needs a C compiler)
 	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip TestRoundTripsOfMoves/48 ./...
 
+many-cores: build ## the tests of memory_limit, and a burst and a short bad week under the race detector, all as if on 96 cores (needs a C compiler)
+	$(GO) test -tags invariants -exec 'env GOMAXPROCS=96' -count=1 -run 'TestSmallNode|TestLargeSearchesTakeTurns|TestPeersFollowMemory' ./cmd/helenus ./cluster/instance
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -exec 'env GOMAXPROCS=96' -count=1 -run 'TestMultiply|TestFirstOfMany|TestUnreadAnswers' ./abuse
+	CGO_ENABLED=1 $(GO) test -tags invariants,faults -race -exec 'env GOMAXPROCS=96' -count=1 -run 'TestBursts|SeveralCores|TestSharedRequests' ./helenustest ./cql/server ./cluster/messaging
+	CGO_ENABLED=1 $(GO) build -tags invariants,faults -race -o .cache/helenus-race ./cmd/helenus
+	cd integration && HELENUS_WEEK_CORES=96 $(GO) run ./badweek -program $(CURDIR)/.cache/helenus-race -steps 10 -patience 5m -shrink 0
+
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
 
@@ -107,6 +114,9 @@ bench-index: build ## indexes and vector searches beside Cassandra and faiss in 
 
 bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; about four hours (needs Linux and FUSE)
 	cd integration && $(GO) run ./bench -dense 30 -memory 128 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two
+	cd integration && $(GO) run ./bench -serial $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)
@@ -274,7 +284,7 @@ docs: build ## write the pages that the program knows itself
 ci: ## what CI runs
 	.ci/run
 
-nightly: test-long planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
+nightly: test-long many-cores planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
 
 clean: ## remove what was built
 	rm -rf bin .cache integration/.cache

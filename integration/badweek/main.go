@@ -1,6 +1,8 @@
 // Command badweek does to real nodes what operators, platforms and machines do, in an order drawn from a seed, beside a load.
 // After each step it compares the cluster with a model of what was acknowledged and what was deleted.
 //
+// Each node uses one core, unless the variable HELENUS_WEEK_CORES gives another number.
+//
 // A seed fixes the steps and the choices within them, but not the timing. So a replay may need several tries.
 //
 //	go run ./badweek [-seeds n] [-first seed] [-steps n] [-old program]

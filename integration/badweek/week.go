@@ -149,7 +149,8 @@ func newWeek(f *fleet, seed uint64) *week {
 	t := newTables(pick(r, []int{shortGrace, longGrace}), pick(r, []string{"BLOCKING", "NONE"}))
 	commitSync, autoSnapshot := pick(r, []string{periodic, periodic, "batch", "group"}), r.IntN(3) == 0
 	f.env = []string{
-		"GOMAXPROCS=1", "GOGC=300", "TZ=UTC", "HELENUS_MEMORY_LIMIT=256MiB", "HELENUS_COMMITLOG_SEGMENT_SIZE=1MiB", "HELENUS_NUM_TOKENS=2",
+		"GOMAXPROCS=" + cmp.Or(os.Getenv("HELENUS_WEEK_CORES"), "1"), "GORACE=halt_on_error=1", "GOGC=300",
+		"TZ=UTC", "HELENUS_MEMORY_LIMIT=256MiB", "HELENUS_COMMITLOG_SEGMENT_SIZE=1MiB", "HELENUS_NUM_TOKENS=2",
 		"HELENUS_MATERIALIZED_VIEWS_ENABLED=true", "HELENUS_CQL_DIALECT=6.0", fmt.Sprint("HELENUS_AUTO_SNAPSHOT=", autoSnapshot),
 		"HELENUS_COMMITLOG_SYNC=" + commitSync,
 		fmt.Sprint("HELENUS_HINTED_HANDOFF_ENABLED=", r.IntN(3) > 0),

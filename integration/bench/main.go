@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst and -cores select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -cores and -serial select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -52,6 +52,7 @@ var (
 	rate    = flag.Int("rate", 3000, "with -dense: the writes a second")
 	burst   = flag.Int("burst", 0, "offer ten times the peak load for so many seconds")
 	cores   = flag.Bool("cores", false, "measure with 1, 2, 4 and more cores")
+	serial  = flag.Bool("serial", false, "measure the work that only one core can do, and how one connection uses two cores")
 	shaped  = flag.Bool("shapes", false, "measure many shapes of work, each also at ten times its size")
 	indexes = flag.Bool("index", false, "measure indexes and vector searches")
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
@@ -95,7 +96,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *sizes != "" || *dense > 0 || *burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -138,6 +139,8 @@ func run(bin string) error {
 		return runIndexes(bin, dir)
 	case *shaped:
 		return runShapes(bin, dir)
+	case *serial:
+		return runSerial(bin, dir)
 	case *cores:
 		return runCores(bin, dir)
 	}
