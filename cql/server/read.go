@@ -111,6 +111,10 @@ func (c *Conn) makeRoom() error {
 		c.replace(busyChunk) // more data arrives than fits, so the client is busy
 		return nil
 	}
+	if c.w == len(c.in.b) && len(c.in.b) == busyChunk && c.crowded && c.previous <= mostShared {
+		c.replace(largeMemory) // other cores help more if they get more requests at once
+		return nil
+	}
 	have := c.w - c.r
 	if have == 0 && !c.in.shared() {
 		c.r, c.w = 0, 0
@@ -139,7 +143,7 @@ func (c *Conn) makeRoom() error {
 		size = max(have+1, min(need, 2*max(len(c.in.b), have, c.previous)))
 	}
 	if !c.dec.Limited {
-		size = max(size, busyChunk)
+		size = max(size, busyChunk, min(len(c.in.b), largeMemory))
 	}
 	if size = 1 << bits.Len(uint(size-1)); !c.holdChunk(size) {
 		return errOver

@@ -112,16 +112,18 @@ func (h *helpers) serve(b *workers.Backlog[wire.Envelope]) {
 	// A helper's request is in the same state as a request whose connection was handed to a new goroutine.
 	own := &shift{relieved: true}
 	for !c.full() {
-		e := b.Take()
-		if e == nil {
+		some := b.TakeSome()
+		if len(some) == 0 {
 			return
 		}
-		r := requests.Get().(*Request)
-		r.fill(c, e, h.arrived)
-		r.detached, r.relieved, own.passedOn = true, own, false
-		c.served.Add(1)
-		c.countRunning(r, h.in)
-		c.call(r)
-		own.end(r)
+		c.served.Add(uint64(len(some)))
+		for i := range some {
+			r := requests.Get().(*Request)
+			r.fill(c, &some[i], h.arrived)
+			r.detached, r.relieved, own.passedOn = true, own, false
+			c.countRunning(r, h.in)
+			c.call(r)
+			own.end(r)
+		}
 	}
 }

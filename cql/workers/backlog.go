@@ -6,7 +6,7 @@ import (
 	"github.com/helenusdb/helenus/cql/percore"
 )
 
-// Waking a core costs as much as several requests. So a helper is called only while at least WorthSharing items are left.
+// WorthSharing is the least number of items for which a helper is called, because waking a core costs as much as several requests.
 const WorthSharing = 32
 
 // Backlog is a list of work that one goroutine, its owner, has received at once. The owner works through the list from its start, and
@@ -44,4 +44,11 @@ func (b *Backlog[T]) Take() *T {
 		return &b.items[i]
 	}
 	return nil
+}
+
+// TakeSome returns up to WorthSharing items that nobody has taken. Helpers use it, so that they still have work while the owner fetches its
+// next list. It is safe for concurrent use.
+func (b *Backlog[T]) TakeSome() []T {
+	end, all := b.taken.Add(WorthSharing), int64(len(b.items))
+	return b.items[min(end-WorthSharing, all):min(end, all)]
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -51,15 +50,16 @@ func bottleneckOf(stack []string) string {
 	return ""
 }
 
-// A flood keeps a node busy at little cost to the client. Each connection sends floodSize encoded requests at once, and reads their answers.
-// The node therefore handles large groups of requests, as a large machine under full load does.
-const floodSize, floodKeys = 4096, 100_000
+// A flood keeps a node busy at little cost to the client. Each connection sends many encoded requests at once, and reads their answers.
+// The node therefore handles large groups of requests, as a large machine under full load does. A ring gets fewer requests at once, because
+// its reads would otherwise wait so long that the nodes repeat them.
+const floodOfNode, floodOfRing, floodKeys = 4096, 256, 100_000
 
 var floodStatements = map[string]string{
 	"write": "INSERT INTO " + keyspace + ".flood (k, v) VALUES (?, ?)", "read": "SELECT v FROM " + keyspace + ".flood WHERE k = ?",
 }
 
-// runSerial prints how one connection uses a second core, and the bottlenecks of one node and of a ring of three.
+// runSerial prints how a connection uses a second core, and the bottlenecks of one node and of a ring of three.
 func runSerial(bin, dir string) error {
 	if err := compareCores(bin, dir); err != nil {
 		return err
@@ -88,7 +88,8 @@ func runSerial(bin, dir string) error {
 	return errors.Join(t.printBottlenecks(dir, addresses), r.Stop())
 }
 
-// compareCores floods one connection of a node that has one core, and of a node that has two. The client shares the machine with both.
+// compareCores floods a node that has one core, and a node that has two. The client shares the machine with both. So the figure for four
+// connections shows the most that one connection could gain on this machine.
 func compareCores(bin, dir string) error {
 	var nodes []*target
 	for _, cores := range []string{"1", "2"} {
@@ -102,19 +103,22 @@ func compareCores(bin, dir string) error {
 		}
 		nodes = append(nodes, t)
 	}
-	fmt.Println("one connection  op/s on 1 core  op/s on 2 cores  ratio")
+	fmt.Println("load   connections  op/s on 1 core  op/s on 2 cores  ratio")
 	for _, w := range []string{"write", "read"} {
-		for range *rounds {
-			for _, t := range nodes {
-				f, err := t.flood(w, []string{t.addr}, *seconds/2)
-				if err != nil {
-					return err
+		for _, connections := range []int{1, 4} {
+			name := fmt.Sprint(w, connections)
+			for range *rounds {
+				for _, t := range nodes {
+					f, err := t.flood(w, slices.Repeat([]string{t.addr}, connections), max(*seconds/4, 1))
+					if err != nil {
+						return err
+					}
+					t.got[name] = append(t.got[name], f)
 				}
-				t.got[w] = append(t.got[w], f)
 			}
+			one, two := nodes[0].median(name).PerSecond, nodes[1].median(name).PerSecond
+			fmt.Printf("%-5s  %11d  %14.0f  %15.0f  %5.2f\n", w, connections, one, two, two/one)
 		}
-		one, two := nodes[0].median(w).PerSecond, nodes[1].median(w).PerSecond
-		fmt.Printf("%-14s  %14.0f  %15.0f  %5.2f\n", w, one, two, two/one)
 	}
 	return nil
 }
@@ -172,17 +176,36 @@ func (t *target) createFlooded(replicas int) error {
 
 // flood opens a connection to each address, and sends requests at QUORUM. The processor time in the result is that of the node t.
 func (t *target) flood(workload string, addresses []string, seconds int) (f figures, err error) {
+	var conns []*client.Conn
+	var id []byte
+	for _, address := range addresses {
+		c, err := client.Dial(context.Background(), address, client.Options{})
+		if err != nil {
+			return f, err
+		}
+		defer c.Close()
+		prepared, err := c.Do(wire.OpPrepare, (&wire.Prepare{Text: []byte(floodStatements[workload])}).Append(nil, c.Version()))
+		if err != nil {
+			return f, err
+		}
+		conns, id = append(conns, c), prepared.Prepared
+	}
+	requests := floodRequests(id, strings.Count(floodStatements[workload], "?"))
 	before, err := cpu(t.pids)
 	if err != nil {
 		return f, err
 	}
+	size := floodOfNode
+	if slices.ContainsFunc(addresses, func(a string) bool { return a != t.addr }) {
+		size = floodOfRing
+	}
 	var done atomic.Int64
 	var connections errgroup.Group
 	began := time.Now()
-	for _, address := range addresses {
-		connections.Go(func() error {
-			return floodOne(address, floodStatements[workload], began.Add(time.Duration(seconds)*time.Second), &done)
-		})
+	for i, c := range conns {
+		// Each connection begins at another key, so that the connections do not write the same rows at the same time.
+		first := i * len(requests) / len(conns)
+		connections.Go(func() error { return floodOne(c, requests, first, size, began.Add(time.Duration(seconds)*time.Second), &done) })
 	}
 	if err := connections.Wait(); err != nil {
 		return f, err
@@ -191,31 +214,27 @@ func (t *target) flood(workload string, addresses []string, seconds int) (f figu
 	return figures{PerSecond: float64(done.Load()) / time.Since(began).Seconds(), CPU: (after - before).Seconds() * 1e6 / float64(done.Load())}, err
 }
 
-func floodOne(address, statement string, until time.Time, done *atomic.Int64) error {
-	c, err := client.Dial(context.Background(), address, client.Options{})
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	prepared, err := c.Do(wire.OpPrepare, (&wire.Prepare{Text: []byte(statement)}).Append(nil, c.Version()))
-	if err != nil {
-		return err
-	}
+// floodRequests returns one request for each key. The statement has the given id and number of bind markers.
+func floodRequests(id []byte, markers int) []client.Request {
 	requests, values := make([]client.Request, floodKeys), []wire.Value{{Bytes: make([]byte, 4)}, {Bytes: make([]byte, *value)}}
-	for i, key := range rand.Perm(floodKeys) {
-		binary.BigEndian.PutUint32(values[0].Bytes, uint32(key))
-		e := wire.Execute{ID: prepared.Prepared, QueryParams: wire.QueryParams{
-			Consistency: cql.Quorum, Values: values[:strings.Count(statement, "?")], Flags: wire.FlagSkipMetadata,
-		}}
-		requests[i] = client.Request{Op: wire.OpExecute, Body: e.Append(nil, c.Version())}
+	for i := range requests {
+		binary.BigEndian.PutUint32(values[0].Bytes, uint32(i))
+		e := wire.Execute{ID: id, QueryParams: wire.QueryParams{Consistency: cql.Quorum, Values: values[:markers], Flags: wire.FlagSkipMetadata}}
+		requests[i] = client.Request{Op: wire.OpExecute, Body: e.Append(nil, cql.V4)}
 	}
-	for {
-		for some := range slices.Chunk(requests, floodSize) {
-			var refused error
-			err := c.SendAll(some, func(_ int, refusal error) { refused = cmp.Or(refused, refusal) })
-			if done.Add(int64(len(some))); err != nil || refused != nil || time.Now().After(until) {
-				return errors.Join(err, refused)
-			}
+	return requests
+}
+
+// floodOne sends the requests in a circle, beginning with the index "next", in groups of the given size. It counts the answers.
+func floodOne(c *client.Conn, requests []client.Request, next, size int, until time.Time, done *atomic.Int64) error {
+	for time.Now().Before(until) {
+		some := requests[next:min(next+size, len(requests))]
+		var refused error
+		if err := c.SendAll(some, func(_ int, refusal error) { refused = cmp.Or(refused, refusal) }); err != nil || refused != nil {
+			return errors.Join(err, refused)
 		}
+		done.Add(int64(len(some)))
+		next = (next + len(some)) % len(requests)
 	}
+	return nil
 }
