@@ -62,7 +62,7 @@ func (s *tasks) run() {
 			}
 		}
 	})
-	s.list = make([]task, 0, 2*workers.WorthSharing)
+	s.list = make([]task, 0, len(s.list))
 	for t := b.Take(); t != nil; t = b.Take() {
 		s.runOwn(t)
 	}

@@ -71,7 +71,7 @@ func isShareable(e *wire.Envelope) bool {
 // decodeAhead decodes the requests that follow e and can be shared, and offers them to other cores together with e.
 func (c *Conn) decodeAhead(e wire.Envelope) *ahead {
 	a := &ahead{last: e}
-	list := make([]wire.Envelope, 0, 2*workers.WorthSharing)
+	list := make([]wire.Envelope, 0, workers.WorthSharing/2)
 	for ; a.err == nil && isShareable(&a.last) && len(list) < mostAhead; a.last, a.err = c.decode() {
 		if a.last.Copied { // the decoder reuses the memory of such a body for the next message
 			a.last.Body, a.last.Copied = bytes.Clone(a.last.Body), false

@@ -85,7 +85,7 @@ func TestOneConnectionUsesSeveralCores(t *testing.T) {
 		h := &sharing{met: make(chan struct{})}
 		_, addr := start(t, Options{Handler: h})
 		c := connect(t, addr, m.v, m.comp)
-		bodies := make([]string, 300)
+		bodies := make([]string, 400)
 		for i := range bodies {
 			bodies[i] = fmt.Sprint("quick ", i, noise(100))
 		}
@@ -123,11 +123,11 @@ func TestSharedRequests(t *testing.T) {
 	for _, m := range modes() {
 		c := connect(t, addr, m.v, m.comp)
 		for round := range 5 {
-			bodies := make([]string, 500)
+			bodies := make([]string, 800)
 			for i := range bodies {
 				bodies[i] = fmt.Sprint(ways[(i+round)%len(ways)], " ", round, i, noise(50))
 			}
-			bodies[100+round], bodies[200], bodies[300] = "panics", "query "+noise(50), "quick "+noise(3*mostShared)
+			bodies[100+round], bodies[300], bodies[600] = "panics", "query "+noise(50), "quick "+noise(3*mostShared)
 			c.burst(bodies)
 		}
 	}

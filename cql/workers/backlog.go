@@ -6,8 +6,13 @@ import (
 	"github.com/helenusdb/helenus/cql/percore"
 )
 
-// WorthSharing is the least number of items for which a helper is called, because waking a core costs as much as several requests.
-const WorthSharing = 32
+const (
+	// WorthSharing is the least number of items for which a helper is called. Waking a core costs as much as several requests, and a node
+	// that keeps up with its load seldom receives so many at once.
+	WorthSharing = 128
+	// helping is the number of items that a helper takes at once.
+	helping = 32
+)
 
 // Backlog is a list of work that one goroutine, its owner, has received at once. The owner works through the list from its start, and
 // offers it to a helper goroutine. Go's scheduler runs the helper only if a core is idle. That helper then calls a further helper, and so
@@ -25,12 +30,14 @@ type Backlog[T any] struct {
 // for as long as it likes.
 func Share[T any](items []T, start func(func()), help func(*Backlog[T])) *Backlog[T] {
 	b := &Backlog[T]{items: items, start: start, help: help}
-	b.callHelper()
+	if len(items) >= WorthSharing {
+		b.callHelper()
+	}
 	return b
 }
 
 func (b *Backlog[T]) callHelper() {
-	if int64(len(b.items))-b.taken.Load() >= WorthSharing && int(b.helpers.Add(1)) < percore.Cores() {
+	if int64(len(b.items))-b.taken.Load() >= 2*helping && int(b.helpers.Add(1)) < percore.Cores() {
 		b.start(func() {
 			b.callHelper()
 			b.help(b)
@@ -46,9 +53,9 @@ func (b *Backlog[T]) Take() *T {
 	return nil
 }
 
-// TakeSome returns up to WorthSharing items that nobody has taken. Helpers use it, so that they still have work while the owner fetches its
+// TakeSome returns several items that nobody has taken. Helpers use it, so that they still have work while the owner fetches its
 // next list. It is safe for concurrent use.
 func (b *Backlog[T]) TakeSome() []T {
-	end, all := b.taken.Add(WorthSharing), int64(len(b.items))
-	return b.items[min(end-WorthSharing, all):min(end, all)]
+	end, all := b.taken.Add(helping), int64(len(b.items))
+	return b.items[min(end-helping, all):min(end, all)]
 }
