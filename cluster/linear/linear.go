@@ -64,8 +64,8 @@ func (h *History) Check(limit time.Duration) error {
 	return nil
 }
 
-// known returns the steps that the search has to explain. It drops failed reads. It also drops a failed write if no other step has seen
-// the written value. That is safe because values are unique: such a write either had no effect or was the last one.
+// This method returns the steps that the search has to explain. It drops failed reads. It also drops a failed write if no other step has
+// seen the written value. That is safe because values are unique: such a write either had no effect or was the last one.
 func (h *History) known() []porcupine.Operation {
 	type place struct {
 		key   string

@@ -50,16 +50,16 @@ type Repair struct {
 	Tally *Tally
 
 	// lacking lists replicas that are known to have lost rows. They take part in the repair with the rows that they still have, instead of
-	// answering ErrLacking. If Pull is set, this node is always treated in the same way.
+	// answering ErrLacking. If Pull is set, this node too takes part with the rows that it has, even if it is not listed.
 	lacking []*ring.Node
 	// prune, unless nil, makes the repair remove surplus data from this node instead of adding missing data (see Prune).
 	prune *Pruning
-	// source is optional, and applies to a repair that only writes to this node. It is a replica that has all the rows that this node
-	// needs. Its rows are copied without a comparison, if they fit into one answer.
+	// source is an optional replica that has all the rows that this node needs. It is used only by a repair that writes to this node
+	// alone. The source's rows are copied without a comparison, if they fit into one answer.
 	source *ring.Node
-	// hasty makes the repair fail at the first timeout, without retrying. The field "heard" is an optional callback, which gets the
-	// latency of each answer.
+	// hasty makes the repair fail at the first timeout, without retrying.
 	hasty bool
+	// heard is an optional callback that gets the latency of each answer.
 	heard func(from *ring.Node, took time.Duration)
 }
 
@@ -179,23 +179,24 @@ type repair struct {
 	rows int
 	// rechecked is the key of the last partition that the method "recheck" has compared in full.
 	rechecked []byte
-	// begun is the time at which the current step of the repair began. The field "waited" says how much of the time since then was spent
-	// waiting for other nodes.
-	begun  time.Time
+	// begun is the time at which the current step of the repair began.
+	begun time.Time
+	// waited is how long the current step has waited for other nodes.
 	waited time.Duration
 	// copied is set once the repair has tried to copy the rows from Repair.source.
 	copied bool
 
-	// p is the placement of the rows that are being compared. The field "nodes" lists their replicas.
-	p     *ring.Placement
+	// p is the placement of the rows that are being compared.
+	p *ring.Placement
+	// nodes lists the replicas of the rows that are being compared.
 	nodes []*ring.Node
-	// sums[i] is a checksum of the rows on nodes[i]. Rows are compared in groups, and the checksum adds up the row hashes of only those
-	// groups in which the replicas differ.
+	// sums[i] is a checksum of the rows on nodes[i]. Rows are compared in groups. The checksum is the sum of the row hashes in the groups
+	// that differ between the replicas.
 	sums []uint64
 }
 
-// next repairs the first rows of the remaining range, as many as fit into one comparison. It returns true if more of the range may be
-// left.
+// This method repairs the first rows of the remaining range, as many as fit into one comparison. It returns true if more of the range may
+// be left.
 func (r *repair) next() (more bool, err error) {
 	if r.p = r.c.placed(r.Table); r.p == nil {
 		return false, nil // there is no such keyspace any more
@@ -232,7 +233,7 @@ func (r *repair) next() (more bool, err error) {
 	return r.pass(rd, end, last), nil
 }
 
-// span returns the first part of the remaining range in which all keys have the same replicas. The third result is true if that part
+// span returns the longest prefix of the remaining range whose keys all have the same replicas. The result "last" is true if that prefix
 // reaches the end of the repair's range.
 func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) {
 	spans := r.p.Spans()
@@ -251,8 +252,8 @@ func (r *repair) span() (rg request.KeyRange, replicas []*ring.Node, last bool) 
 	return r.left, nil, true
 }
 
-// pass advances the repair's position past the rows that were just compared, and reports whether more of the range may be left. The
-// boolean parameter is true if the given read reaches the end of the repair's range.
+// This method advances the repair's position past the rows that were just compared, and reports whether more of the range may be left. The
+// parameter "last" is true if rd reaches the end of the repair's range.
 func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	switch {
 	case end.after != nil:
@@ -269,7 +270,7 @@ func (r *repair) pass(rd *request.Read, end *outline, last bool) (more bool) {
 	return true
 }
 
-// piece repairs the first rows of the given read, as many as fit into one comparison. It returns the position at which it stopped.
+// This method repairs the first rows that rd selects, as many as fit into one comparison. It returns the position at which it stopped.
 func (r *repair) piece(rd *request.Read) (*outline, error) {
 	outlines := make([]*outline, len(r.nodes))
 	err := r.all(askOutline, nil, rd, func(i int, b []byte) (err error) {
@@ -296,7 +297,7 @@ func (r *repair) piece(rd *request.Read) (*outline, error) {
 	return end, r.reconcile(r.until(rd, end), count)
 }
 
-// compare orders two answers by the position at which they end. The result is negative if the first answer ends earlier.
+// compare orders two replicas' answers by the position at which they end. The result is negative if answer "a" ends before answer "b".
 func (r *repair) compare(a, b *outline) int {
 	switch {
 	case a.key == nil || b.key == nil:
@@ -309,10 +310,10 @@ func (r *repair) compare(a, b *outline) int {
 	return row.CompareClustering(r.Table, a.after, b.after)
 }
 
-// until returns a copy of a read that stops where a replica's answer has ended. The given outline holds that position.
+// This method returns a copy of rd that stops where a replica's answer has ended. The parameter "end" holds that position.
 //
-// If the answer ends inside a partition, the copy normally stops before that partition, and the outline is updated to say so. That is not
-// possible if the read begins with that partition. The copy then reads the partition's rows up to the end of the answer.
+// If the answer ends inside a partition, the copy normally stops before that partition, and "end" is moved back to match. But if rd begins
+// with that partition, such a copy would read nothing. The copy then reads the partition's rows up to the end of the answer.
 func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	out := *rd
 	out.RowLimit = 0
@@ -335,8 +336,8 @@ func (r *repair) until(rd *request.Read, end *outline) *request.Read {
 	return &out
 }
 
-// reconcile finds the rows that each replica lacks, and sends them to that replica. The caller passes the approximate number of row hashes
-// that the read yields.
+// reconcile finds the rows that each replica lacks, and sends them to that replica. The parameter "count" is the approximate number of row
+// hashes that rd yields.
 func (r *repair) reconcile(rd *request.Read, count int) error {
 	differing, err := r.groups(rd, count)
 	if err != nil || len(differing) < 2 {
@@ -372,8 +373,8 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	return r.send(lacks)
 }
 
-// send writes to each replica the mutations that it lacks. The parameter has one list of mutations for each replica. During a move, all
-// mutations for a partition also go to its pending replicas, unless Repair.Pull is set.
+// send writes to each replica the mutations that it lacks. lacks[i] holds the mutations for r.nodes[i]. During a move, all mutations for a
+// partition also go to the partition's pending replicas, unless Repair.Pull is set.
 func (r *repair) send(lacks [][]request.Mutation) error {
 	nodes := slices.Clone(r.nodes)
 	for _, ms := range lacks[:len(r.nodes)] {
@@ -413,7 +414,7 @@ func (r *repair) send(lacks [][]request.Mutation) error {
 	}, func(int, []byte) error { return nil })
 }
 
-// all runs one step of the comparison on all replicas, and passes each reply to the callback.
+// This method runs one step of the comparison on all replicas, and passes each reply to the callback "take".
 func (r *repair) all(step byte, numbers []uint64, rd *request.Read, take func(i int, b []byte) error) error {
 	return r.each(r.nodes, func(i int, done func([]byte, error)) { r.ask(r.nodes[i], step, numbers, rd, done) }, take)
 }
@@ -456,9 +457,9 @@ func (r *repair) call(n *ring.Node, m messaging.Message, done func([]byte, error
 	})
 }
 
-// each sends a request to each node through the first callback, and passes the replies to the second callback. It returns the first error.
-// Nodes to which Repair.Lane gives the same name are asked one at a time. This node is asked last, because its work blocks, and the other
-// nodes can work meanwhile.
+// This method calls "begin" to send a request to each node, and passes each reply to "take". It returns the first error. Nodes to which
+// Repair.Lane gives the same name are asked one at a time. The local node is asked last, because that call blocks. The other nodes can
+// then work in the meantime.
 func (r *repair) each(nodes []*ring.Node, begin func(i int, done func([]byte, error)), take func(i int, b []byte) error) error {
 	type reply struct {
 		i   int

@@ -27,9 +27,9 @@ type round struct {
 	rd  *request.Read
 	// serial is SERIAL or LOCAL_SERIAL.
 	serial cql.Consistency
-	// replicas lists the nodes that serve the read. The field "writers" lists the nodes that receive the commit. During a move, these
-	// include the pending replicas, which vote too.
-	replicas   []*ring.Node
+	// replicas lists the nodes that serve the read.
+	replicas []*ring.Node
+	// writers lists the nodes that receive the commit. During a move, the list includes the pending replicas, which vote too.
 	writers    []*ring.Node
 	electorate ring.Electorate
 	// commitAt is the consistency level at which the client wants the decided write to be applied.
@@ -49,7 +49,7 @@ type round struct {
 	// contentions counts the retries that competing proposers have caused.
 	contentions int
 	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). The requests of the current
-	// ballot are counted there, because they can carry changes.
+	// ballot are added to that counter, because they can carry changes.
 	flying atomic.Pointer[atomic.Int64]
 }
 
@@ -81,7 +81,7 @@ func (r *round) elect() {
 type votes struct {
 	mu   sync.Mutex // guards the rest
 	acks *Acks
-	// left is the number of requests that have not ended. It is one higher until all requests have been sent.
+	// left is the number of requests that have not ended. It includes an extra 1 until all requests have been sent.
 	left    int
 	replies []vote // from the voters that agreed
 	// refused is the number of voters that have rejected the step.
@@ -99,7 +99,7 @@ type vote struct {
 	*paxos.Reply
 }
 
-// ask sends a Paxos step to the voters. It runs the callback when a majority has agreed, or can no longer agree.
+// ask sends a Paxos step to the voters. It calls "next" when a majority has agreed, or when a majority is no longer possible.
 func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
 	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
 	body := q.Append(nil)
@@ -150,8 +150,8 @@ func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]by
 	})
 }
 
-// take counts one voter's reply, and calls s.next once the outcome of the step is known. A call with a nil node reports that all requests
-// were sent.
+// take counts one voter's reply, and calls s.next once the outcome of the step is known. A call in which "from" is nil signals that all
+// requests were sent.
 func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	s.mu.Lock()
 	// The step has already ended, because a voter does not know the verb. A late reply must not change the votes, because round.lost may
@@ -167,8 +167,8 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	case errors.Is(err, messaging.ErrUnreachable):
 	case messaging.IsUnserved(err):
 		s.unserved = true
-	// A voter that has not answered may still have agreed. So may a voter that reports an outdated epoch, because it checks the epoch
-	// again after it has voted.
+	// A voter that has not answered may still have agreed. The same holds for a voter that reports an outdated epoch, because a voter
+	// checks the epoch again after voting.
 	case err != nil && isSilent(err):
 		s.silent++
 	case err != nil:
@@ -190,7 +190,7 @@ func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
 	next(s)
 }
 
-// know records the time of a ballot that the round has seen, so that its next ballot is higher.
+// This method records the time of a ballot that the round has seen, so that the round's next ballot is higher.
 func (r *round) know(at int64) {
 	for old := r.seen.Load(); at > old && !r.seen.CompareAndSwap(old, at); old = r.seen.Load() {
 	}
@@ -239,7 +239,7 @@ func (c *Coordinator) author() (id [8]byte) {
 	return id
 }
 
-// again retries after a backoff, because another proposer is competing for the partition.
+// This method retries the round after a backoff, because another proposer is competing for the partition.
 func (r *round) again() {
 	r.contentions++
 	if f := r.c.contended; f != nil {
@@ -254,7 +254,7 @@ func (r *round) again() {
 
 func (r *round) fail(err error) { r.done(nil, false, err) }
 
-// timeout returns the client's error for a step that too few voters have answered.
+// This method returns the error that the client gets when too few voters have answered a step.
 func (r *round) timeout(received int) error {
 	a := Acks{Consistency: r.serial, Need: r.electorate.Majority}
 	if r.reading {
@@ -264,8 +264,8 @@ func (r *round) timeout(received int) error {
 	return a.CASTimeout(cql.WriteCAS, r.contentions)
 }
 
-// unknown returns the client's error for a change that only a minority has accepted. A later ballot may or may not finish the change.
-// Source: CasWriteUnknownResultException.
+// This method returns the error that the client gets when only a minority has accepted its change. A later ballot may or may not finish
+// the change. Source: CasWriteUnknownResultException.
 func (r *round) unknown(accepted int) error {
 	return &cql.Error{
 		Code: cql.CodeCASUnknown, Message: fmt.Sprintf("CAS operation result is unknown - proposal accepted by %d but not a quorum.", accepted),
@@ -280,7 +280,7 @@ func (s *votes) untouched() bool {
 	return s.left == 0 && s.silent == 0 && len(s.replies) == 0 && len(s.acks.failures) == 0
 }
 
-// doubtful returns the client's error for a proposal that has no majority, but that some voters may have accepted.
+// This method returns the error that the client gets when a proposal has no majority, but some voters may have accepted it.
 func (r *round) doubtful(s *votes) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -293,8 +293,7 @@ func (r *round) doubtful(s *votes) error {
 	return r.unknown(len(s.replies))
 }
 
-// lost handles a step without a majority. The cause is either a newer ballot, which a retry can beat, or too few
-// answers.
+// This method handles a step that did not get a majority. The cause is either a newer ballot, which a retry can beat, or too few answers.
 func (r *round) lost(s *votes) {
 	switch {
 	case s.unserved:
@@ -311,9 +310,9 @@ func (r *round) lost(s *votes) {
 	}
 }
 
-// prepared handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes. So the
-// round first finishes any change that was accepted but not committed, because that change may have been decided. It also sends the last
-// committed change to the voters that lack it.
+// This method handles the promises, which are the replies to the prepare step. The read that follows must see all earlier changes. So the
+// round first finishes any change that was accepted but not committed, because that change may have been decided. The round also sends the
+// last committed change to the voters that lack that change.
 func (r *round) prepared(s *votes) {
 	if s.acks.Status() != Met {
 		r.lost(s)
@@ -369,8 +368,8 @@ func (r *round) finish(change []byte) {
 	})
 }
 
-// commit sends a decided change to the given nodes. It runs the callback when enough nodes have acknowledged the change, or when all
-// requests have ended. The callback gets the number of acknowledgements.
+// commit sends a decided change to the given nodes. It calls "next" when "need" nodes have acknowledged the change, or when all requests
+// have ended. The callback gets the number of acknowledgements.
 func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func(ok int)) {
 	q.Table, q.Key = r.rd.Table.ID, r.rd.Keys[0]
 	body := q.Append(nil)
@@ -443,7 +442,7 @@ func (r *round) propose(a *answer.Answer, noneOpen bool) {
 		change = request.EncodeMutations(nil, ms)
 	}
 	// The round writes nothing, and there is no older proposal to supersede. The empty proposal then only tells the next round that this
-	// round is over. So the client need not wait for it.
+	// round is over. So the client need not wait for the votes on the proposal.
 	if change == nil && noneOpen {
 		r.ask(messaging.PaxosPropose, nil, func(*votes) {})
 		r.done(a, applied, nil)

@@ -29,8 +29,10 @@ type scan struct {
 	// field is nil in a search by filters or an index. Such a search uses startGather for every block.
 	start func(context.Context, *ring.Placement, *request.Read, []*ring.Node, cql.Consistency, func(*answer.Answer, error))
 
-	// The next five fields describe what has not been fetched yet. The field "resumed" is set if a range read continues in the middle of a
-	// partition, and holds that position. The rest of that partition is fetched first.
+	// The fields from "resumed" to "ranged" describe what has not been fetched yet.
+	//
+	// The field "resumed" is set if a range read continues in the middle of a partition, and holds that position. The rest of that
+	// partition is fetched first.
 	resumed *request.Position
 	keys    [][]byte
 	// after is the position at which the read continues inside its first remaining partition, keys[0]. It may be nil.
@@ -43,7 +45,7 @@ type scan struct {
 	// narrow is set once the scan was refused memory for reading ahead. From then on it fetches one partition or token range at a time,
 	// and only on demand.
 	narrow bool
-	// next holds the requests that fetch the next block of rows. Their reply channel is nil until they have been sent.
+	// The field "next" holds the requests that fetch the next block of rows. next.reply is nil until the requests have been sent.
 	next wave
 	// block holds the partitions of the current block that have not been read yet.
 	block *answer.Answer
@@ -70,10 +72,9 @@ type fetched struct {
 	// The block and the error may both be set. The block is valid then, and the error concerns the data that follow it.
 	block *answer.Answer
 	err   error
-	// If block.More is set, one of two fields says where the block ends. A read by partition keys uses the field "keys", which is the
-	// number of partitions that the block covers. A range read uses the field "rest", which is the bound at which the remaining range
-	// begins.
+	// keys is the number of partitions that the block covers. It is used by a read by partition keys, and only if block.More is set.
 	keys int
+	// rest is the bound at which the remaining range begins. It is used by a range read, and only if block.More is set.
 	rest request.KeyBound
 }
 
@@ -101,7 +102,7 @@ func (c *Coordinator) newScan(ctx context.Context, p *ring.Placement, rd *reques
 }
 
 // ask sends the requests for the next block of rows. It does nothing if nothing is left to read, or if such requests are already under
-// way. The parameter is true for a read-ahead, which means that the reader is not waiting for the block yet.
+// way. The parameter "ahead" is true for a read-ahead, which means that the reader is not waiting for the block yet.
 func (s *scan) ask(ahead bool) {
 	if s.next.reply != nil || len(s.keys) == 0 && !s.ranged || ahead && s.narrow {
 		return
@@ -213,8 +214,8 @@ func (s *scan) fetch() *answer.Answer {
 		case o.err == nil:
 		case w.ahead.Err() != nil:
 			s.narrow, s.size.most = true, 1
-		// Try again with half as many partitions or token ranges. A single bad one makes a replica fail the whole request. But the client
-		// may not need the bad data at all, if its read ends earlier.
+		// Try again with half as many partitions or token ranges. If just one of them cannot be read, a replica fails the whole request.
+		// But the client's read may end before it reaches the unreadable data.
 		case w.pieces > 1 && !isTimeout(o.err):
 			s.size.most = w.pieces / 2
 		// A read without a row limit, such as an aggregate, has timed out. Try again with one token range at a time. Such a read may take
@@ -320,15 +321,15 @@ type scanRows struct {
 	left []row.Unfiltered
 	// whole is true once the partition has been fetched to its end.
 	whole bool
-	// doubted says that the replicas did not all find this partition with the same cells. It is copied from answer.Partition.Doubted in
-	// the current block of rows.
+	// doubted is true if, in a search by filters or an index, the replicas did not all return the same cells for this partition. It is a
+	// copy of answer.Partition.Doubted in the current block of rows.
 	doubted bool
 	last    [][]byte // the clustering of the last row
 	// end is set if the current block stops inside this partition. It is the last clustering that the block covers, and is copied from
 	// answer.Partition.End.
 	end [][]byte
-	// paid is the memory that is charged to the request for the current extra block. A partition needs extra blocks if it does not fit
-	// into one (see scanRows.more).
+	// paid is the memory that the current extra block costs the request. A partition needs extra blocks if it does not fit into one (see
+	// scanRows.more).
 	paid ram.Tab
 	err  error
 }
@@ -357,7 +358,7 @@ func (r *scanRows) Next() *row.Unfiltered {
 	return u
 }
 
-// more fetches the next block of the partition, which begins after the last row that was read.
+// This method fetches the partition's next block, which begins after the last row that was read.
 func (r *scanRows) more() {
 	var after *request.Position
 	if r.end != nil {

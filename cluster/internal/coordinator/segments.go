@@ -37,8 +37,11 @@ const sparsePart = 8
 // range is cut at the marks of one chosen replica. The data between two marks count as equal if all replicas have reported both marks, and
 // have the same checksum for those data.
 //
-// A replica may have stopped reading early. The last segment then ends where that replica stopped, and the second result is the remainder
-// of the range. A repair that only writes to this node (a pull) ignores the replicas that have no data in the range.
+// A replica may have stopped reading early. The last segment then ends where that replica stopped, and the result "rest" is the remainder
+// of the range.
+//
+// The parameter "pull" is true for a repair that only writes to this node. Such a repair ignores the replicas that have no data in the
+// range.
 func (c *Coordinator) segments(keys request.KeyRange, all []witness, pull bool) (out []segment, rest *request.KeyRange) {
 	if slices.ContainsFunc(all, func(w witness) bool { return len(w.marks) == 0 }) {
 		return []segment{{keys: keys}}, nil
@@ -101,8 +104,8 @@ func (c *Coordinator) compareGuides(a, b witness) int {
 // pullFrom chooses the replicas whose checksums are compared in a repair that only writes to this node. Other nodes are left out if they
 // have no data in the range.
 //
-// The caller passes the approximate size of the range's data in bytes. If this node has only a small fraction of that size, it is left out
-// of the comparison too. It will copy the rows instead, and the second result lists the replicas to copy from.
+// The parameter "weight" is the approximate size of the range's data in bytes. If this node has only a small fraction of that size, this
+// node is left out of the comparison too. It will copy the rows instead, from the replicas in the result "sources".
 func (c *Coordinator) pullFrom(all []witness, weight int64) (compared []witness, sources []*ring.Node) {
 	sparse := false
 	for _, w := range all {

@@ -28,7 +28,7 @@ func (r *round) question() []byte {
 
 func (r *round) readHere() ([]byte, error) { return r.c.local.Answer(r.ctx, nil, r.rd) }
 
-// look tries to serve a serial read without a ballot. Such a read writes nothing and disturbs no other Paxos round. It is safe if a
+// This method tries to serve a serial read without a ballot. Such a read writes nothing and disturbs no other Paxos round. It is safe if a
 // majority of the voters have no unfinished round and return the same rows. Otherwise the read goes on as a normal Paxos round.
 func (r *round) look() {
 	r.looked, r.ballot = true, paxos.Ballot{}
@@ -58,7 +58,7 @@ func noOpenRound(votes []vote) bool {
 	return paxos.NoOpenRound(replies)
 }
 
-// agreed returns the rows that came with the Paxos votes, if all voters have read the same rows and the round needs no further rows.
+// This method returns the rows that came with the Paxos votes, if all voters have read the same rows and the round needs no further rows.
 // Otherwise it returns nil. After a nil result, the round makes an ordinary quorum read, which repairs the replicas or reports their
 // errors.
 func (r *round) agreed(votes []vote) *answer.Answer {

@@ -26,16 +26,17 @@ const (
 // nodes read rows that are thrown away. Neither changes the result.
 type sizer struct {
 	rd *request.Read
-	// most is an upper limit on the partitions or token ranges that one round trip requests. It is lowered after a failure. The field
-	// "keys" applies to a read by partition keys, and says how many partitions to request next.
+	// The field "most" limits how many partitions or token ranges one round trip requests. It is lowered after a failure. The field "keys"
+	// applies to a read by partition keys, and says how many partitions to request next.
 	most, keys int
 
-	// These two fields count the live rows and the blocks that have arrived.
+	// The fields "rows" and "blocks" count the live rows and the blocks that have arrived.
 	rows, blocks int
-	// expected estimates what this read would return if it covered the whole ring. The field "held" estimates how many rows the filters
-	// would then have to test. Both are 0 before the first request.
+	// expected estimates what this read would return if it covered the whole ring. The estimate is 0 before the first request.
 	expected yield
-	held     float64
+	// held estimates how many rows the filters would have to test if this read covered the whole ring. The estimate is 0 before the first
+	// request.
+	held float64
 	// begun is true once the method "guess" has made the first estimate.
 	begun bool
 }
@@ -50,8 +51,8 @@ type yield struct {
 type yields [256]atomic.Pointer[yield]
 
 // limit returns the RowLimit for the scan's next requests. Normally that is the number of rows that are still missing. But the consumer of
-// the scan may keep reading after it has received all the rows that it asked for. It must then have discarded some rows, and may discard
-// more. So the limit grows in that case.
+// the scan may keep reading after it has received all the rows that it asked for. That shows that the consumer has discarded some rows,
+// and may discard more. So the limit grows in that case.
 func (z *sizer) limit() int {
 	switch n := z.rd.RowLimit; {
 	case n == 0:
@@ -62,8 +63,8 @@ func (z *sizer) limit() int {
 	return min(4*z.rows, answer.MaxRows)
 }
 
-// spans returns how many of the given token ranges the scan requests in its next round trip. The last parameter is what is left of the
-// read's range.
+// This method returns how many of the given token ranges the scan requests in its next round trip. The parameter "rest" is what is left of
+// the read's range.
 func (z *sizer) spans(c *Coordinator, p *ring.Placement, spans []ring.Span, rest request.KeyRange) int {
 	most := min(len(spans), z.most)
 	if most == 1 || z.rd.Nearest != nil {
@@ -144,8 +145,8 @@ func liveRows(p *answer.Partition, now int64) (n int) {
 	return n
 }
 
-// learn updates the estimated size of the read's result, after a block of rows has arrived. The block covers the ring between the two
-// given bounds. The estimate assumes that the rest of the ring is as dense as this block.
+// learn updates the estimated size of the read's result, after a block of rows has arrived. The block covers the ring between the bounds
+// "from" and "to". The estimate assumes that the rest of the ring is as dense as this block.
 func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, from, to request.KeyBound) {
 	rows := z.got(block)
 	if w := width(&from, &to, endOf(p)); z.begun && w > 0 {
@@ -155,7 +156,7 @@ func (z *sizer) learn(c *Coordinator, p *ring.Placement, block *answer.Answer, f
 }
 
 // needsMore reports whether the consumer of the scan is likely to need the block after this one. Without a row limit, the consumer may
-// stop anywhere. So the answer is then true only from the second block on, when the consumer has already used up a whole block.
+// stop anywhere. In that case needsMore returns true only from the second block on, when the consumer has already used up a whole block.
 func (z *sizer) needsMore(block *answer.Answer) bool {
 	if z.rd.RowLimit == 0 {
 		return z.blocks > 1

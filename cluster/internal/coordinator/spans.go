@@ -41,14 +41,14 @@ func clip(rg request.KeyRange, x *ring.Span) request.KeyRange {
 	return rg
 }
 
-// behind takes the end bound of a range, and returns the start bound of the range that directly follows.
+// This function takes the end bound of a range, and returns the start bound of the range that directly follows.
 func behind(end request.KeyBound) request.KeyBound {
 	end.Inclusive = !end.Inclusive
 	return end
 }
 
-// width returns the length of a range as a fraction of 2^64 tokens. The last parameter is the position of the ring's end, and is used if
-// the range has an open end.
+// width returns the length of a range as a fraction of 2^64 tokens. If the range has an open end, it ends at ringEnd, which is the
+// position of the ring's end.
 func width(from, to *request.KeyBound, ringEnd float64) float64 {
 	start, end := position(from.Token), position(to.Token)
 	if from.Open {

@@ -51,8 +51,8 @@ func (c *Coordinator) paceOf(key paceKey) *pace {
 // speculative_retry is a percentile. Such reads vary much in size, and are expensive to repeat.
 const leastWide = 50 * time.Millisecond
 
-// patience returns the latency statistics for reads like the given one. It also returns how long to wait before a speculative retry asks
-// one more replica. The last result is false if there must be no speculative retry.
+// This method returns the latency statistics for reads like rd. It also returns how long to wait before a speculative retry asks one more
+// replica. The result "ok" is false if there must be no speculative retry.
 func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, ok bool) {
 	wide, timeout := len(rd.Keys) != 1, c.timeouts.Load().Read
 	if rd.Keys == nil {
@@ -100,8 +100,8 @@ func (b *block) speculateLocked() {
 	})
 }
 
-// add records a read's latency. From time to time it recomputes the delay of speculative retries: periodically, after reads 1, 2, 4 and so
-// on, and when the policy changes.
+// add records a read's latency. It recomputes the delay of speculative retries after every judgeEvery reads, and when the policy changes.
+// Until the first judgeEvery reads are complete, it also does so after the 1st, 2nd, 4th, 8th read and so on.
 func (p *pace) add(took time.Duration, policy string) {
 	if !p.offered.Sample() {
 		return

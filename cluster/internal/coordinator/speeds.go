@@ -27,7 +27,7 @@ type speed struct {
 // smoothing is the window of the moving average, in answers.
 const smoothing = 16
 
-// slowAnswer is the least latency that is recorded for a request that has failed or got no answer. A node counts as unresponsive when its
+// A request that has failed or got no answer is recorded with a latency of at least slowAnswer. A node counts as unresponsive when its
 // average latency reaches the constant "asleep". Reads choose such a node last, even after the nodes of other data centers.
 const (
 	slowAnswer = 500 * time.Millisecond

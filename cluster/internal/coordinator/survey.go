@@ -15,9 +15,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// survey is a request to a replica for the checksums of many ranges, which may belong to any tables. The replica cuts each range at marks,
-// which are partition boundaries that it chooses from the data alone. So equal replicas choose the same marks, and replicas that differ in
-// one place soon choose the same marks again.
+// survey is a request to a replica for the checksums of many ranges, which may belong to any tables. The replica cuts each range at some
+// partition boundaries, called marks. The choice of marks depends only on the data. So replicas with equal data choose the same marks. If
+// replicas differ in one place, their marks soon match again after that place.
 //
 // The body of a Survey request begins with a request.RepairState. The fields "rows", "rest", "weight" and "time" follow as uvarints, and
 // then each read with its length. If a read has a timestamp in its field Since, the read is preceded by a length of 0 and by that
@@ -44,8 +44,8 @@ type profile struct {
 	marks []mark
 }
 
-// mark is a partition boundary for which a replica reports a checksum. It lies at the end of the partition with the given key. Its numbers
-// are totals from the start of the range.
+// mark is a partition boundary for which a replica reports a checksum. The boundary lies at the end of the partition that the field "key"
+// names. The fields "sum", "weight" and "skipped" are totals from the start of the range.
 type mark struct {
 	key []byte
 	// sum is the checksum of the data, which is the sum of their answer.Element hashes.
@@ -93,7 +93,7 @@ func (s *survey) append(dst []byte) []byte {
 	return dst
 }
 
-// Survey answers a Survey request, which asks for the checksums of many ranges. The last parameter reads a monotonic clock.
+// Survey answers a Survey request, which asks for the checksums of many ranges. The function "now" reads a monotonic clock.
 func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID) *schema.Table, now func() time.Time) ([]byte, error) {
 	in := row.Reader{B: body}
 	only := in.Byte()
@@ -121,9 +121,9 @@ func Survey(ctx context.Context, r Replica, body []byte, table func(schema.UUID)
 	return s.answer(ctx, r, now)
 }
 
-// answer runs the survey on a replica and returns the encoded reply. The reply begins with the duration of the survey in microseconds (8
-// bytes). One profile follows for each read that the replica has reached. A profile consists of the number of its marks, followed by the
-// marks. A mark consists of its key with the key's length, its checksum (8 bytes), its weight, and its count of skipped partitions.
+// This method runs the survey on a replica and returns the encoded reply. The reply begins with the duration of the survey in microseconds
+// (8 bytes). One profile follows for each read that the replica has reached. A profile consists of the number of marks, followed by the
+// marks. A mark consists of a key with its length, a checksum (8 bytes), a weight, and a count of skipped partitions.
 func (s *survey) answer(ctx context.Context, r Replica, now func() time.Time) ([]byte, error) {
 	x := &surveyor{survey: s, replica: r, now: now, begun: now()}
 	out := make([]byte, 8)
@@ -187,7 +187,7 @@ func (x *surveyor) late() bool { return x.now().Sub(x.begun) > x.time }
 
 func (x *surveyor) tired() bool { return x.spent >= x.weight || x.late() }
 
-// profile reads a range, and returns running checksums that were taken at several partition boundaries. It stops early, at such a
+// This method reads a range, and returns running checksums that were taken at several partition boundaries. It stops early, at such a
 // boundary, when the request has used up its limit of data or time. After an error it returns nil. The coordinator then compares the range
 // with an ordinary Repair, which reports the error.
 func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
@@ -223,9 +223,9 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 			if of.Since <= 0 || !counted[i].Empty() {
 				x.spent += m.weigh(&counted[i])
 			}
-			// A read with a Since timestamp skips older data. The skipped data do not bring the next checksum boundary closer, so reaching
-			// it may take long. If the request has run out of time, an extra boundary is therefore set here, at which the replica can
-			// stop.
+			// A replica stops only at a checksum boundary, and sets one only after it has counted enough data. A read with a Since
+			// timestamp does not count older data, so the next boundary may be far away. If the request has run out of time, an extra
+			// boundary is therefore set here.
 			overdue := of.Since > 0 && i == len(parts)-1 && len(p.Key) > 0 && (more || !p.Whole) && x.late()
 			if !p.Whole && (overdue || m.partition > mostWeight && len(p.Key) > 0 && x.late()) {
 				p.Whole = true

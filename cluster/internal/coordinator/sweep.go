@@ -117,9 +117,9 @@ type surveyGroup struct {
 	*sweep
 	nodes []*ring.Node // nil if they are not known
 	left  []stretch
-	// Two fields limit the next Survey request. The field "weight" is roughly how many bytes of data the request may cover. The field
-	// "stretches" is how many ranges it may name.
-	weight    int64
+	// weight is roughly how many bytes of data the next Survey request may cover.
+	weight int64
+	// stretches is how many ranges the next Survey request may name.
 	stretches int
 	// noSurveys is set if one of the nodes runs an older version that does not know the Survey request.
 	noSurveys bool
@@ -139,8 +139,8 @@ func (s *sweep) spawn(f func()) {
 func (s *sweep) plan() (groups []*surveyGroup) {
 	byKey, threads := map[string]*surveyGroup{}, map[schema.UUID]int{}
 	weight := int64(maxSurveyWeight)
-	// A repair that only fetches data starts with a smaller Survey request. Its first checksums then arrive sooner, and no data can be
-	// transferred before that.
+	// A repair that only fetches data starts with a smaller Survey request, so that the first checksums arrive sooner. No data can be
+	// transferred until they have arrived.
 	if s.Pull {
 		weight /= 8
 	}
@@ -173,7 +173,8 @@ func (s *sweep) plan() (groups []*surveyGroup) {
 	return groups
 }
 
-// among returns the replicas that take part, sorted by id. After an error it returns nil, and Repair reports the error.
+// This method returns the replicas that take part in the repair, sorted by id. If Part.Among fails, the method returns nil, and Repair
+// reports the error later.
 func (p *Part) among(replicas []*ring.Node) []*ring.Node {
 	if p.Among != nil {
 		var err error
@@ -184,7 +185,8 @@ func (p *Part) among(replicas []*ring.Node) []*ring.Node {
 	return slices.SortedFunc(slices.Values(replicas), func(a, b *ring.Node) int { return slices.Compare(a.ID[:], b.ID[:]) })
 }
 
-// count adds the given amount to a part's number of unrepaired subranges. When that number reaches 0, it runs the callback Sweep.Ended.
+// This method adds the amount "by" to a part's number of unrepaired subranges. When that number reaches 0, it runs the callback
+// Sweep.Ended.
 func (s *sweep) count(part, by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -229,8 +231,8 @@ func (g *surveyGroup) run(ctx context.Context) {
 	}
 }
 
-// next sends one Survey request for checksums, removes the ranges that it has covered from g.left, and returns the repair jobs for them.
-// The request may cover several ranges, or only the beginning of the first one.
+// This method sends one Survey request for checksums. It removes the ranges that the replies cover from g.left, and returns the repair
+// jobs for those ranges. The replies may cover several ranges, or only the beginning of the first range.
 func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 	profiles := g.survey(ctx)
 	if profiles == nil {
@@ -269,8 +271,8 @@ func (g *surveyGroup) next(ctx context.Context) (jobs []job) {
 	return jobs
 }
 
-// survey asks the group's nodes for the checksums of the first ranges in g.left. The result has one list for each node, with an entry for
-// each range. It is nil if no checksums can be obtained for the first range.
+// This method asks the group's nodes for the checksums of the first ranges in g.left. The result has one list for each node, with an entry
+// for each range. The result is nil if no checksums can be obtained for the first range.
 func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	for try := 1; !g.noSurveys && len(g.nodes) > 1; try++ {
 		q := &survey{only: g.Only, rows: surveyRows, rest: g.Rest, weight: g.weight, time: g.c.timeouts.Load().Range / 3}
@@ -296,8 +298,8 @@ func (g *surveyGroup) survey(ctx context.Context) [][]profile {
 	return nil
 }
 
-// holds reports whether the group's nodes are still the replicas of the given range. If the placement has not changed, it saves the lookup
-// and returns true. The boolean parameter forces the lookup even then.
+// This method reports whether the group's nodes are still the replicas of the range x. If the placement has not changed, it skips the
+// lookup and returns true. The parameter "anew" forces the lookup even then.
 func (g *surveyGroup) holds(x *stretch, anew bool) bool {
 	part := &g.Parts[x.part]
 	r := repair{p: g.c.placed(part.Table), left: x.keys}

@@ -33,8 +33,8 @@ type truncations struct {
 
 // truncated holds the truncations of one table.
 type truncated struct {
-	// open holds the truncations that are under way. Each is identified by a time that its coordinator has assigned, which is the map's
-	// key. The value is a deadline, after which this node stops waiting for the truncation to end.
+	// open holds the truncations that are under way. The map's key is a time that the truncation's coordinator has assigned to identify
+	// it. The value is a deadline, after which this node stops waiting for the truncation to end.
 	open map[int64]time.Time
 	// begun is when the latest truncation began.
 	begun time.Time

@@ -18,7 +18,7 @@ type turn struct {
 	users int
 }
 
-// take locks a key, and waits for it no longer than the given limit. If it succeeds, the caller must call the returned function to unlock
+// take locks a key, and waits for the lock no longer than "limit". After a success, the caller must call the returned function to unlock
 // the key.
 func (t *turns) take(key string, clock Clock, limit time.Duration) (end func(), ok bool) {
 	t.mu.Lock()

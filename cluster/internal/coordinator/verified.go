@@ -46,8 +46,8 @@ func (v *verified) Next() *row.Partition {
 				return nil
 			}
 			v.rows = verifiedRows{v: v, key: first.Key, found: &v.found.rows}
-			// A counter partition is also read again if it continues in a later block. Merging keeps deleted counters, so the reader needs
-			// the partition's tombstone to leave them out. The second read supplies that tombstone.
+			// A counter partition is also read again if it continues in a later block. The merge of the replicas' answers does not drop
+			// deleted counters. To filter them out, the reader needs the partition's tombstone, which the second read supplies.
 			if p := v.found.rows.p; p.Doubted || v.rd.Table.Counter && !p.Whole {
 				first = v.again(p)
 			}
@@ -61,8 +61,8 @@ func (v *verified) Next() *row.Partition {
 	return nil
 }
 
-// again reads a partition a second time, because the replicas did not all find it with the same cells. It also sends the second reads for
-// later partitions on which the replicas disagree.
+// This method reads a partition a second time, because the replicas did not all return the same cells for it. It also sends the second
+// reads for later partitions on which the replicas disagree.
 func (v *verified) again(p *answer.Partition) *row.Partition {
 	if len(v.early) == 0 && !v.found.narrow {
 		v.early = map[*answer.Partition]*scan{}
@@ -94,8 +94,9 @@ func (v *verified) askEarly(p *answer.Partition) {
 	v.early[p].ask(true)
 }
 
-// readOf returns the second read of a partition, which has no filters and no limits. If whole partitions are candidates, the read begins
-// after the given clustering key. If that key is nil, the read begins where the page begins.
+// readOf returns the request for the second read of a partition. The request has no filters and no limits. If the search finds whole
+// partitions rather than single rows, the read begins after the clustering key "last". If "last" is nil, the read begins where the page
+// begins.
 func (v *verified) readOf(key []byte, last [][]byte) *request.Read {
 	one := *v.rd
 	one.Keys, one.Filter, one.Index, one.Term, one.After = [][]byte{key}, nil, nil, nil, nil
@@ -152,13 +153,15 @@ type verifiedRows struct {
 	v     *verified
 	key   []byte
 	found *scanRows // the rows that the search has found; nil if the page begins inside this partition
-	// again is the most recent re-read of the partition. The field "rows" holds the rows of that read that have not been returned yet.
+	// The field "again" is the most recent re-read of the partition.
 	again *scan
+	// rows holds the rows of the most recent re-read that have not been returned yet.
 	rows  row.Unfiltereds
 	ended bool // no candidate is left
 }
 
-// more reads the next candidate rows that still exist, or the rest of the partition. It returns nil at the end.
+// This method re-reads the next rows that the search has found, until one of them still exists. If the search finds whole partitions, it
+// re-reads the rest of the partition instead. It returns nil at the end.
 func (r *verifiedRows) more() *row.Partition {
 	for !r.ended && r.v.err == nil {
 		var last [][]byte

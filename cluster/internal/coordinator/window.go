@@ -12,8 +12,8 @@ import (
 )
 
 // window limits how many jobs a repair runs at once. A job repairs one subrange. While all nodes have short round trips, one job runs for
-// each thread. With a distant node, enough jobs run to keep the link full. The limit then grows until answers queue up, which shows as a
-// delay of more than one extra round trip.
+// each thread. With a distant node, enough jobs run to keep the link full. The limit then grows until answers queue up. A queue is
+// detected when an answer is delayed by more than one extra round trip.
 type window struct {
 	threads int
 	// most is the upper limit for the window's size, in bytes. If it is 0, the repair treats all nodes as if they had short round trips.
@@ -26,7 +26,7 @@ type window struct {
 	// size is roughly how many bytes of data the running repair jobs may cover in total. The field "used" is how many bytes they cover
 	// now.
 	size, used int64
-	// These two fields count the running repair jobs, and the replica sets whose checksums are being compared.
+	// The field "jobs" counts the running repair jobs. The field "groups" counts the replica sets whose checksums are being compared.
 	jobs, groups int
 	// surveyed counts, for each other node, how many comparisons of checksums currently involve that node.
 	surveyed map[schema.UUID]int
@@ -83,8 +83,8 @@ func (w *window) nearest(nodes []*ring.Node) *ring.Node {
 	return slices.MinFunc(nodes, func(a, b *ring.Node) int { return int(w.trips[a.ID]/farTrip - w.trips[b.ID]/farTrip) })
 }
 
-// enterGroup waits until one more group of replicas may begin to compare its checksums. The caller passes the group's nodes, except this
-// node. It must call the returned function when the group is done.
+// enterGroup waits until one more group of replicas may begin to compare its checksums. The parameter "others" lists the group's nodes,
+// except this node. The caller must call "leave" when the group is done.
 func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave func(), err error) {
 	count := func(by int) {
 		w.groups += by
@@ -102,9 +102,9 @@ func (w *window) enterGroup(ctx context.Context, others []*ring.Node) (leave fun
 	})
 }
 
-// enter waits until the window has room for a repair job of the given size in bytes, which is 0 if unknown. The caller must call the
-// returned function when the job has ended. That function shrinks the window if the job has timed out or answers were delayed, and grows
-// it otherwise.
+// enter waits until the window has room for a repair job. The parameter "weight" is the job's size in bytes, or 0 if the size is unknown.
+// The caller must call "leave" when the job has ended. That function shrinks the window if the job has timed out or answers were delayed,
+// and grows the window otherwise.
 func (w *window) enter(ctx context.Context, weight int64) (leave func(timedOut bool), err error) {
 	cost, delays := weight, 0
 	if weight == 0 {
@@ -132,8 +132,8 @@ func (w *window) enter(ctx context.Context, weight int64) (leave func(timedOut b
 	})
 }
 
-// rest queues a job's pause behind the pauses of the other jobs, and returns how long the job has to wait. In this way concurrent jobs
-// together do no more work per second than a single job would.
+// This method queues a job's pause behind the pauses of the other jobs, and returns how long the job has to wait. In this way concurrent
+// jobs together do no more work per second than a single job would.
 func (w *window) rest(now time.Time, pause time.Duration) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -142,7 +142,8 @@ func (w *window) rest(now time.Time, pause time.Duration) time.Duration {
 	return wait
 }
 
-// await waits until the callback returns true. It runs the callback under the lock, and repeats the call after each change of the window.
+// await waits until the callback "try" returns true. It runs the callback under the lock, and repeats the call after each change of the
+// window.
 func (w *window) await(ctx context.Context, try func() bool) error {
 	for ctx.Err() == nil {
 		w.mu.Lock()
@@ -159,7 +160,7 @@ func (w *window) await(ctx context.Context, try func() bool) error {
 	return ctx.Err()
 }
 
-// change runs the callback under the lock, and wakes the waiting goroutines.
+// This method runs f under the lock, and wakes the waiting goroutines.
 func (w *window) change(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -97,7 +97,7 @@ func (c *Coordinator) WriteError(err error, cl cql.Consistency, t cql.WriteType)
 	return a.WriteFailure(t)
 }
 
-// startWrites writes all partitions in parallel. It reports the error of the first partition that has one.
+// startWrites writes all partitions in parallel. If several partitions fail, "done" gets the error of the first of them.
 func (c *Coordinator) startWrites(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, made time.Time, done func(error)) {
 	if len(ms) == 1 {
 		c.startWrite(p, ms, cl, t, c.timeouts.Load().Write, false, made, done)
@@ -116,7 +116,8 @@ type joined struct {
 	errs []error
 	left int
 	done func(error)
-	// partly is a function that converts the error of one operation. It is used when another of the operations may have been applied.
+	// partly is a function that converts the error of a failed operation before it is passed to "done". The conversion happens only if one
+	// of the operations may have been applied.
 	partly func(error) error
 }
 
@@ -142,9 +143,9 @@ func isUnapplied(err error) bool {
 	return ok && (e.Code == cql.CodeOverloaded || e.Code == cql.CodeUnavailable)
 }
 
-// PartlyApplied returns the client's error for a write that has failed in one part, but may have been applied in another. It turns
-// Overloaded and Unavailable into a WriteFailure, because these two errors tell the client that nothing was applied. The client would then
-// repeat the write, even if it is a counter increment.
+// PartlyApplied returns the error that the client gets when one part of a write has failed, but another part may have been applied. It
+// turns Overloaded and Unavailable into a WriteFailure, because these two errors tell the client that nothing was applied. The client
+// would then repeat the write, even if it is a counter increment.
 func (c *Coordinator) PartlyApplied(err error, cl cql.Consistency, t cql.WriteType) error {
 	if !isUnapplied(err) {
 		return err
@@ -191,7 +192,7 @@ type writing struct {
 
 	mu   sync.Mutex // guards the rest
 	acks *Acks
-	// left is the number of replicas whose results are missing. It is one higher until all replicas have been asked.
+	// left is the number of replicas whose results are missing. It includes an extra 1 until all replicas have been asked.
 	left int
 	// held is the postponed local write. It is nil if the local write was not postponed, or has ended.
 	held *heldWrite
@@ -200,9 +201,9 @@ type writing struct {
 	done   func(error) // nil once it was called
 }
 
-// startWrite sends one partition's mutations to all its replicas, and keeps no reference to the mutations. The boolean parameter is true
-// if the local replica has already applied them. Replicas that are down or do not answer get hints. The given time is stored as the
-// creation time of those hints.
+// startWrite sends one partition's mutations to all replicas of the partition, and keeps no reference to the mutations. The parameter
+// "applied" is true if the local replica has already applied the mutations. Replicas that are down or do not answer get hints. The
+// parameter "made" is stored as the creation time of those hints.
 func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, t cql.WriteType, timeout time.Duration, applied bool,
 	made time.Time, done func(error)) {
 	replicas := p.Writers(ms[0].Token)
@@ -252,7 +253,8 @@ func (c *Coordinator) applyHere(p *ring.Placement, ms []request.Mutation) error 
 	})
 }
 
-// send sends the write to one replica, and passes the result to the callback. If the callback is nil, the result goes to the method w.end.
+// send sends the write to one replica, and passes the result to the callback "done". If "done" is nil, the result goes to the method
+// w.end.
 func (w *writing) send(n *ring.Node, m messaging.Message, flying *atomic.Int64, done func(error)) {
 	c, begun := w.c, w.c.clock.Now()
 	flying.Add(1)
@@ -273,7 +275,7 @@ func (w *writing) awaited() bool {
 	return w.done != nil
 }
 
-// end records a replica's result. With a nil node it records that all replicas were asked.
+// This method records a replica's result. A call in which n is nil signals that all replicas have been asked.
 func (w *writing) end(n *ring.Node, err error) {
 	silent := isSilent(err)
 	// A stored hint normally satisfies the consistency level ANY. It does not if the write belongs to a logged batch.

@@ -19,8 +19,8 @@ const (
 	// this node.
 	minRetry = 500 * time.Millisecond
 	maxRetry = 5 * time.Second
-	// stall is the longest delay of a periodic check that counts as normal. A longer delay means that this node's own process was paused,
-	// so that time does not count as silence of the peers.
+	// stall is the longest delay of a periodic check that counts as normal. A longer delay means that this node's own process was paused.
+	// Such a pause does not count as silence of the peers.
 	stall = time.Second
 	// maxEchoes bounds concurrent echoes, so that they do not swamp a node in a large cluster.
 	maxEchoes = 32
@@ -61,9 +61,10 @@ type circuits struct {
 	all []*circuit
 	// last is the time of the last tick or echo result.
 	last time.Time
-	// These two lists hold the pending actions, in order. The first has the peers that must be sent an echo request, and the second has
-	// the events to report. The Detector empties both lists after each call into this state machine.
-	echo    []netip.AddrPort
+	// echo lists, in order, the peers that must be sent an echo request. The Detector empties this list and the list "changed" after each
+	// call into this state machine.
+	echo []netip.AddrPort
+	// changed lists the events that must be reported, in order.
 	changed []Event
 }
 
@@ -103,7 +104,7 @@ func (s *circuits) set(peers []netip.AddrPort) {
 	}
 }
 
-// turn marks a peer as up or down, and queues an Event if that is a change.
+// This method marks a peer as up or down, and queues an Event if that is a change.
 func (s *circuits) turn(c *circuit, up bool) {
 	if c.doubt = false; c.up != up {
 		c.up, c.wait = up, 0
@@ -143,8 +144,8 @@ func (c *circuit) phi(now time.Time) float64 {
 	return max(0, now.Sub(c.heard).Seconds()) / max(c.mean, 0.05) * 0.4342944819
 }
 
-// forgive checks whether this node itself was paused. If so, it restarts the timeouts of all peers, so that none is marked as down for the
-// pause.
+// forgive checks whether this node itself was paused. If so, it restarts the timeouts of all peers, so that no peer is marked as down
+// because of the pause.
 func (s *circuits) forgive(now time.Time) {
 	if !s.last.IsZero() && now.Sub(s.last) > interval+stall {
 		for _, c := range s.all {
@@ -157,8 +158,8 @@ func (s *circuits) forgive(now time.Time) {
 	s.last = now
 }
 
-// tick sends an echo request to each peer that is due for one. Peers that have unanswered requests come first. The callback returns when a
-// peer was last heard, and whether it has unanswered requests.
+// tick sends an echo request to each peer that is due for one. Peers that have unanswered requests come first. The callback "traffic"
+// returns the time at which a peer was last heard, and whether that peer has unanswered requests.
 func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.Time, waiting bool)) {
 	s.forgive(now)
 	var first, then []*circuit
@@ -182,7 +183,7 @@ func (s *circuits) tick(now time.Time, traffic func(netip.AddrPort) (heard time.
 	}
 }
 
-// suspect probes a peer at once. If other nodes report the peer as down, the caller sets the boolean, and one failed probe then marks the
+// This method probes a peer at once. The parameter "doubt" is true if other nodes report the peer as down. One failed probe then marks the
 // peer as down.
 func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	if c := s.find(addr); c != nil {
@@ -191,7 +192,7 @@ func (s *circuits) suspect(addr netip.AddrPort, doubt bool, now time.Time) {
 	}
 }
 
-// leave marks a peer as down at its own request. It then probes the peer, because the request may be out of date.
+// This method marks a peer as down because the peer has asked for that. It then probes the peer, because the request may be out of date.
 func (s *circuits) leave(addr netip.AddrPort, now time.Time) {
 	if c := s.find(addr); c != nil {
 		s.turn(c, false)

@@ -44,7 +44,7 @@ func appendExchange(dst []byte, digests []digest, endpoints []Endpoint) []byte {
 	return dst
 }
 
-// fields reads one field after another. If the input is too short, it sets bad and returns zeros from then on.
+// This type reads one field of a message after another. If the input is too short, it sets the flag "bad" and returns zeros from then on.
 type fields struct {
 	b   []byte
 	bad bool

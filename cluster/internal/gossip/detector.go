@@ -23,7 +23,7 @@ type DetectorOptions struct {
 	PhiConvictThreshold float64
 	// Hidden makes this node appear down until Detector.Return is called.
 	Hidden bool
-	// Traffic, if set, returns when a peer was last heard, and whether it has unanswered requests.
+	// Traffic, if set, returns the time at which a peer was last heard, and whether that peer has unanswered requests.
 	Traffic func(peer netip.AddrPort) (heard time.Time, waiting bool)
 	// Changed, if set, receives each change once, in order, and never concurrently.
 	Changed func(Event)
@@ -98,8 +98,8 @@ func (d *Detector) tick() {
 	})
 }
 
-// do runs a callback that changes the liveness state of the peers, and then sends the echo requests and events that result. It does
-// nothing while the detector is stopped.
+// This method runs the callback "change", which updates the liveness state of the peers. It then sends the echo requests and events that
+// result. It does nothing while the detector is stopped.
 func (d *Detector) do(change func(s *circuits, now time.Time)) {
 	d.mu.Lock()
 	if d.stop == nil {
@@ -158,8 +158,9 @@ func outcomeOf(reply []byte, err error) outcome {
 // while it starts or stops. Otherwise it sends sign[false]. Older versions send echoes without a body.
 var sign = map[bool][]byte{false: {0}, true: {1}}
 
-// answer replies to an echo request. If the sender is marked as down, the request suggests that it is back, so this node probes it in
-// turn. There is no such probe if both nodes have asked to be treated as down. Each probe would trigger another one, forever.
+// This method replies to an echo request. If the sender is marked as down, the request suggests that the sender is back, so this node
+// probes the sender in turn. There is no such probe if both nodes have asked to be treated as down. Each probe would then trigger another
+// one, forever.
 func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	d.mu.Lock()
 	leaving := d.leaving
@@ -172,8 +173,8 @@ func (d *Detector) answer(r *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// Suspect probes a peer at once, after an event on its connections. The caller sets the boolean if other nodes report the peer as down.
-// One failed probe then marks the peer as down, unless phi_convict_threshold is above its default.
+// Suspect probes a peer at once, after an event on the peer's connections. The parameter "doubt" is true if other nodes report the peer as
+// down. One failed probe then marks the peer as down, unless phi_convict_threshold is above its default.
 func (d *Detector) Suspect(peer netip.AddrPort, doubt bool) {
 	doubt = doubt && d.circuits.silence <= silence
 	// Get the list of peers again, because this peer may be new.

@@ -11,32 +11,33 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// members runs this node's instance of HashiCorp's memberlist, through which all nodes share which peers they see as alive. Its verdicts
-// only prompt the Detector to probe a peer. In a large cluster, a node thus learns early of the death of a peer that it rarely talks to.
+// This type runs this node's instance of HashiCorp's memberlist, through which all nodes share which peers they see as alive. A verdict of
+// memberlist only prompts the Detector to probe a peer. In a large cluster, a node thus learns early that a peer has died, even if it
+// rarely talks to that peer.
 //
-// memberlist permanently forgets nodes that have been dead for long. So if the Detector finds a peer up that memberlist does not list, the
-// peer is added to the memberlist again.
+// memberlist permanently forgets nodes that have been dead for long. So if the Detector finds that a peer is up, but memberlist does not
+// list the peer, the peer is added again.
 type members struct {
 	list *memberlist.Memberlist
 	*hints
 	join chan netip.AddrPort
 	done chan struct{}
 	over chan struct{} // closed when run has ended
-	// The sync.Once ensures that the shutdown is announced only once. The channel below it is closed when the announcement has been sent
-	// or has timed out.
+	// leaving ensures that the shutdown is announced only once.
 	leaving sync.Once
-	left    chan struct{}
+	// left is closed when the announcement of the shutdown has been sent or has timed out.
+	left chan struct{}
 }
 
-// hints passes memberlist's events to the detector. It keeps its own list of members, because memberlist modifies its
-// nodes under a private lock.
+// This type passes memberlist's events to the detector. It keeps its own list of members, because memberlist modifies its Node values
+// under a private lock.
 type hints struct {
 	detector *Detector
 	mu       sync.Mutex                // guards present
 	present  map[string]netip.AddrPort // by name
 }
 
-// note records an event. memberlist holds its locks during the call, so the detector is notified later.
+// This method records an event of memberlist. The detector is notified only later, because memberlist holds its locks during this call.
 func (h *hints) note(n *memberlist.Node, there bool) (peer netip.AddrPort) {
 	if ip, ok := netip.AddrFromSlice(n.Addr); ok {
 		peer = netip.AddrPortFrom(ip.Unmap(), n.Port)
@@ -110,7 +111,8 @@ func startMembers(c *memberlist.Config, t *transport, d *Detector, host, cluster
 	return m, nil
 }
 
-// found queues a reachable peer, so that members.run adds it to the memberlist. A peer that is already listed is skipped there.
+// This method queues a reachable peer, so that members.run adds the peer to the memberlist. members.run skips a peer that is already
+// listed.
 func (m *members) found(peer netip.AddrPort) {
 	select {
 	case m.join <- peer:

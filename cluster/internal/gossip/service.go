@@ -113,7 +113,7 @@ func (s *Service) startLocked() (err error) {
 	return nil
 }
 
-// Leave makes all peers mark this node down, and waits up to half a second for them. Close should follow soon.
+// Leave makes all peers mark this node as down, and waits up to half a second for their answers. Close should follow soon.
 func (s *Service) Leave() {
 	s.mu.Lock()
 	if s.members != nil {
@@ -180,7 +180,7 @@ func (s *Service) Phi() map[netip.AddrPort]float64 { return s.detector.Phi() }
 // Set publishes a value of this node.
 func (s *Service) Set(state State, text string) { s.states.Set(state, text) }
 
-// Ask fetches a peer's current values. When the attempt has ended, it calls the callback, whose argument says whether the peer answered.
+// Ask fetches a peer's current values. When the attempt has ended, it calls "done", whose argument says whether the peer answered.
 func (s *Service) Ask(peer netip.AddrPort, done func(ok bool)) { s.states.Ask(peer, done) }
 
 // Value returns a node's value, or "" if it is unknown.

@@ -160,8 +160,8 @@ func (s *endpoints) digests(of []netip.AddrPort) []digest {
 	return all
 }
 
-// compare checks a peer's digests against the local state. The first result lists the nodes for which the peer has newer data. The second
-// result holds the data that the peer lacks.
+// compare checks a peer's digests against the local state. The result "wanted" lists the nodes for which the peer has newer data. The
+// result "news" holds the data that the peer lacks.
 func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) {
 	size := 0
 	for _, d := range theirs {
@@ -191,7 +191,7 @@ func (s *endpoints) compare(theirs []digest) (wanted []digest, news []Endpoint) 
 	return wanted, news
 }
 
-// since returns a copy of the endpoint that has only the values above the given version.
+// This method returns a copy of the endpoint that has only the values with a higher version than the given one.
 func (e *Endpoint) since(version int32) Endpoint {
 	n := *e
 	n.Values = nil
@@ -211,7 +211,7 @@ func (e *Endpoint) size() int {
 	return n
 }
 
-// merge applies the gossip data that a peer has sent. It ignores data about nodes that are not in the given set.
+// merge applies the gossip data that a peer has sent. It ignores data about nodes that are not in the set "of".
 func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 	for i := range news {
 		n := &news[i]
@@ -242,8 +242,8 @@ func (s *endpoints) merge(news []Endpoint, of map[netip.AddrPort]bool) {
 	}
 }
 
-// take stores the given values in the endpoint, unless it already has newer ones. The oldest value is stored first, so that listeners see
-// the values in the order in which they were set.
+// take stores the given values in e, except where e already has a newer value. The oldest value is stored first, so that listeners see the
+// values in the order in which they were set.
 func (s *endpoints) take(e *Endpoint, values []Value) {
 	values = slices.Clone(values)
 	slices.SortFunc(values, func(a, b Value) int { return int(a.Version) - int(b.Version) })
@@ -268,8 +268,8 @@ func (s *endpoints) outlive(n *Endpoint) {
 	}
 }
 
-// reborn drops the stored values of a peer that has restarted with too low a gossip generation. Such a peer is recognized because it asks
-// this node for its own state. The peer's next step will be to raise its generation.
+// This method drops the stored values of a peer that has restarted with too low a gossip generation. Such a peer can be recognized because
+// it asks this node for gossip about the peer itself. The peer's next step will be to raise its generation.
 func (s *endpoints) reborn(node netip.AddrPort) {
 	if e := s.all[node]; e != nil && e != s.self {
 		s.all[node] = &Endpoint{Addr: node, Generation: e.Generation + 1}

@@ -25,10 +25,10 @@ type StatesOptions struct {
 	Rand    *rand.Rand
 }
 
-// States holds the values that all nodes publish. Once a second it compares them with one peer. A local change is pushed to three peers at
-// once. It is safe for concurrent use.
+// States holds the values that all nodes publish. Once a second it compares them with one peer. A local change is pushed immediately to
+// three peers. States is safe for concurrent use.
 //
-// Source: org.apache.cassandra.gms.Gossiper. Unlike there, heartbeats do not decide whether a node is up. A Detector does that.
+// Source: org.apache.cassandra.gms.Gossiper. Unlike in Cassandra, heartbeats do not decide whether a node is up. A Detector does that.
 type States struct {
 	host Host
 	o    StatesOptions
@@ -130,7 +130,7 @@ func (s *States) tick() {
 	s.exchange(1)
 }
 
-// exchange compares gossip states with the given number of reachable peers, which it chooses at random.
+// exchange compares gossip states with some reachable peers, which it chooses at random. The parameter "with" is the number of peers.
 func (s *States) exchange(with int) {
 	peers := slices.DeleteFunc(slices.Clone(s.o.Peers()), func(a netip.AddrPort) bool { return a == s.o.Self })
 	s.mu.Lock()
@@ -153,7 +153,7 @@ func (s *States) exchange(with int) {
 	}
 }
 
-// Ask fetches a peer's current values. When the attempt has ended, it calls the callback, whose argument says whether the peer answered.
+// Ask fetches a peer's current values. When the attempt has ended, it calls "done", whose argument says whether the peer answered.
 func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.mu.Lock()
 	digests := s.known.digests([]netip.AddrPort{s.o.Self, peer})
@@ -161,7 +161,7 @@ func (s *States) Ask(peer netip.AddrPort, done func(ok bool)) {
 	s.ask(peer, appendExchange(nil, digests, nil), done)
 }
 
-// ask starts an exchange by sending the encoded digests to a peer. The callback may be nil.
+// ask starts an exchange by sending the encoded digests to a peer. The callback "done" may be nil.
 func (s *States) ask(peer netip.AddrPort, digests []byte, done func(ok bool)) {
 	s.host.Call(peer, messaging.Message{Verb: messaging.StateSyn, Body: digests, Timeout: round}, func(reply []byte, err error) {
 		if err == nil {

@@ -98,7 +98,7 @@ func (t *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Dur
 // StreamCh implements memberlist.Transport.
 func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 
-// open lets a memberlist use the transport, until it calls Shutdown.
+// open lets a memberlist use the transport, until that memberlist calls Shutdown.
 func (t *transport) open() {
 	done := make(chan struct{})
 	t.done.Store(&done)
@@ -112,8 +112,8 @@ func (t *transport) Shutdown() error {
 	return nil
 }
 
-// ends implements the methods of net.Conn that the client end and the server end of a stream share. A stream needs no deadlines, because
-// the request that carries it has a timeout.
+// This type implements the methods of net.Conn that are the same for both ends of a stream, the client and the server. A stream needs no
+// deadlines, because the request that carries it has a timeout.
 type ends struct{ local, remote netip.AddrPort }
 
 // LocalAddr returns this node's address.

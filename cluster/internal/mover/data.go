@@ -77,12 +77,12 @@ func Admit(s *metadata.State, p stream.Plan) error {
 	return nil
 }
 
-// sources returns the nodes from which this node must copy a range to get every acknowledged write. These nodes are old replicas of the
-// range, and the best one comes first. Usually the only source is the node that hands the range over. If there is no such node, or if the
-// caller asks for a majority, all live old replicas are sources. They must then form a majority.
+// This method returns the nodes from which this node must copy a range to get every acknowledged write. These sources are old replicas of
+// the range, and the best one comes first. Usually the only source is the node that hands the range over. If there is no such node, or if
+// the parameter "majority" is true, all live old replicas are sources. They must then form a majority.
 //
-// A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The second result is
-// then true. For a system keyspace, the replacing node may even go on with no source at all.
+// A node that replaces a dead node may go on although a needed replica is down, because that replica may be dead too. The result "partial"
+// is then true. For a system keyspace, the replacing node may even go on with no source at all.
 func (d *Data) sources(s *metadata.State, x *ring.Shift, majority, system bool) (nodes []*ring.Node, partial bool, err error) {
 	up := slices.DeleteFunc(slices.Clone(x.Old), func(n *ring.Node) bool { return !d.usable(s, n) })
 	losers, dc := x.Losers(), s.Node(d.Self).DC
@@ -294,7 +294,8 @@ func forEach[T any](ctx context.Context, all []T, atOnce int, f func(T) error) e
 	return nil
 }
 
-// stream copies the SSTables of some tables and ranges from one node. It skips the tables that an earlier attempt has already streamed.
+// This method copies the SSTables of some tables and ranges from one node. It skips the tables that an earlier attempt has already
+// streamed.
 func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pieces []*piece) error {
 	var wants []stream.Want
 	index := map[schema.UUID]int{}
@@ -322,11 +323,11 @@ func (d *Data) stream(ctx context.Context, from *ring.Node, plan stream.Plan, pi
 	return nil
 }
 
-// Clean removes the partitions for which this node is neither a replica nor a pending replica. The last parameter is the number of
+// Clean removes the partitions for which this node is neither a replica nor a pending replica. The parameter "jobs" is the number of
 // concurrent compactions, or 0 for as many as are allowed.
 func (d *Data) Clean(ctx context.Context, tables []*schema.Table, jobs int) error {
 	if !d.Engine.HasFiles() {
-		// An engine in memory has no compaction, which a cleanup needs.
+		// The engine keeps its data only in memory. It therefore has no compaction, and a cleanup needs compaction.
 		return nil
 	}
 	d.cleaning.Lock()

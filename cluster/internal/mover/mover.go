@@ -1,9 +1,10 @@
 // Package mover does one node's part in the moves of the metadata log. A move is any change of replicas, such as a join or a decommission.
-// The package joins the ring, copies the data that the node gains, advances the phases of a move, and removes the data that the node no
-// longer owns.
+// The package brings the node into the ring and advances the phases of a move. It also copies the data that the node gains, and removes
+// the data that the node no longer owns.
 //
 // The Mover is a state machine that looks only at the newest metadata, so a move goes on after any crash. The type Data does the slow
-// work, one job at a time. So no file of a cancelled move can arrive after the cleanup that follows the cancellation.
+// work, one job at a time. So when a move is cancelled, its copying ends before the cleanup begins, and no file can arrive after that
+// cleanup.
 package mover
 
 import (
@@ -38,9 +39,9 @@ type Env interface {
 // goroutine as the callbacks of the Env.
 type Options struct {
 	Data *Data
-	// Propose puts a step into the metadata log. It calls the callback when the step has been applied or the proposal has timed out.
+	// Propose puts a step into the metadata log. It calls "done" when the step has been applied or the proposal has timed out.
 	Propose func(step *metadata.MoveStep, done func())
-	// Work runs a job in the background. It calls the callback when the job has returned, even if the job was cancelled.
+	// Work runs a job in the background. It calls "done" when the job has returned, even if the job was cancelled.
 	Work func(job func(context.Context) error, done func(error)) (cancel func())
 	// JoinerPatience is how long a joining node may be down before its join is cancelled. 0 means a minute. The limit is needed because
 	// writes depend on the joining node while the join lasts.
@@ -67,11 +68,12 @@ type Mover struct {
 
 	// entry is set while the node wants to join.
 	entry *entry
-	// The two maps below are caches, keyed by the id of a move, and were computed from this version of the metadata. For each move in the
-	// phase Finishing, the first map holds the ranges whose replicas change. For each move in the phase Moving, the second map holds the
-	// nodes that still have to copy data.
-	state   *metadata.State
-	shifts  map[uint64]metadata.Shifts
+	// state is the version of the metadata from which the caches "shifts" and "awaited" were computed. Both caches are keyed by the id of
+	// a move.
+	state *metadata.State
+	// shifts holds, for each move in the phase Finishing, the ranges whose replicas change.
+	shifts map[uint64]metadata.Shifts
+	// awaited holds, for each move in the phase Moving, the nodes that still have to copy data.
 	awaited map[uint64][]*ring.Node
 
 	// proposed holds the steps whose proposals to the metadata log are under way.
@@ -88,9 +90,9 @@ type Mover struct {
 type entry struct {
 	register *metadata.Register
 	done     func(error)
-	// If the join has to wait, this is the version of the metadata that last blocked it. waitsFor is the reason that was logged for the
-	// wait.
-	tried    *metadata.State
+	// If the join has to wait, this is the version of the metadata that last blocked the join.
+	tried *metadata.State
+	// waitsFor is the logged reason why the join has to wait.
 	waitsFor string
 }
 
@@ -120,8 +122,8 @@ func (m *Mover) Fence(s *metadata.State) uint64 {
 	return max(s.Fence, m.fence.Load())
 }
 
-// Join brings the node into the ring. It calls the callback once the node has joined and has its data. If the join fails for good, the
-// callback gets the error.
+// Join brings the node into the ring. It calls "done" once the node has joined and has its data. If the join fails for good, "done" gets
+// the error.
 func (m *Mover) Join(r *metadata.Register, done func(error)) {
 	m.entry = &entry{register: r, done: done}
 	m.Look()
@@ -227,12 +229,14 @@ func (m *Mover) enter(s *metadata.State) {
 	}
 }
 
-// leads reports whether this node is the one that advances a move to its next phase. Normally the node that joins, leaves or moves does
-// that.
+// This method reports whether this node is the one that advances a move to its next phase. Normally the node that joins, leaves or moves
+// does that.
 //
-// In three cases, the first live node of the topology leads instead. The move may change a keyspace's replication, or it may concern a
-// dead node. Or the moving node may be down after reads have switched to the new replicas. Such a move can no longer be cancelled, so
-// another node must finish it. It does no harm if two nodes believe that they lead.
+// The first live node of the topology leads instead in three cases. (1) The move changes a keyspace's replication. (2) The move concerns a
+// dead node. (3) The moving node is down, and reads have already switched to the new replicas. In case 3 the move can no longer be
+// cancelled, so another node must finish it.
+//
+// It does no harm if two nodes believe that they lead.
 func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	if x.Keyspace == "" && !s.IsLost(x.Node) && (x.Phase < metadata.Switched || m.data.usable(s, s.Node(x.Node))) {
 		return x.Node == m.data.Self
@@ -240,7 +244,7 @@ func (m *Mover) leads(s *metadata.State, x *metadata.Move) bool {
 	return m.first(s)
 }
 
-// first reports whether this node is the first live node of the topology.
+// This method reports whether this node is the first live node of the topology.
 func (m *Mover) first(s *metadata.State) bool {
 	nodes := s.Topology.Nodes()
 	i := slices.IndexFunc(nodes, func(n *ring.Node) bool { return m.data.usable(s, n) })
@@ -258,9 +262,9 @@ func (m *Mover) phaseOver(s *metadata.State, x *metadata.Move) bool {
 	return m.drained(s, x.Epoch)
 }
 
-// fenced reports whether writes may stop going to the old replicas of a move. The danger is a coordinator with outdated metadata, which
-// would still read from those replicas and miss new writes. So enough old replicas must refuse its reads that the others cannot form a
-// quorum. The callback reports whether a node refuses such reads.
+// This function reports whether writes may stop going to the old replicas of a move. The danger is a coordinator with outdated metadata,
+// which would still read from those replicas and miss new writes. So enough old replicas must refuse that coordinator's reads, such that
+// the remaining ones cannot form a quorum. The callback "refuses" reports whether a node refuses such reads.
 func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	quorum := func(nodes []*ring.Node) bool {
 		return len(slices.DeleteFunc(slices.Clone(nodes), refuses)) > len(nodes)/2
@@ -277,7 +281,7 @@ func fenced(shifts metadata.Shifts, refuses func(*ring.Node) bool) bool {
 	return true
 }
 
-// drained reports whether all live nodes have reached an epoch, and the grace period for requests with older epochs has passed since.
+// This method reports whether all live nodes have reached an epoch, and requests with older epochs have then had their grace period.
 func (m *Mover) drained(s *metadata.State, epoch uint64) bool {
 	p := m.poll(s, question{messaging.LogAwait, epoch})
 	return p.complete() && m.env.Now().Sub(p.completed) >= drain

@@ -64,7 +64,7 @@ func (c *Cluster) UnstampedColumns(ctx context.Context, t *schema.Table) (map[sc
 // lies in 2010. So copied elements sort after all elements that clients prepend, and before all elements that clients append.
 const FirstPlace = 1262304000 * 10_000_000
 
-// ListID returns a timeuuid to use as the id of a list element. The first parameter is the timeuuid's time, in the unit of
+// ListID returns a timeuuid to use as the id of a list element. The parameter "place" is the timeuuid's time, in the unit of
 // types.TimeuuidTicks. The salt distinguishes the id from earlier ids with the same time.
 func ListID(place int64, salt uint64) []byte {
 	id := types.TimeuuidAt(place, salt>>2|1<<63)
@@ -73,7 +73,8 @@ func ListID(place int64, salt uint64) []byte {
 
 var errTimes = errors.New("the timestamps do not fit the value")
 
-// stamp sets a cell's timestamp and expiry from the results of the CQL functions WRITETIME and TTL. Either result may be nil.
+// stamp sets a cell's timestamp and expiry. The parameters "at" and "ttl" are the results of the CQL functions WRITETIME and TTL. Either
+// may be nil.
 func stamp(c row.Cell, at, ttl []byte, now int64) row.Cell {
 	if c.Timestamp, c.Local = Unstamped, row.NoLocal; len(at) == 8 {
 		c.Timestamp = types.Int64(at)
@@ -85,7 +86,7 @@ func stamp(c row.Cell, at, ttl []byte, now int64) row.Cell {
 	return c
 }
 
-// appendCells converts a column's value v into cells, and appends them to dst. The two parameters after v are the results of the CQL
+// appendCells converts a column's value v into cells, and appends them to dst. The parameters "at" and "ttl" are the results of the CQL
 // functions WRITETIME and TTL. For a non-frozen collection or user type, both are lists with one entry for each element.
 func appendCells(dst []row.Cell, col *schema.Column, v, at, ttl []byte, now int64) ([]row.Cell, error) {
 	switch {

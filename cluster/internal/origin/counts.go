@@ -76,7 +76,7 @@ func (c *Cluster) Counts(ctx context.Context) (Counts, error) {
 //
 // Source: org.apache.cassandra.db.SystemKeyspace.truncationAsMapEntry.
 func addTruncations(times map[schema.UUID]int64, value []byte) error {
-	// These are the sizes in bytes of the map's count and of one map entry.
+	// The constant "count" is the size in bytes of the map's leading count. The constant "entry" is the size of one map entry.
 	const count, entry = 4, 4 + 16 + 4 + 20
 	if len(value) == 0 {
 		return nil
@@ -149,8 +149,8 @@ func (t *tally) end(tables []*schema.Table, counted bool) {
 }
 
 // isCounted reports whether the origin has certainly counted a write that ended with err. The migration detects writes of other clients by
-// comparing the origin's counts with its own. So in doubt the result is false. A wrong false only causes another comparison of the
-// clusters, while a wrong true would hide another client's write.
+// comparing the origin's counts with the migration's own counts. In case of doubt the result is false. Missing a counted write only causes
+// another comparison of the clusters. But claiming a write that the origin did not count would hide another client's write.
 //
 // Source: org.apache.cassandra.service.StorageProxy.mutate, which counts a write whatever its outcome is.
 func isCounted(list []exec.Statement, err error) bool {

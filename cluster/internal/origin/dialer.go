@@ -64,8 +64,8 @@ type conn struct {
 // checks, and not by the clock. So a pause of this process counts as only one check, however long it lasts.
 const checks = 10
 
-// closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. The parameter counts the
-// consecutive checks so far that found no new bytes.
+// closeWhenSilent checks the connection periodically, and closes it once it has received nothing for too long. The parameter "quiet" is
+// the number of consecutive checks so far that found no new bytes.
 func (c *conn) closeWhenSilent(quiet int) {
 	time.AfterFunc(cmp.Or(c.d.silence, longestSilence)/checks, func() {
 		switch {

@@ -11,7 +11,7 @@ import (
 
 const prefix = "At the origin of the migration: "
 
-// clientError converts an error from gocql into the error that this cluster's client gets. For a read, the write type is "".
+// clientError converts an error from gocql into the error that this cluster's client gets. For a read, the parameter "kind" is empty.
 func clientError(err error, cl cql.Consistency, kind cql.WriteType) error {
 	if err == nil {
 		return nil

@@ -88,7 +88,7 @@ func (c *Cluster) Transactional(ctx context.Context, t *schema.Table) (bool, err
 	return len(rows) > 0 && strings.Contains(string(rows[0]["create_statement"]), "\n    AND "+schema.ModeOption+" = "), err
 }
 
-// Nodes returns the origin's nodes, sorted by host id. Native is the only address that is set in them.
+// Nodes returns the origin's nodes, sorted by host id. Of each node's addresses, only the field Native is set.
 func (c *Cluster) Nodes() (out []*ring.Node) {
 	for _, h := range c.session().GetHosts() {
 		n := &ring.Node{DC: h.DataCenter(), Rack: h.Rack(), Native: addressOf(h)}

@@ -39,8 +39,8 @@ func overwhelms(err error) bool {
 	return failed || slow
 }
 
-// narrow splits the unread part of the current statement's token range, and queues a statement for each piece. It returns false if the
-// range cannot be split any further.
+// This method splits the unread part of the current statement's token range, and queues a statement for each piece. It returns false if
+// the range cannot be split any further.
 func (r *reader) narrow() (done bool, err error) {
 	by, whole, later := r.c.o.Partitioner, r.current, r.queue
 	r.queue = nil
@@ -110,8 +110,8 @@ func (r *reader) failure(err error) error {
 	return fmt.Errorf("read %s: %w", name, failed)
 }
 
-// place describes the partition that the current statement fails to read. It gives the partition's key if it can find the key, and
-// otherwise a token.
+// This method returns a text that identifies the partition which the current statement fails to read. The text gives the partition's key
+// if the key can be found, and otherwise a token.
 func (r *reader) place() string {
 	t, key := r.rd.Table, r.current.key
 	if key == nil {

@@ -161,7 +161,8 @@ type page struct {
 func readPage(it *gocql.Iter) (*page, error) {
 	columns, width := it.Columns(), 0
 	for i := range columns {
-		// Read a tuple as a blob. gocql would otherwise split it into fields, and lose whether it is null and how many fields it has.
+		// Read a tuple as a blob. gocql would otherwise split the tuple into fields, and no longer show whether the tuple is null or how
+		// many fields it has.
 		if tuple, ok := columns[i].TypeInfo.(gocql.TupleTypeInfo); ok {
 			columns[i].TypeInfo = gocql.NewNativeType(4, gocql.TypeBlob, "")
 			width += len(tuple.Elems) - 1

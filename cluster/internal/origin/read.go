@@ -31,9 +31,9 @@ func (c *Cluster) Read(ctx context.Context, rd *request.Read, cl cql.Consistency
 	return c.Scan(ctx, rd, cl, nil)
 }
 
-// Scan returns the same rows as Read, but is meant for large amounts of data. It calls the callback after each page, with the page's size.
-// If the origin was slow, the callback also gets the duration for which it should pause. When the origin fails a read, Scan asks for less
-// data at a time. If that does not help, the iterator ends with an *Obstacle.
+// Scan returns the same rows as Read, but is meant for large amounts of data. It calls the callback "pace" after each page, with the
+// page's size. If the origin was slow, the argument "rest" says how long the callback should pause. When the origin fails a read, Scan
+// asks for less data at a time. If that does not help, the iterator ends with an *Obstacle.
 func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error) {
 	s, err := c.shapeOf(ctx, rd.Table)
 	if err != nil {
@@ -76,12 +76,14 @@ type reader struct {
 	columns []*schema.Column
 	paid    ram.Tab
 
-	// These fields track the statements of the read. The queued statements run first. Then the partitions in the list of keys are read,
-	// one after another. The last two fields hold the running statement and the unread rows of its latest page.
-	queue   []selection
-	keys    [][]byte
+	// queue holds the statements that run next.
+	queue []selection
+	// keys lists the partitions that are read, one after another, once the queued statements have run.
+	keys [][]byte
+	// current is the running statement.
 	current selection
-	rest    page
+	// rest holds the unread rows of the running statement's latest page.
+	rest page
 	// last is the last row that the running statement has returned, or nil.
 	last [][]byte
 
@@ -155,8 +157,8 @@ func (r *reader) nextPage() error {
 	return r.paid.Fit(2 * memory)
 }
 
-// peek returns the next row of the results without consuming it. If its argument is true, peek starts only statements that read the
-// current partition.
+// peek returns the next row of the results without consuming it. If the parameter "within" is true, peek starts a further statement only
+// if that statement reads the current partition.
 func (r *reader) peek(within bool) [][]byte {
 	for r.err == nil {
 		switch {
@@ -193,7 +195,7 @@ func (r *reader) clustering(values [][]byte) [][]byte {
 	return nil
 }
 
-// decode fills a row with the cells of either the static or the regular columns of a result row.
+// decode copies cells from a result row to the row "into". The parameter "kind" selects either the static or the regular columns.
 func (r *reader) decode(into *row.Row, values [][]byte, kind schema.ColumnKind) {
 	t := r.rd.Table
 	*into = row.Row{Liveness: row.NoLiveness, Deletion: row.Live, Cells: into.Cells[:0]}

@@ -16,7 +16,7 @@ import (
 
 // selection describes one of the SELECT statements that together answer a read.
 type selection struct {
-	// These fields say what to read. If the partition key is nil, the statement reads the token range instead.
+	// The fields "key", "tokens" and "rows" say what to read. If the partition key is nil, the statement reads the token range instead.
 	key    []byte
 	tokens request.KeyRange
 	rows   []request.Filter
@@ -60,7 +60,7 @@ func (r *reader) selectionsOf(key []byte, after [][]byte) (out []selection) {
 	return out
 }
 
-// wants reports whether a row belongs to the read. It is used for a selection that returns more rows than the read asks for.
+// This method reports whether a row belongs to the read. It is used for a selection that returns more rows than the read asks for.
 func (r *reader) wants(s *selection, clustering [][]byte) bool {
 	t := r.rd.Table
 	if s.after != nil {
@@ -171,8 +171,8 @@ func (r *reader) textOf(s *selection) *text {
 	return x
 }
 
-// takes reports whether a filter can be added to this selection's SELECT in a form that every Cassandra version accepts. This node also
-// applies all filters itself, so leaving one out of the statement only costs time.
+// This method reports whether a filter can be added to this selection's SELECT in a form that every Cassandra version accepts. This node
+// also applies all filters itself, so leaving a filter out of the statement only costs time.
 func (s *selection) takes(f request.Filter) bool {
 	switch {
 	case f.Op > request.OpTerm || f.Op == request.OpNEQ || f.Op == request.OpIN:

@@ -29,8 +29,8 @@ func (c *Cluster) open(config gocql.ClusterConfig) (*gocql.Session, error) {
 	return config.CreateSession()
 }
 
-// keep replaces the gocql session whenever that session has lost a node, and closes it when ctx ends. No caller waits for a session to
-// close, because in gocql 2.1 Close never returns if it coincides with a reconnection.
+// This method replaces the gocql session whenever that session has lost a node, and closes the session when ctx ends. No caller waits for
+// a session to close, because in gocql 2.1 Close never returns if it coincides with a reconnection.
 func (c *Cluster) keep(ctx context.Context, config gocql.ClusterConfig) {
 	for lost := 0; backoff.Sleep(ctx, time.Second) == nil; {
 		if !hasLostNode(ctx, c.session()) {

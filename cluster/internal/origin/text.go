@@ -26,8 +26,8 @@ func (x *text) add(words ...string) *text {
 	return x
 }
 
-// term adds one item to a list, such as a WHERE clause. It writes the pending separator and then the given words. The first parameter is
-// the separator to write before the next item.
+// This method adds one item to a list, such as a WHERE clause. It writes the pending separator and then the given words. The parameter
+// "next" is the separator to write before the next item.
 func (x *text) term(next string, words ...string) *text {
 	x.add(x.joint).joint = next
 	return x.add(words...)
@@ -36,7 +36,7 @@ func (x *text) term(next string, words ...string) *text {
 // isTuple reports whether t is a tuple type with several fields. gocql miscounts the bind markers of such a type. t may be nil.
 func isTuple(t *types.Type) bool { return t != nil && t.Kind == types.Tuple && len(t.Elems) > 1 }
 
-// value adds a bind marker and its value. For a tuple it adds one marker for each field.
+// This method adds a bind marker and its value. For a tuple it adds one marker for each field.
 func (x *text) value(t *types.Type, v []byte) *text {
 	if !isTuple(t) {
 		x.values = append(x.values, (*raw)(&v))
@@ -58,7 +58,7 @@ func (x *text) value(t *types.Type, v []byte) *text {
 	return x.add(")")
 }
 
-// bound adds a bind marker and its value. Unlike text.value, it also accepts a value that the client has left unset.
+// This method adds a bind marker and its value. Unlike text.value, it also accepts a value that the client has left unset.
 func (x *text) bound(t *types.Type, v planner.Value) *text {
 	if v.Unset && !isTuple(t) {
 		x.values = append(x.values, gocql.UnsetValue)
@@ -75,7 +75,8 @@ func nameOf(c *schema.Column) string { return quoted(c.Name) }
 
 func tableName(t *schema.Table) string { return quoted(t.Keyspace) + "." + quoted(t.Name) }
 
-// where begins a WHERE clause. It restricts the partition key, unless key is nil, and then adds the relations on clustering columns.
+// This method begins a WHERE clause. It restricts the partition key, unless "key" is nil, and then adds the relations on clustering
+// columns.
 func (x *text) where(t *schema.Table, key []byte, rows []request.Filter) *text {
 	x.joint = " WHERE "
 	for i := 0; key != nil && i < len(t.PartitionKey); i++ {

@@ -129,7 +129,7 @@ func (c *Cluster) query(x *text, cl cql.Consistency, now int64) *gocql.Query {
 	return q
 }
 
-// appendStatement appends the CQL of a statement to dst. If the last parameter is true, the CQL gets a USING TIMESTAMP clause.
+// appendStatement appends the CQL of a statement to dst. If the parameter "stamped" is true, the CQL gets a USING TIMESTAMP clause.
 func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 	t := s.Table
 	if slices.ContainsFunc(s.Assignments, unsetTuple) {
@@ -218,7 +218,7 @@ func (x *text) using(s *exec.Statement, stamped bool) *text {
 	return x
 }
 
-// assignments adds the assignments that follow SET, or the columns that follow DELETE.
+// This method adds the assignments that follow SET, or the columns that follow DELETE.
 func (x *text) assignments(s *exec.Statement) *text {
 	x.joint = ""
 	for _, a := range s.Assignments {

@@ -52,8 +52,8 @@ type State struct {
 	Update    []byte
 }
 
-// newer reports whether an acceptor may still accept the ballot b, given the ballot that it has promised. That is so if b is the promised
-// ballot itself, or has a later time.
+// This function reports whether an acceptor may still accept the ballot b, given the ballot that the acceptor has promised. That is so if
+// b is the promised ballot itself, or has a later time.
 func newer(b, promised Ballot) bool { return b == promised || b.Time > promised.Time }
 
 // Prepare is the acceptor's side of step 1: it promises to accept no ballot older than b. It returns false, and promises nothing, if
@@ -152,8 +152,8 @@ type Seen struct {
 }
 
 // NoOpenRound reports whether no Paxos round is in progress, given the replies of a majority to a PaxosRead. A majority is enough to see
-// every round that has proposed a change: that round's ballot was promised by a majority too, and two majorities overlap. If the result is
-// true, all the replying acceptors have committed the last change, and no older proposal can succeed any more.
+// every round that has proposed a change. Such a round's ballot was promised by a majority too, and any two majorities overlap. If the
+// result is true, all the replying acceptors have committed the last change, and no older proposal can succeed any more.
 func NoOpenRound(replies []*Reply) bool {
 	first := replies[0]
 	decided := max(first.Committed.Time, first.Accepted.Time)
@@ -201,7 +201,7 @@ func (r *Reply) Append(dst []byte) []byte {
 	return dst
 }
 
-// decoder reads fields from b. If the input is too short, it sets bad and returns zeros from then on.
+// decoder reads fields from b. If the input is too short, it sets the flag "bad" and returns zeros from then on.
 type decoder struct {
 	b   []byte
 	bad bool

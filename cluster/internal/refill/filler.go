@@ -46,8 +46,8 @@ type Options struct {
 	// Rejoin updates the node's schema, its ring and its record of truncations. It is called after the node was started from an older copy
 	// of its data folder.
 	Rejoin func(context.Context) error
-	// NeedsConsent is asked for each table when the folder is an older copy. If it returns true, the node refuses to read the table's rows
-	// that have no other replica, until an operator accepts their old state.
+	// NeedsConsent is called for each table after the node was started from an older copy of its data folder. If it returns true, the node
+	// refuses reads of the table in ranges that have no other replica. That lasts until an operator accepts the old state of those rows.
 	NeedsConsent func(*schema.Table) bool
 	// Others is called once each time the Filler tries to fetch all lost rows. The returned value may cache the other nodes' answers for
 	// that attempt.
@@ -139,7 +139,7 @@ func (f *Filler) tell(waits []string) {
 	f.waits, f.idle = slices.Compact(waits), make(chan struct{})
 }
 
-// pass tries once to fetch all rows that this node has lost. It returns messages about the ranges that have to wait.
+// This method tries once to fetch all rows that this node has lost. It returns messages about the ranges that have to wait.
 func (f *Filler) pass(ctx context.Context) (waits []string) {
 	g := f.opts.Gaps
 	if err := f.spell(ctx); err != nil {
@@ -175,8 +175,8 @@ func (f *Filler) pass(ctx context.Context) (waits []string) {
 	return waits
 }
 
-// spell turns a loss that affects all tables into a separate Gap for each table. If the node was started from an older copy of its folder,
-// the node's schema and truncations are brought up to date first.
+// This method turns a loss that affects all tables into a separate Gap for each table. If the node was started from an older copy of its
+// folder, the node's schema and truncations are brought up to date first.
 func (f *Filler) spell(ctx context.Context) error {
 	g := f.opts.Gaps
 	before := g.load()
@@ -270,8 +270,8 @@ func (w *filling) heldAdvice() string {
 		"nodetool scrub %[1]s %[2]s gives them up.", w.table.Keyspace, w.table.Name)
 }
 
-// doubtful is a range with rows that only this node has. The timestamps of those rows do not show whether they are new writes or deleted
-// leftovers. The function in the struct comes from Coordinator.Prune, and completes the removal of the leftovers.
+// This type describes a range with rows that only this node has. The timestamps of those rows do not show whether they are new writes or
+// deleted leftovers. The function "finish" comes from Coordinator.Prune, and completes the removal of the leftovers.
 type doubtful struct {
 	token.Range
 	sources []*ring.Node
@@ -313,7 +313,7 @@ func (w *filling) finishPruning(ctx context.Context, list []doubtful) error {
 	return nil
 }
 
-// filled records that a range has all its rows again, and saves the progress if the last save is older than saveEvery.
+// This method records that a range has all its rows again. It also saves the progress if the last save is older than saveEvery.
 func (w *filling) filled(r token.Range) error {
 	if w.done = append(w.done, r); time.Since(w.saved) > saveEvery {
 		return w.save()
@@ -325,8 +325,8 @@ func (w *filling) own(p *ring.Placement) token.Ranges {
 	return p.Ranges(w.Gaps.by, func(replicas []*ring.Node) bool { return ring.Has(replicas, w.Self) })
 }
 
-// each calls f for the lost ranges that can be fetched now. A range can be fetched if this node is one of its replicas and all other
-// replicas are up. If a range must wait, a message is added to w.waits instead.
+// This method calls f for the lost ranges that can be fetched now. A range can be fetched if this node is one of its replicas and all
+// other replicas are up. If a range must wait, a message is added to w.waits instead.
 func (w *filling) each(p *ring.Placement, f func(r token.Range, sources []*ring.Node) error) error {
 	mine := w.gap.Ranges.Within(w.own(p))
 	for _, span := range p.Spans() {
@@ -357,7 +357,8 @@ func (w *filling) save() error {
 	return w.Gaps.close(func(x *Gap) bool { return x.id == w.gap.id }, done)
 }
 
-// paxos fetches the lost rows of system.paxos. That table holds the Paxos state of all keyspaces, so the sources depend on the keyspace.
+// This method fetches the lost rows of system.paxos. That table holds the Paxos state of all keyspaces, so the sources depend on the
+// keyspace.
 func (w *filling) paxos(ctx context.Context) error {
 	open, seen := token.Ranges{}, map[string]bool{}
 	for _, t := range w.Engine.Tables() {
@@ -386,8 +387,8 @@ func (w *filling) paxos(ctx context.Context) error {
 }
 
 // fetch copies a range of the table from the sources, and then removes stale rows. A source that has lost rows itself is asked for
-// whatever it has, because two such replicas would otherwise wait for each other. If fetch returns a function, the caller must call it to
-// complete the removal: see Coordinator.Prune.
+// whatever it has, because two such replicas would otherwise wait for each other. If the result "finish" is not nil, the caller must call
+// it to complete the removal: see Coordinator.Prune.
 func (w *filling) fetch(ctx context.Context, r token.Range, sources []*ring.Node) (finish func() error, err error) {
 	for len(sources) > 0 {
 		err := w.Coordinator.PullAsIs(ctx, w.table, request.Between(r), sources, w.lacking)
@@ -431,8 +432,8 @@ func (w *filling) prune(ctx context.Context, r token.Range, sources []*ring.Node
 	if !slices.ContainsFunc(witnesses, func(n *ring.Node) bool { return w.purged[n.ID] != nil }) {
 		return nil, nil
 	}
-	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. In that
-	// case, a new row that a quorum has acknowledged is certain to be on another replica, so it is kept.
+	// Some timestamps do not show whether a row is old or new. Such a row may be removed only if no other replica has lost rows. A new row
+	// that a quorum has acknowledged is then certain to be on another replica too, so that row is not removed.
 	timeless := len(witnesses) == len(w.Placement(w.table).Replicas(r.End))-1
 	before := func(at token.Token) (micros int64) {
 		for _, n := range witnesses {

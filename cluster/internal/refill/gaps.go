@@ -1,8 +1,9 @@
-// Package refill handles a replica that has lost rows, for example through a damaged SSTable, an emptied commit log or a start from an
-// older copy of its folder. Gaps records the affected ranges, so that the replica does not answer reads for them. A Filler fetches the
+// Package refill handles a replica that has lost rows. The cause may be a damaged SSTable, an emptied commit log, or a start from an older
+// copy of the node's folder. Gaps records the affected ranges, so that the replica does not answer reads for them. A Filler fetches the
 // missing rows from the other replicas.
 //
-// The package builds on cluster/internal/coordinator and the storage engine. It must not import cluster/internal/replica, which uses it.
+// The package builds on cluster/internal/coordinator and the storage engine. It must not import cluster/internal/replica, because that
+// package imports this one.
 package refill
 
 import (
@@ -63,8 +64,8 @@ type Gap struct {
 
 // record is the state of Gaps at one moment.
 type record struct {
-	// All is set if every table may have lost rows, and gives the cause. The Filler later replaces it with one Gap for each table, once it
-	// knows which tables exist. The field Since applies to all those Gaps.
+	// All is set if every table may have lost rows, and gives the cause. Once the Filler knows which tables exist, it clears All and adds
+	// one Gap for each table. The field Since applies to all those Gaps.
 	All   Cause `json:"all,omitempty"`
 	Since int64 `json:"since,omitempty"`
 	Gaps  []Gap `json:"gaps"`
@@ -152,8 +153,8 @@ func (g *Gaps) Everything() token.Ranges { return token.Union(g.by, token.Range{
 // Any reports whether this node has lost rows in any table.
 func (g *Gaps) Any() bool { return g.load() != nil }
 
-// Outdated reports whether the node runs from an older copy of its folder and may still have rows of tables that were truncated since. It
-// must accept no writes in that state, because it may still have to truncate those tables.
+// Outdated reports whether the node runs from an older copy of its folder, and may still have rows of tables that were truncated after the
+// copy was made. The node must accept no writes in that state, because it may still have to truncate those tables.
 func (g *Gaps) Outdated() bool {
 	r := g.load()
 	return r != nil && r.All == OldCopy

@@ -30,7 +30,7 @@ func (r *Replica) ApplyDecided(kind stuck.Kind, ms []request.Mutation) error {
 	return durable(r.applyDecided(kind, ms))
 }
 
-// durable returns err if the write has failed. Otherwise it waits until the write is as durable as commitlog_sync requires.
+// This function returns err if the write has failed. Otherwise it waits until the write is as durable as commitlog_sync requires.
 func durable(commit storage.Commit, err error) error {
 	if err != nil {
 		return err
@@ -46,8 +46,8 @@ func (r *Replica) apply(ms []request.Mutation) (storage.Commit, error) {
 	return r.engine.Apply(ms)
 }
 
-// applyDecided puts mutations that must not be refused, such as a committed change or Paxos state, into the memtable and the commit log.
-// It reports a failure to Options.Stuck.
+// applyDecided puts mutations into the memtable and the commit log. It is for mutations that must not be refused, such as a committed
+// change or Paxos state. It reports a failure to Options.Stuck.
 func (r *Replica) applyDecided(kind stuck.Kind, ms []request.Mutation) (commit storage.Commit, err error) {
 	if err = r.checkOpen(ms); err == nil {
 		commit, err = r.engine.ApplyDecided(ms)
@@ -67,8 +67,8 @@ func (r *Replica) applyDecided(kind stuck.Kind, ms []request.Mutation) (commit s
 	return commit, err
 }
 
-// isRoutine reports whether a write was refused for a reason that needs no operator. There are three such reasons: the node is stopping,
-// the table was dropped, or the node is catching up after it was started from an old copy of its data.
+// isRoutine reports whether a write was refused for a reason that needs no operator. There are three such reasons. The node may be
+// stopping, or the table may have been dropped. Or the node may be catching up after a start from an old copy of its data.
 func isRoutine(err error) bool {
 	return errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrDrained) || errors.Is(err, storage.ErrUnknownTable) || coordinator.IsLacking(err)
 }

@@ -19,15 +19,15 @@ func (r *Replica) KeepBatch(id schema.UUID, record []byte) error {
 	return r.Apply([]request.Mutation{r.batch(id, record)})
 }
 
-// batch returns the mutation that stores a batch in system.batches, stamped with the current time.
+// This method returns the mutation that stores a batch in system.batches, stamped with the current time.
 func (r *Replica) batch(id schema.UUID, record []byte) request.Mutation {
 	at := r.opts.Now()
 	return r.batchRow(coordinator.KeptBatch{ID: id, Made: time.UnixMicro(r.opts.Count()), At: at, Record: record})
 }
 
 // batchRow returns the mutation that stores a batch in system.batches. The batch's two times are stored as cell timestamps. The column
-// "mutations" gets the timestamp k.Made, and the column "version" gets the timestamp k.At. The time inside the batch's id comes from
-// another node's clock, and is never used.
+// "mutations" gets the timestamp k.Made. The column "version" gets the timestamp k.At, or k.Made if that is earlier. The time inside the
+// batch's id comes from another node's clock, and is never used.
 func (r *Replica) batchRow(k coordinator.KeptBatch) request.Mutation {
 	id, record, at := k.ID, k.Record, k.Made.UnixMicro()
 	t := r.batches

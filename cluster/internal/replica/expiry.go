@@ -24,8 +24,8 @@ const (
 	orphanKept = 10 * 24 * time.Hour
 )
 
-// limits holds the cutoff times for the Paxos state of a partition. That state holds copies of writes, and an old copy could bring a row
-// back after a truncation or after the purge of its tombstone. Each field is a ballot time in microseconds. A ballot at or before that
+// limits holds the cutoff times for the Paxos state of a partition. That state holds copies of writes. An old copy could bring a row back
+// after a truncation, or after the row's tombstone was purged. Each field is a ballot time in microseconds. A ballot at or before that
 // time counts as too old.
 type limits struct {
 	// This is the time of the table's last truncation. It is set only while a peer runs an older version, whose Paxos rounds can outlast a
@@ -64,9 +64,9 @@ func (a *acceptor) limitsOf(t *schema.Table, key []byte) (l limits) {
 // below leastCount. This release writes values of the node's monotonic counter, which are all above it.
 const leastCount = 1e13
 
-// dropTruncated removes the committed and the accepted change from a Paxos state that was stored before the table's last truncation. The
-// second parameter is the timestamp of the row that stores the state. truncatedAt is in milliseconds. Both times must come from the node
-// that stored the state, because each replica truncates at its own time.
+// dropTruncated removes the committed and the accepted change from a Paxos state, if that state was stored before the table's last
+// truncation. The parameter "version" is the timestamp of the row that stores the state. truncatedAt is in milliseconds. Both times must
+// come from the node that stored the state, because each replica truncates at its own time.
 func dropTruncated(s *paxos.State, version, truncatedAt int64) {
 	committed, accepted := version, version
 	if version < leastCount {
@@ -98,13 +98,13 @@ func (a *acceptor) timeOf(count int64) int64 {
 	return timeOf(count, a.r.opts.Count(), a.r.opts.Now().UnixMicro())
 }
 
-// timeOf converts a past value of some node's monotonic counter to real time. That value is the first parameter. The other two parameters
-// are a later reading of the same counter, and the real time of that reading. All values are in microseconds. Package clock explains the
-// counter, and calls the real time "trusted".
+// timeOf converts "count", a past value of some node's monotonic counter, to real time. The parameter "counter" is a later reading of the
+// same counter, and "now" is the real time of that reading. All values are in microseconds. Package clock explains the counter, and calls
+// the real time "trusted".
 func timeOf(count, counter, now int64) int64 {
 	age := counter - count
-	// While a node's counter is ahead of the trusted time, it runs a sixteenth slower than real time. So more time has passed than the
-	// counter shows.
+	// While a node's counter is ahead of the trusted time, the counter runs a sixteenth slower than real time. So more time has passed
+	// than the counter shows.
 	if counter-now > clockSlack.Microseconds() {
 		age += age / 15
 	}
@@ -127,8 +127,8 @@ func (l limits) reply(done bool, s *paxos.State) *paxos.Reply {
 	return r
 }
 
-// admit reports whether the change in a commit request is young enough to be applied. Each replica has to check that itself. The proposer
-// may have learned the change from an acceptor with other cutoff times. Source: PaxosState.commitDirect.
+// admit reports whether the change in a commit request is young enough to be applied. Each replica has to check that itself, because the
+// proposer may have learned the change from an acceptor with different cutoff times. Source: PaxosState.commitDirect.
 func (l limits) admit(q *paxos.Request, ms []request.Mutation) bool {
 	if q.Electorate == paxos.Repeated && q.Ballot.Time <= l.repeat {
 		return false

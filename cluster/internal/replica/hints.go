@@ -72,8 +72,8 @@ func (e HintEnv) Call(to netip.AddrPort, m messaging.Message, done func([]byte, 
 	})
 }
 
-// noteDelivery updates the list of stuck writes after an attempt to deliver a hint. A hint is stuck if its target refuses it, or if it is
-// too large for a message. All later hints for that node wait until it is delivered.
+// noteDelivery updates the list of stuck writes after an attempt to deliver a hint. A hint is stuck if the target node refuses it, or if
+// the hint is too large for a message. All later hints for that node wait until the stuck hint is delivered.
 func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err error) {
 	refusal, refused := errors.AsType[*messaging.Failure](err)
 	switch {
@@ -86,8 +86,8 @@ func (r *Replica) noteDelivery(to netip.AddrPort, ms []request.Mutation, err err
 
 var errNotYet = &messaging.Failure{Text: "it is not known yet whether the hint is still valid"}
 
-// decodeHint returns the number at the start of a hint, which is its time or its age, and the hint's mutations. It leaves out the
-// mutations of dropped tables.
+// decodeHint returns the number with which a hint begins, and the hint's mutations. That number, "head", is the hint's creation time or
+// its age. The mutations of dropped tables are left out.
 func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation, err error) {
 	head, record, ok := body.Created()
 	if !ok {
@@ -97,9 +97,9 @@ func (r *Replica) decodeHint(body hint.Body) (head int64, ms []request.Mutation,
 	return head, slices.DeleteFunc(ms, func(m request.Mutation) bool { return m.Table == nil }), err
 }
 
-// sift removes the mutations of a hint that were made before their table's last truncation. It also removes the mutations that are older
-// than gc_grace_seconds, because tombstones that cover them may have been purged. The hint's creation time and its age are given in
-// milliseconds. Source: org.apache.cassandra.hints.Hint.apply.
+// sift removes outdated mutations from a hint. A mutation is outdated if the hint was made before the last truncation of the mutation's
+// table. It is also outdated if the hint is older than gc_grace_seconds, because tombstones that cover the mutation may have been purged.
+// The parameters "made" and "age" are the hint's creation time and age, in milliseconds. Source: org.apache.cassandra.hints.Hint.apply.
 func (r *Replica) sift(ms []request.Mutation, made, age int64) []request.Mutation {
 	return slices.DeleteFunc(ms, func(m request.Mutation) bool {
 		return age >= int64(m.Table.Options.GCGraceSeconds)*1000 || made <= r.opts.TruncatedAt(m.Table.ID)
@@ -121,8 +121,8 @@ func (r *Replica) takeHint(q *messaging.Request) ([]byte, error) {
 	return nil, r.applyHint(ms, age)
 }
 
-// takeLegacyHint applies a hint from a node that runs an older version. Such a node does not remove outdated mutations, so this node does,
-// by comparing the two nodes' clocks.
+// takeLegacyHint applies a hint from a node that runs an older version. Such a node does not remove outdated mutations. So this node
+// removes them, and has to compare times from the two nodes' clocks to do so.
 func (r *Replica) takeLegacyHint(q *messaging.Request) ([]byte, error) {
 	made, ms, err := r.decodeHint(q.Body)
 	if err != nil {

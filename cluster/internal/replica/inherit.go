@@ -40,8 +40,8 @@ func (r *Replica) inherit(ctx context.Context, c *coordinator.Coordinator, from 
 	})
 }
 
-// unlessTruncated runs a callback that saves Paxos state which was read from another node. If the table was truncated since that read, it
-// returns errTruncated instead.
+// unlessTruncated runs the callback "store", which saves Paxos state that was read from another node. If the table was truncated since
+// that read, unlessTruncated returns errTruncated instead.
 func (r *Replica) unlessTruncated(truncated func(schema.UUID) bool, t *schema.Table, store func() error) error {
 	r.replaying.RLock()
 	defer r.replaying.RUnlock()
@@ -76,13 +76,13 @@ func (r *Replica) FinishRounds(ctx context.Context, c *coordinator.Coordinator, 
 	})
 }
 
-// paxosOf passes a node's Paxos state of each partition in some ranges to a callback.
+// paxosOf reads the Paxos state that node n has in the given ranges, and calls "take" with the state of each partition.
 func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ring.Node, ranges token.Ranges, kind byte,
 	take func(*schema.Table, []byte, *paxos.State) error) error {
 	// This function returns the truncation times of node n. The times are fetched from that node when they are first needed.
 	var truncatedAt func(schema.UUID) int64
-	// These two variables are read at the same moment, so that times can be converted between the nodes. The first is the monotonic
-	// counter of node n. The second is the real time, as far as this node knows it.
+	// The variable "counter" is the monotonic counter of node n. The variable "now" is the real time, as far as this node knows it. Both
+	// are read at the same moment, so that times can be converted between the nodes.
 	var counter, now int64
 	keys := lists.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 )
 
-// look answers a PaxosRead that has no ballot. Such a read leaves the Paxos state unchanged. The partition is locked meanwhile, so the
-// Paxos state and the rows in the reply are from the same moment.
+// This method answers a PaxosRead that has no ballot. Such a read leaves the Paxos state unchanged. The partition is locked meanwhile, so
+// the Paxos state and the rows in the reply are from the same moment.
 func (a *acceptor) look(q *paxos.Request, l limits) (*paxos.Reply, error) {
 	defer a.r.engine.LockPartition(a.table, q.Key)()
 	s, _, err := a.load(q.Table, q.Key)
@@ -22,8 +22,8 @@ func (a *acceptor) look(q *paxos.Request, l limits) (*paxos.Reply, error) {
 	return reply, nil
 }
 
-// seen reads the rows for the reply to a PaxosRead. If the read fails, the vote is sent without rows and still counts. The proposer then
-// makes an ordinary read, which reports the error.
+// This function reads the rows for the reply to a PaxosRead. If the read fails, the vote is sent without rows and still counts. The
+// proposer then makes an ordinary read, which reports the error.
 func seen(q *paxos.Request, before paxos.Ballot) *paxos.Seen {
 	b, err := q.Read()
 	if err != nil {

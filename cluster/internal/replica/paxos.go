@@ -213,8 +213,8 @@ func (r *Replica) Agree(t *schema.Table, key []byte, decide func(ballot int64) (
 	return r.Apply(ms)
 }
 
-// agree decides a conditional write in one step. It stores the Paxos state, so that the rounds of other nodes are ordered with this write.
-// The third parameter is a time that the chosen ballot must exceed.
+// This method decides a conditional write in one step. It stores the Paxos state, so that the rounds of other nodes are ordered with this
+// write. The parameter "floor" is a time that the chosen ballot must exceed.
 func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(ballot int64) ([]request.Mutation, error)) error {
 	s, version, err := a.load(t.ID, key)
 	if err != nil {
@@ -249,7 +249,7 @@ func (a *acceptor) agree(t *schema.Table, key []byte, floor int64, decide func(b
 	return a.r.ApplyDecided(stuck.Conditional, append(ms, a.save(t.ID, key, s, version+1, true)))
 }
 
-// elects reports whether the proposer and this replica agree on the partition's voters. Source:
+// This method reports whether the proposer and this replica agree on the partition's voters. Source:
 // org.apache.cassandra.service.paxos.PaxosPrepare, ELECTORATE_MISMATCH.
 func (a *acceptor) elects(q *paxos.Request) bool {
 	t := a.r.opts.Table(q.Table)
@@ -318,8 +318,9 @@ func commitMark(s *paxos.State) []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(s.Committed.Time))
 }
 
-// committedAt returns when the last commit was stored in a row of system.paxos, as a value of the node's counter. Older versions do not
-// record that time (see commitMark). For a row that they wrote, the result is the row's timestamp.
+// committedAt returns the time at which the last commit was stored in x, a row of system.paxos. The time is a value of the node's
+// monotonic counter. Older releases do not record that time (see commitMark). For a row that such a release wrote, the result is the row's
+// timestamp, "version".
 func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 {
 	if c := x.Cell(a.columns.commitMark); c != nil && bytes.Equal(c.Value, commitMark(s)) {
 		return c.Timestamp
@@ -327,8 +328,8 @@ func (a *acceptor) committedAt(x *row.Row, s *paxos.State, version int64) int64 
 	return version
 }
 
-// save returns the mutation that stores the Paxos state s. The mutation's timestamp is the node's monotonic counter, but at least the
-// given version. The last parameter is true if s has a new commit.
+// save returns the mutation that stores the Paxos state s. The mutation's timestamp is the node's monotonic counter, but at least
+// "version". The parameter "committed" is true if s has a new commit.
 func (a *acceptor) save(table schema.UUID, key []byte, s *paxos.State, version int64, committed bool) request.Mutation {
 	version = max(version, a.r.opts.Count())
 	var b request.Builder

@@ -84,8 +84,8 @@ type Replica struct {
 	acceptor *acceptor
 	voter    *transaction.Voter
 	batches  *schema.Table // system.batches
-	// This lock lets AwaitReplays wait for hints and Paxos steps that are being applied. Each of them takes the read lock before it checks
-	// TruncatedAt, and holds the lock until it has written.
+	// This lock lets AwaitReplays wait for hints and Paxos steps that are being applied. Each hint or step takes the read lock before it
+	// checks TruncatedAt, and holds the lock until its write is done.
 	replaying sync.RWMutex
 }
 

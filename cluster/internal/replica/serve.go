@@ -26,8 +26,8 @@ type Peers struct {
 	// Fence returns the oldest epoch that a request may carry. Older requests were routed by an outdated placement. Nil
 	// means 0.
 	Fence func() uint64
-	// Await runs a callback as soon as this node's metadata have reached the given epoch. The callback never runs if the deadline passes
-	// first.
+	// Await runs the callback "then" as soon as this node's metadata have reached the given epoch. The callback never runs if the deadline
+	// passes first.
 	Await func(epoch uint64, deadline time.Time, then func())
 	// Spawn runs blocking work, such as disk access, off the network goroutine.
 	Spawn func(func())
@@ -35,8 +35,8 @@ type Peers struct {
 	Context func(time.Time) (context.Context, context.CancelFunc)
 }
 
-// current returns an error if a request's epoch is outdated. Handlers call it both before and after their work. During the work, a stream
-// may have copied the data to a new replica, or a cleanup may have removed rows.
+// This method returns an error if a request's epoch is outdated. Handlers call it both before and after their work. During the work, a
+// stream may have copied the data to a new replica, or a cleanup may have removed rows.
 func (p *Peers) current(q *messaging.Request) error {
 	if q.Epoch < p.Fence() {
 		return coordinator.ErrOutdated
@@ -132,8 +132,8 @@ func (r *Replica) Serve(p Peers) {
 }
 
 // serveWrite returns the handler for the writes of other nodes. A write that will not block is applied directly on the network goroutine,
-// so that several replies can be sent together. An empty stuck.Kind means that the writes are new. With any other kind, they are applied
-// with ApplyDecided.
+// so that several replies can be sent together. If "kind" is empty, the writes are new, and the replica may refuse them. With any other
+// kind, the writes are applied with ApplyDecided.
 func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 	return func(q *messaging.Request, reply func([]byte, error)) {
 		if reply == nil {
@@ -184,8 +184,8 @@ func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
 }
 
 // kindOf returns the stuck.Kind of a peer's write. The kind decides how the write is applied and how a failure is reported. Normally the
-// request's verb implies the kind, which the caller passes as ofVerb. A view update has its own kind. It must not be refused as a new
-// write may be, because the peer has already written the base row.
+// request's verb implies the kind, which the caller passes as ofVerb. A view update has its own kind. Unlike a new write, a view update
+// must not be refused, because the peer has already written the base row.
 func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	if len(ms) > 0 && ms[0].Table.View != nil {
 		return stuck.ViewUpdate
@@ -193,7 +193,7 @@ func kindOf(ms []request.Mutation, ofVerb stuck.Kind) stuck.Kind {
 	return ofVerb
 }
 
-// noting returns the replica that serves a request. If the request is traced, the replica is wrapped so that it emits trace events.
+// This method returns the replica that serves a request. If the request is traced, the replica is wrapped so that it emits trace events.
 func (r *Replica) noting(q *messaging.Request) coordinator.Replica {
 	if q.Note == nil {
 		return r

@@ -65,9 +65,9 @@ func (r *Replica) routeViews(base token.Token, changes []request.Mutation) (here
 // spreadRemovals returns a function that also sends view updates to the other live view replicas of this data center. It returns nil if no
 // update removes a row.
 //
-// After a failed write, this node may be the only base replica that had the old row. Read repairs may still have copied the matching view
-// row to all view replicas, and only this node knows that the copies must go. The extra updates are sent only once. If they get lost, a
-// repair of the view removes the row.
+// After a failed write, this node may be the only base replica that had the old base row. Even so, read repairs may have copied the
+// matching view row to all view replicas. Only this node then knows that those copies must be removed. The extra updates are sent only
+// once. If they get lost, a repair of the view removes the row.
 func (r *Replica) spreadRemovals(base token.Token, changes []request.Mutation) func() {
 	if !slices.ContainsFunc(changes, removesRow) {
 		return nil
@@ -114,14 +114,14 @@ func removesRow(m request.Mutation) (removes bool) {
 	return removes
 }
 
-// near returns the replicas of a token that take part in the pairing of base replicas with view replicas. With NetworkTopologyStrategy,
-// these are the replicas in this data center. With other strategies, all replicas take part.
+// This method returns those replicas of a token that take part in the pairing of base replicas with view replicas. With
+// NetworkTopologyStrategy, these are the replicas in this data center. With other strategies, all replicas take part.
 func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
 	return lists.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 }
 
-// targets returns the view replicas to which this node sends a view update. While data move, nodes may disagree on how base replicas and
-// view replicas are paired. During a move, each base replica that has the old rows therefore sends to all view replicas.
+// This method returns the view replicas to which this node sends a view update. While data move, nodes may disagree on how base replicas
+// and view replicas are paired. During a move, each base replica that has the old rows therefore sends to all view replicas.
 func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node {
 	switch p := r.opts.Placement(view); {
 	case p == nil:
@@ -133,12 +133,12 @@ func (r *Replica) targets(view *schema.Table, base, of token.Token) []*ring.Node
 	return nil
 }
 
-// partners returns the view replicas that this node updates, or nil if this node is not a base replica. Each base replica is paired with
-// one view replica, its partner. A node that is both a base replica and a view replica is its own partner. The remaining replicas are
+// This method returns the view replicas that this node updates, or nil if this node is not a base replica. Each base replica is paired
+// with one view replica, its partner. A node that is both a base replica and a view replica is its own partner. The remaining replicas are
 // paired by position. NetworkTopologyStrategy pairs within each data center. Source: org.apache.cassandra.db.view.ViewUtils.
 //
 // The result also has the live partners of base replicas that are down. The reason is that this node may be the only live base replica
-// with the old row. If it updated only its own partner, a read at QUORUM could still see the old view row.
+// with the old row. If this node updated only its own partner, a read at QUORUM could still see the old view row.
 func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring.Node) {
 	bases, views := r.near(p, base), r.near(p, of)
 	if !ring.Has(bases, r.opts.Host) {

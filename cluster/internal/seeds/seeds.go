@@ -114,9 +114,10 @@ func (l *List) Resolve(ctx context.Context) []netip.AddrPort {
 }
 
 // Refresh returns the addresses of all seeds as Resolve does, but looks up only a few names. In a ring where each node is a seed, all
-// nodes together would otherwise flood the name server. First come the names whose last addresses cannot be reached, because their nodes
-// may have moved. The other names are looked up in turn. They can change too: another node may now run at a name's old address, or a name
-// may have gained an address.
+// nodes together would otherwise flood the name server.
+//
+// Refresh prefers the names whose last known addresses cannot be reached, because those nodes may have moved. The other names take turns,
+// because their addresses can change too. Another node may now run at a name's old address, or a name may have gained an address.
 func (l *List) Refresh(ctx context.Context, reachable func(netip.AddrPort) bool) []netip.AddrPort {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -136,8 +137,8 @@ func (l *List) Refresh(ctx context.Context, reachable func(netip.AddrPort) bool)
 	return l.resolveLocked(ctx, slices.Concat(chosen, missing, present))
 }
 
-// takeTurns picks candidates in round-robin order, at most the given number of them. The last parameter is the round-robin counter, which
-// the call advances.
+// takeTurns picks at most "count" candidates, in round-robin order. The parameter "next" points to the round-robin counter, which the call
+// advances.
 func takeTurns(candidates []int, count int, next *int) (chosen []int) {
 	for range min(count, len(candidates)) {
 		*next = (*next + 1) % len(candidates)
@@ -158,7 +159,7 @@ func (l *List) resolveLocked(ctx context.Context, indexes []int) []netip.AddrPor
 	return slices.Concat(l.found...)
 }
 
-// addresses returns the sorted addresses of a seed. If the seed has addresses of the same IP version as this node, only those are
+// This method returns the sorted addresses of a seed. If the seed has addresses of the same IP version as this node, only those are
 // returned. If the name does not resolve, the result is a single zero address.
 func (l *List) addresses(ctx context.Context, s Seed) (at []netip.AddrPort) {
 	if a, err := netip.ParseAddr(s.Host); err == nil {

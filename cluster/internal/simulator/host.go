@@ -124,8 +124,8 @@ func (h *Host) Handle(v messaging.Verb, f messaging.Handler) { h.handlers[v] = f
 // Epoch sets the source of the metadata epoch that the host's messages carry.
 func (h *Host) Epoch(f func() uint64) { h.epoch = f }
 
-// Call sends a request as messaging.Messenger does. It calls the callback exactly once, unless this host crashes first. If the callback is
-// nil, no answer is requested.
+// Call sends a request as messaging.Messenger does. It calls "done" exactly once, unless this host crashes first. If "done" is nil, no
+// answer is requested.
 func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error)) {
 	w, peer := h.world, h.world.byAddr[to]
 	c := &call{from: h, life: h.life, end: func([]byte, error) {}}
@@ -171,7 +171,7 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 	})
 }
 
-// deliver schedules the callback on the receiving host once, twice or never, depending on the network's faults.
+// deliver schedules the callback "run" on the receiving host once, twice or never, depending on the network's faults.
 func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func()) {
 	from.sent++
 	n := 1

@@ -122,8 +122,8 @@ func (w *World) Run(d time.Duration) {
 	w.now = end
 }
 
-// RunUntil runs events until the callback returns true, or until the given amount of simulated time has passed. It reports whether the
-// callback has returned true.
+// RunUntil runs events until the callback "done" returns true, or until the given amount of simulated time has passed. It reports whether
+// "done" has returned true.
 func (w *World) RunUntil(limit time.Duration, done func() bool) bool {
 	end := w.now.Add(limit)
 	for !done() {

@@ -1,5 +1,5 @@
 // Package stuck lists the writes that a node cannot apply, although they can no longer be taken back. The clients of such writes have had
-// their answers or have disconnected, so the failure can only be reported to the operator: in the log, in a metric and by nodetool
+// their answers or have disconnected. So the failure can only be reported to the operator: in the log, in a metric and by nodetool
 // checkup. The main type is List.
 //
 // Within this module, the package may import only cql/schema, storage/request, and small utilities such as cql/lists.

@@ -50,8 +50,8 @@ type Log struct {
 	elsewhere sync.Map
 }
 
-// dropKept is how long a table drop is remembered, and equals the default of gc_grace_seconds. A wrong clock may jump ahead by that much.
-// So the most recent drops are remembered whatever their age, and dropsKept is their number.
+// dropKept is how long a table drop is remembered, and equals the default of gc_grace_seconds. A wrong clock may jump ahead by that much,
+// and make recent drops look old. So a fixed number of the latest drops, dropsKept, are remembered whatever their age.
 const (
 	dropKept  = 10 * 24 * time.Hour
 	dropsKept = 1000
@@ -143,7 +143,7 @@ func (g *Log) Note(kind Kind, millis int64, tables ...schema.UUID) error {
 	return g.noteWith(kind, nil, millis, tables...)
 }
 
-// noteWith records the time of an event as Note does. It also stores the given bytes at the start of the record's value.
+// noteWith records the time of an event as Note does. It also stores the bytes "head" at the start of the record's value.
 func (g *Log) noteWith(kind Kind, head []byte, millis int64, tables ...schema.UUID) error {
 	value := timeValue(millis)
 	copy(value, head)
@@ -241,8 +241,8 @@ func (g *Log) NoteRepairs(table schema.UUID, list ...autorepair.Repaired) error 
 // purged if they are older than the cutoff. Every write from before the cutoff has reached all replicas, or is no longer expected to reach
 // them.
 //
-// If the table's tombstones are purged by age alone, the cutoff depends on gc_grace_seconds. The last parameter is then the minimum that
-// is assumed for that setting.
+// If the table's tombstones are purged by age alone, the cutoff depends on gc_grace_seconds. The duration "least" is then used in place of
+// gc_grace_seconds if it is longer.
 func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Duration) int64 {
 	at := max(repaired.Add(-autorepair.Slack(t)).Unix(), 0)
 	if grace := time.Duration(t.Options.GCGraceSeconds) * time.Second; g.ByTime || grace == 0 {
@@ -252,7 +252,7 @@ func (g *Log) repairedBefore(t *schema.Table, repaired time.Time, least time.Dur
 }
 
 // Purged returns a time in Unix seconds. A write from before that time must not be applied again, because a tombstone that hides the write
-// may have been purged. The last parameter is true if the token has more than one replica.
+// may have been purged. The parameter "shared" is true if the token has more than one replica.
 func (g *Log) Purged(t *schema.Table, at token.Token, shared bool) int64 {
 	now, grace := g.Clock.Trusted(), time.Duration(t.Options.GCGraceSeconds)*time.Second
 	before := g.repairedBefore(t, g.repairs.At(t.ID, at), replica.PaxosKept)

@@ -29,8 +29,9 @@ func (g *Log) Fetch(ctx context.Context, c *coordinator.Coordinator, n *ring.Nod
 	})
 }
 
-// Learn copies truncations and drops from another node's records. It copies only the events that this node has no record of, because they
-// happened before it joined. No copy gets a later time than this node's first start, whatever the other node's clock said.
+// Learn copies truncations and drops from another node's records. It copies only the events that happened before this node joined, and of
+// which this node therefore has no record. No copied event gets a later time than this node's first start, whatever the other node's clock
+// said.
 func (g *Log) Learn(theirs Records) (err error) {
 	first := min(cmp.Or(g.Records().Millis(TruncationBegun, schema.UUID{}), g.started), g.started)
 	for _, kind := range []Kind{Truncated, Dropped} {
@@ -65,8 +66,8 @@ func (g *Log) MissedTruncation(table schema.UUID) *Moment {
 	return nil
 }
 
-// MissedDrop returns a drop of a table that this node has missed, or nil. A drop was missed if other nodes have recorded it, but this node
-// has not although it was a member at the time.
+// MissedDrop returns a drop of a table that this node has missed, or nil. A drop counts as missed if this node was a member at the time,
+// but only other nodes have recorded the drop.
 func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 	own := g.Records()
 	for _, f := range others {
@@ -83,9 +84,9 @@ func (g *Log) MissedDrop(others []Records, table schema.UUID) *Drop {
 	return nil
 }
 
-// NoteCaughtUp records that a table and its views were emptied to make up for a missed truncation or drop, as returned by MissedTruncation
-// and MissedDrop. Writes that earlier runs have stored for these tables, such as hints and batches, become void. Writes that this run has
-// stored stay valid.
+// NoteCaughtUp records that a table and its views were emptied to make up for a missed truncation or drop. The parameters "truncated" and
+// "dropped" are the results of MissedTruncation and MissedDrop. Writes that the node stored for these tables before its last start, such
+// as hints and batches, become void. Writes that it has stored since that start stay valid.
 func (g *Log) NoteCaughtUp(tables []schema.UUID, truncated *Moment, dropped *Drop) (err error) {
 	if truncated != nil {
 		err = errors.Join(g.Note(Truncated, g.started, tables...), g.NoteMoment(TruncationBegun, *truncated, tables[0]))

@@ -80,13 +80,13 @@ func (m Moment) compareEpochs(other Moment) int {
 	return cmp.Or(cmp.Compare(m.Generation, other.Generation), cmp.Compare(m.Epoch, other.Epoch))
 }
 
-// after reports whether the TRUNCATE at m is later than the other TRUNCATE. Moments with equal Millis count as the same TRUNCATE, because
-// older versions may record different epochs for its steps.
+// This method reports whether the TRUNCATE at m is later than the TRUNCATE at "other". Moments with equal Millis count as the same
+// TRUNCATE, because older versions may record different epochs for the steps of one TRUNCATE.
 func (m Moment) after(other Moment) bool {
 	return m.Millis != other.Millis && cmp.Or(m.compareEpochs(other), cmp.Compare(m.Millis, other.Millis)) > 0
 }
 
-// includes reports whether the TRUNCATE at m came after a node's first start, so that the node should have taken part in it.
+// This method reports whether the TRUNCATE at m came after a node's first start. If so, the node should have taken part in the TRUNCATE.
 func (m Moment) includes(firstStart Moment) bool {
 	if m.Epoch == 0 || firstStart.Epoch == 0 {
 		return m.Millis > firstStart.Millis

@@ -27,7 +27,7 @@ func (t *Trace) Context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, traceKey{}, t)
 }
 
-// Coordinator returns c if ctx has no trace. Otherwise it returns a copy of c that records its work in the trace. If the last argument is
+// Coordinator returns c if ctx has no trace. Otherwise it returns a copy of c that records its work in the trace. If the text "first" is
 // not empty, it is added to the trace as an event.
 func Coordinator(ctx context.Context, c *coordinator.Coordinator, first string) *coordinator.Coordinator {
 	t, ok := ctx.Value(traceKey{}).(*Trace)

@@ -79,7 +79,8 @@ const (
 	networkThread = "Messaging-EventLoop"
 )
 
-// Start starts a trace. The first argument is the client's address. The request's parameters appear in system_traces.sessions.
+// Start starts a trace. The parameter "client" is the client's address. The entries of the map "parameters" appear in
+// system_traces.sessions.
 func (tr *Tracer) Start(client, request string, parameters map[string]string) *Trace {
 	t := &Trace{
 		tracer: tr, id: tr.NewID(), started: time.Now(), client: client, request: request, parameters: parameters, heard: make(chan struct{}, 1),

@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// runAlone runs a transaction in a cluster of one node, which needs no ballots: it locks the partitions, reads them, and writes one record
-// to the commit log. If the transaction needs ballots after all, or has to wait, runAlone does nothing and returns false.
+// runAlone runs a transaction in a cluster of one node, which needs no ballots. The method locks the partitions, reads them, and writes
+// one record to the commit log. If the transaction needs ballots after all, or has to wait, runAlone does nothing and returns false.
 func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, cl cql.Consistency) (ran bool, err error) {
 	if len(partitions) == 0 {
 		_, err := t.Decide(nil, v.Micros())
@@ -56,8 +56,8 @@ func (v *Voter) runAlone(ctx context.Context, c *coordinator.Coordinator, t *req
 	return true, v.decideAndApply(ctx, c, t, partitions, entries, cl)
 }
 
-// decideAndApply lets the transaction compute its writes, and applies them. The caller has locked the partitions. The given entries hold
-// the Paxos state of those partitions. They are nil if the node has never stored such state.
+// decideAndApply lets the transaction compute its writes, and applies them. The caller has locked the partitions. The parameter "entries"
+// holds the Paxos state of those partitions, and is nil if the node has never stored such state.
 func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, partitions []partition, entries []entry, cl cql.Consistency) error {
 	timestamp, err := v.timestampFor(t)
 	if err != nil {
@@ -76,8 +76,8 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 	if err != nil {
 		return err
 	}
-	// A single node usually stores no Paxos state for a transaction. It does so in two cases. The transaction may be the first to see that
-	// some data have expired. Or its timestamp may be so far ahead that a later conditional write would get a lower one.
+	// A single node stores Paxos state for a transaction in only two cases. In the first, the transaction is the first to see that some
+	// data have expired. In the second, the transaction's timestamp is so far ahead that a later conditional write would get a lower one.
 	newExpiry := !t.FixedNow && expired > 0 && (entries == nil || slices.ContainsFunc(entries, func(e entry) bool { return e.expiryTime < expired }))
 	if len(ms) == 0 && !newExpiry {
 		return nil
@@ -124,8 +124,8 @@ func (v *Voter) timestampFor(t *request.Transaction) (int64, error) {
 	return timestamp, nil
 }
 
-// decideHere reads the node's own rows, checking TTLs against t.Now, and lets the transaction compute its writes from them. The second
-// result is when data in those rows last expired, or 0 if no data have expired.
+// decideHere reads the node's own rows, checking TTLs against t.Now, and lets the transaction compute its writes from those rows. The
+// result "expired" is the latest time at which data in those rows have expired, or 0 if no data have expired.
 func (v *Voter) decideHere(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, timestamp int64, cl cql.Consistency) (
 	ms []request.Mutation, expired int64, err error,
 ) {
@@ -156,9 +156,9 @@ func closeAll(rows []row.Iterator) {
 	}
 }
 
-// applyAlone applies the writes as one commit log record, and waits until the record is as durable as commitlog_sync requires. If Paxos
-// states are passed, the same record stores an updated state for each partition. That state holds the time against which the transaction
-// checked TTLs, and a ballot that is higher than any ballot of another node.
+// applyAlone applies the writes as one commit log record, and waits until the record is as durable as commitlog_sync requires. If
+// "entries" is not nil, the same record stores an updated Paxos state for each partition. That state holds the time against which the
+// transaction checked TTLs, and a ballot that is higher than any ballot of another node.
 func (v *Voter) applyAlone(t *request.Transaction, entries []entry, ms []request.Mutation, timestamp int64) error {
 	if entries != nil {
 		ballot := paxos.Ballot{Time: max(timestamp, v.horizon.Load().Bar+1)}

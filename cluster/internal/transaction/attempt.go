@@ -12,8 +12,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// begin starts an attempt of the request. It finds the replicas for the request's partitions, and passes them to the callback. If a table
-// accepts no transactions now, or too few replicas are up, the request is paused or ended instead.
+// begin starts an attempt of the request. It finds the replicas for the request's partitions, and passes them to the callback "then". If a
+// table accepts no transactions now, or too few replicas are up, the request is paused or ended instead.
 func (x *run) begin(then func([]replicaSet)) {
 	// In a cluster of one node, a request gets here only after it had to wait. Try again to run it without Paxos ballots.
 	if x.request != nil {
@@ -119,9 +119,9 @@ func (x *run) fastRead() {
 	})
 }
 
-// confirmFastRead validates a read that ran without a ballot. Its partitions were read on different voters, and so at different moments.
-// The method asks the voters again. If no partition has accepted a ballot meanwhile, all rows were current together at some moment between
-// the two requests.
+// confirmFastRead validates a read that ran without a ballot. That read got its partitions from different voters, and so at different
+// moments. The method asks the voters again. If no partition has accepted a ballot meanwhile, all rows were current together at some
+// moment between the two requests.
 func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 	bare := lists.Map(first.replicaSets, func(s replicaSet) replicaSet { s.reads = nil; return s })
 	x.ask(newPoll(bare, func(second *poll) {
@@ -131,9 +131,9 @@ func (x *run) confirmFastRead(first *poll, r *rowsRead) {
 			now, _ := second.top(i)
 			same = same && now.Time == before.Time
 		}
-		// Check the expiry of the rows too, because an unchanged ballot is not enough. Another read may have advanced the time against
-		// which the partition's TTLs are checked, without any ballot being accepted. That read may have seen data as expired that are
-		// still live in these rows.
+		// Check the expiry of the rows too, because an unchanged ballot is not enough. Even without a ballot, another read may have
+		// advanced the time against which the partition's TTLs are checked. Data that are still live in these rows may then have looked
+		// expired to that read.
 		if x.hear(second); same && r.holdsAt(x.now) {
 			x.answer(r)
 			return
@@ -149,8 +149,8 @@ func (x *run) answer(r *rowsRead) {
 	x.end(err)
 }
 
-// attempt runs the request under a new ballot. The prepare may find that the voters have stored the proposal of another transaction. That
-// transaction is then finished or aborted first. So the request reads only when all lower ballots in its partitions are over.
+// This method runs the request under a new ballot. The prepare may find that the voters have stored the proposal of another transaction.
+// That transaction is then finished or aborted first. So the request reads only when all lower ballots in its partitions are over.
 func (x *run) attempt() {
 	x.begin(func(replicaSets []replicaSet) {
 		x.prepare(replicaSets, x.timeToAsk(), func(p *poll) {
@@ -180,8 +180,8 @@ func (x *run) attempt() {
 	})
 }
 
-// conclude lets the request compute its writes from the rows that were read, and proposes those writes. The last parameter is true if all
-// rows are known to have been current at the same moment. A request without writes can then be answered at once.
+// conclude lets the request compute its writes from the rows that were read, and proposes those writes. The parameter "certain" is true if
+// all rows are known to have been current at the same moment. A request without writes can then be answered at once.
 func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, certain bool) {
 	ms, err := x.decide(r, timestamp)
 	if err == nil && len(ms) > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// blocked records the partitions in which the voter has failed to finish or abort a transaction, with the cause of each failure. The zero
-// value is ready to use.
+// This type records the partitions in which the voter has failed to finish or abort a transaction, with the cause of each failure. The
+// zero value is ready to use.
 type blocked struct {
 	mu     sync.Mutex // guards causes
 	causes map[partition]error
@@ -31,8 +31,8 @@ func (v *Voter) noteBlocked(p partition, cause error) {
 	v.blocked.causes[p] = cause
 }
 
-// clearBlocked forgets the recovery failures of the partitions that no longer have an unfinished transaction. The parameter lists the
-// partitions that still have one.
+// clearBlocked forgets the recovery failures of the partitions that no longer have an unfinished transaction. The parameter "all" lists
+// the partitions that still have such a transaction.
 func (v *Voter) clearBlocked(all []withIntent) {
 	v.blocked.mu.Lock()
 	defer v.blocked.mu.Unlock()

@@ -110,8 +110,8 @@ func (r *Runner) recoverAbandoned(ctx context.Context, c *coordinator.Coordinato
 }
 
 // sweep lets all voters forget old Paxos state, in two steps. In the first step, all voters begin to refuse old ballots, and each reports
-// its oldest unfinished transaction. All transactions before the oldest one reported are then over for good. The second step announces
-// that time to the voters, which may then drop older state. That time is called the horizon.
+// its oldest unfinished transaction. All transactions before the oldest reported one are then over for good. The time up to which this
+// holds is called the horizon. The second step announces the horizon to the voters, which may then drop older state.
 //
 // State is never dropped because of its age alone. A node that is down may still store a proposal, and only the other voters' state shows
 // that this proposal was aborted.
@@ -129,7 +129,7 @@ func (r *Runner) sweep(c *coordinator.Coordinator, done func()) {
 		}
 		for _, s := range all {
 			// The time that the second step announces must not be ahead of the slowest clock. After a partition's Paxos state is dropped,
-			// its TTLs are checked against that time, so rows would expire early.
+			// the partition's TTLs are checked against the announced time. If that time were ahead, rows would expire early.
 			if overUpTo = min(overUpTo, s.Oldest-1); s.Now != 0 {
 				overUpTo = min(overUpTo, s.Now-v.Keep.Microseconds())
 			}

@@ -42,8 +42,8 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 			now = nil
 		}
 		// The voters must report twice in a row that no transaction is unfinished. One round of answers could miss a transaction that a
-		// recovery moves meanwhile: the new node may answer before the move, and the old node after it. So also require that no node has
-		// accepted a recovered transaction between the two rounds.
+		// recovery moves from one node to another. The new node may answer before that move, and the old node after the move. So also
+		// require that no node has accepted a recovered transaction between the two rounds.
 		if now != nil && slices.EqualFunc(before, now, func(a, b status) bool { return a.Rescues == b.Rescues }) {
 			return nil
 		}

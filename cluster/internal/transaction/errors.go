@@ -45,7 +45,7 @@ func notCommitted(plainWrite bool, reason error) error {
 	}
 }
 
-// unknown returns the error for a transaction that another node may still commit.
+// This function returns the error for a transaction that another node may still commit.
 func unknown(reason error) error {
 	return &cql.Error{
 		Code: cql.CodeCASUnknown, Message: fmt.Sprintf("The result of the transaction is unknown: %v", reason),

@@ -59,7 +59,7 @@ func (p *poll) timesOf(replicaSet int, asked int64) (earliest, latest int64) {
 	return earliest, latest
 }
 
-// hear advances x.now to the latest time that the voters have reported. The request checks TTLs against x.now.
+// This method advances x.now to the latest time that the voters have reported. The request checks TTLs against x.now.
 func (x *run) hear(p *poll) {
 	for i := range p.replicaSets {
 		_, latest := p.timesOf(i, x.now)
@@ -67,8 +67,8 @@ func (x *run) hear(p *poll) {
 	}
 }
 
-// holdsAt reports whether the rows would be the same if they were read at the given time. That is so if none of their data expire between
-// the time of the read and the given time.
+// holdsAt reports whether the rows would be the same if they were read at the time "now". That is so if no data in the rows expire between
+// the time of the actual read and "now".
 func (r *rowsRead) holdsAt(now int64) bool {
 	for i, a := range r.answers {
 		if since := r.reads[i].Now; since < now && lastExpiryIn(a, now) > since {
@@ -91,8 +91,8 @@ func lastExpiryIn(a *answer.Answer, now int64) (last int64) {
 	return last
 }
 
-// lastExpiry looks at a row's liveness marker and its cells, and returns the latest of their expiry times that is not after the given
-// time. It returns 0 if nothing has expired, or if r is nil.
+// lastExpiry returns the latest time, up to and including "now", at which a cell or the liveness marker of the row r has expired. It
+// returns 0 if nothing has expired, or if r is nil.
 func lastExpiry(r *row.Row, now int64) (last int64) {
 	if r == nil {
 		return 0

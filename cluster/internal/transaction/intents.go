@@ -29,10 +29,10 @@ type withIntent struct {
 	partition
 	// ballot is the time of the ballot under which the voter has accepted the transaction.
 	ballot int64
-	// This list holds all partitions of the transaction. The field after it is the time at which this voter first listed the transaction
-	// as unfinished.
+	// This list holds all partitions of the transaction.
 	partitions []partition
-	since      time.Time
+	// This is the time at which this voter first listed the transaction as unfinished.
+	since time.Time
 }
 
 // note updates the list from the new states of some partitions, which the caller has locked.

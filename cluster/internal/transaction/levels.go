@@ -30,8 +30,8 @@ func exceedsMajority(cl cql.Consistency, replicaSets []replicaSet) bool {
 	return true
 }
 
-// reachesLevel reports whether the request's consistency level is met in each partition that the transaction writes. The callback selects
-// the replicas that count as having applied the commit. The caller has checked that those replicas are a majority.
+// reachesLevel reports whether the request's consistency level is met in each partition that the transaction writes. The callback "counts"
+// selects the replicas that count as having applied the commit. The caller has checked that those replicas are a majority.
 func (x *run) reachesLevel(p *poll, counts func(*call) bool) bool {
 	if !exceedsMajority(x.level, p.replicaSets) {
 		return true

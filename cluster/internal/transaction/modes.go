@@ -14,7 +14,7 @@ import (
 )
 
 // Modes carries out the changes of transactional_mode that ALTER TABLE has begun. Every node has a job for each change, but only the first
-// node that is up works on it. Set the exported fields before the first call. Modes is safe for concurrent use.
+// live node works on the change. Set the exported fields before the first call. Modes is safe for concurrent use.
 type Modes struct {
 	Voter       *Voter
 	Coordinator *coordinator.Coordinator
@@ -37,8 +37,8 @@ type modeJob struct {
 	cancel   func()
 }
 
-// Follow starts and stops the jobs for changes of transactional_mode when the schema changes. At the node's start, the previous schema is
-// nil.
+// Follow is called when the schema changes. It starts and stops the jobs for changes of transactional_mode. At the node's start, the
+// parameter "old" is nil.
 func (m *Modes) Follow(old, next *schema.Snapshot) {
 	if old == nil {
 		old = &schema.Snapshot{}
@@ -110,7 +110,7 @@ func (m *Modes) try(ctx context.Context, table schema.UUID, j *modeJob) (err err
 	})
 }
 
-// open prepares a table whose transactional_mode is being turned on. It makes sure that every replica has all earlier plain writes.
+// This method prepares a table whose transactional_mode is being turned on. It makes sure that every replica has all earlier plain writes.
 // Otherwise such a write could appear between two transactions.
 func (m *Modes) open(ctx context.Context, table schema.UUID) error {
 	// Two rounds are needed, because a write that ends on one node may leave a logged batch on a node that has answered already.

@@ -15,19 +15,20 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// order is a request to a voter that does not belong to any one transaction. Before a voter answers an order, it finishes the Paxos steps
+// An order is a request that is sent to a voter outside of any transaction. Before a voter answers an order, it finishes the Paxos steps
 // that it is working on, and syncs them to disk. An empty order only asks for the voter's status.
 type order struct {
-	// Raise holds new values for the voter's horizon, which is a pair of times. The voter refuses ballots up to the first time. It may
-	// forget Paxos state up to the second time.
+	// Raise holds new values for the voter's horizon, which is a pair of times. The voter refuses ballots up to Raise.Bar. It may forget
+	// Paxos state up to Raise.Over.
 	Raise horizon
 	// Land may name a table whose transactional_mode is being turned on. The voter then fails the order if its node still has a plain
 	// write to that table. Such a write may be in flight, in a hint or in the batch log (see Options.Land).
 	Land *schema.UUID
-	// Hold identifies a pause of all transactional writes (see Voter.Hold), or is 0 for none. The next field is the length of the pause,
-	// during which the voter accepts no new transactions. A length of 0 ends the pause.
+	// Hold identifies a pause of all transactional writes (see Voter.Hold), or is 0 for none.
 	Hold uint64
-	For  time.Duration
+	// For is the length of the pause that Hold identifies. During the pause, the voter accepts no new transactions. A length of 0 ends the
+	// pause.
+	For time.Duration
 }
 
 // status is a voter's answer to an order.
@@ -38,14 +39,15 @@ type status struct {
 	// Oldest is the ballot time of the voter's oldest unfinished transaction. It is the greatest int64 if there is no such transaction.
 	Oldest int64
 	// Closed counts the voter's unfinished transactions that use a closed table, which is a table that accepts no new transactions.
-	// Rescues changes whenever the voter accepts a recovered transaction in such a table, or restarts (see Voter.closedRescues).
-	Closed  int
+	Closed int
+	// Rescues is a number that changes whenever the voter accepts a recovered transaction in a closed table. It also changes when the
+	// voter restarts (see Voter.closedRescues).
 	Rescues uint64
 	// Held is true if the request named a pause of writes (see order.Hold), and that pause was still in force.
 	Held bool
-	// Now is the voter's trusted time in microseconds. Blocked describes an unfinished transaction that the voter has failed to recover.
-	// Earlier versions send neither field.
-	Now     int64
+	// Now is the voter's trusted time in microseconds. Earlier versions do not send this field.
+	Now int64
+	// Blocked describes an unfinished transaction that the voter has failed to recover. Earlier versions do not send this field.
 	Blocked string
 }
 
@@ -120,7 +122,7 @@ func (v *Voter) obey(body []byte) ([]byte, error) {
 	return json.Marshal(s)
 }
 
-// command sends an order to some nodes, and calls the callback when all of them have answered or failed.
+// This method sends an order to some nodes, and calls "done" when all of them have answered or failed.
 func (v *Voter) command(c *coordinator.Coordinator, nodes []*ring.Node, o order, done func([]status, error)) {
 	body, err := json.Marshal(o)
 	if err != nil || len(nodes) == 0 {

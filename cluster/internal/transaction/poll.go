@@ -23,7 +23,8 @@ type replicaSet struct {
 	// move, when the future replicas vote too.
 	readers, voters []*ring.Node
 	// quotas are the majorities that a Paxos step needs. The last entry is a majority of the replicas that serve reads. While data move,
-	// the partition has both old and new replicas, and the list begins with a majority of the set that does not serve reads.
+	// the partition has an old and a new set of replicas, and only one set serves reads. The list then begins with a majority of the other
+	// set.
 	quotas []ring.Quota
 }
 
@@ -105,7 +106,7 @@ func (p *poll) stepFor(c *call, verb messaging.Verb, s step) *step {
 	return &s
 }
 
-// reaches reports whether the nodes that the callback selects are a majority of the replicas of each partition.
+// This method reports whether the nodes for which "counts" returns true form a majority of the replicas of each partition.
 func (p *poll) reaches(counts func(*call) bool) bool {
 	for i := range p.replicaSets {
 		for _, q := range p.replicaSets[i].quotas {
@@ -128,7 +129,7 @@ func (p *poll) failure() error {
 	return nil
 }
 
-// judge ends the poll if the poll has its majorities or can no longer get them. Ending the poll calls p.then.
+// This method ends the poll if the poll has its majorities or can no longer get them. Ending the poll calls p.then.
 func (p *poll) judge() {
 	switch {
 	case p.then == nil:
@@ -146,7 +147,7 @@ func (p *poll) judge() {
 	then(p)
 }
 
-// votes returns the votes of one replica set. It includes only the voters that have agreed.
+// This method returns the votes of one replica set. It includes only the voters that have agreed.
 func (p *poll) votes(replicaSet int) iter.Seq2[*ring.Node, *vote] {
 	return func(yield func(*ring.Node, *vote) bool) {
 		for _, c := range p.calls {
@@ -157,8 +158,8 @@ func (p *poll) votes(replicaSet int) iter.Seq2[*ring.Node, *vote] {
 	}
 }
 
-// top returns the highest ballot that a voter of one partition has accepted, and the transaction that was proposed under that ballot. The
-// transaction is nil if any voter knows that it is over.
+// This method returns the highest ballot that a voter of one partition has accepted, and the transaction that was proposed under that
+// ballot. The returned transaction is nil if any voter knows that the transaction is over.
 func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	for _, v := range p.votes(replicaSet) {
 		if v.accepted.Time > b.Time || v.accepted.Time == b.Time && v.intent == nil {
@@ -168,9 +169,9 @@ func (p *poll) top(replicaSet int) (b paxos.Ballot, m *intent) {
 	return b, m
 }
 
-// level reports whether the rows that the voters of one partition have sent are certain to contain all committed writes. For that, each
-// voter must have known that the last ballot was over when it read its rows. Otherwise one voter may have read its rows before a commit,
-// while another voter reports that commit as finished.
+// This method reports whether the rows that the voters of one partition have sent are certain to contain all committed writes. For that,
+// each voter must have known, at the time of its read, that the last ballot was over. Otherwise one voter may have read its rows before a
+// commit, while another voter reports that commit as finished.
 func (p *poll) level(replicaSet int) bool {
 	b, _ := p.top(replicaSet)
 	for _, v := range p.votes(replicaSet) {
@@ -181,9 +182,9 @@ func (p *poll) level(replicaSet int) bool {
 	return true
 }
 
-// quiet reports whether no transaction is running in any of the partitions. Two things must hold for each voter that has agreed. It knew
-// that the last ballot was over when it read its rows, and it has promised no ballot above its accepted one. The remaining voters cannot
-// hide a proposal, because a proposal needs the promises of a majority.
+// This method reports whether no transaction is running in any of the partitions. Two things must hold for each voter that has agreed.
+// First, the voter knew at the time of its read that the last ballot was over. Second, the voter has promised no ballot above the one that
+// it has accepted. The remaining voters cannot hide a proposal, because a proposal needs the promises of a majority.
 func (p *poll) quiet() bool {
 	for i := range p.replicaSets {
 		for _, v := range p.votes(i) {
@@ -198,8 +199,8 @@ func (p *poll) quiet() bool {
 	return true
 }
 
-// simultaneous reports whether all partitions of the poll were read at the same moment. That is so if each voter that has agreed is a
-// voter for all of them, because a voter locks its partitions together.
+// This method reports whether all partitions of the poll were read at the same moment. That is so if each voter that has agreed is a voter
+// for all the partitions, because a voter locks its partitions together.
 func (p *poll) simultaneous() bool {
 	return lists.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.replicaSets) == len(p.replicaSets) })
 }
@@ -209,7 +210,8 @@ func (p *poll) replicaSetOf(rd *request.Read) int {
 	return slices.IndexFunc(p.replicaSets, func(s replicaSet) bool { return slices.Contains(s.reads, rd) })
 }
 
-// answer returns the encoded rows for a read if all readers have sent the same rows with their votes. Otherwise it returns nil.
+// This method returns the encoded rows for rd, if all replicas that serve reads have sent the same rows with their votes. Otherwise it
+// returns nil.
 func (p *poll) answer(rd *request.Read) (same []byte) {
 	i := p.replicaSetOf(rd)
 	if !p.level(i) {

@@ -9,10 +9,10 @@ import (
 // the voters when a transaction ends.
 const seatsEach = 4
 
-// queues limits how many requests of this node compete for one partition. Further requests wait on their coordinator, in the order of
-// their arrival. Waiting and giving up cost nothing there, while at the voters both would cost messages. Under overload, a request that
-// waited at the voters would also get its turn just when it times out. Safety does not depend on the queues. The zero value is ready to
-// use.
+// This type limits how many requests of this node compete for one partition. Further requests wait on their coordinator, in the order of
+// their arrival. Waiting and giving up cost nothing on the coordinator, while at the voters both would cost messages. Also, under
+// overload, a request that waited at the voters would get its turn just when it times out. Safety does not depend on the queues. The zero
+// value is ready to use.
 type queues struct {
 	mu sync.Mutex // guards at and all seats
 	at map[partition]*queue
@@ -30,16 +30,16 @@ type queue struct {
 // seat is a request's claim to compete for all its partitions. Every seat takes its partitions in sorted order, so there is no deadlock.
 type seat struct {
 	partitions []partition
-	// This is the number of partitions for which the request may already compete. If partitions remain, the request waits for the next one
-	// in its list.
+	// This is the number of partitions for which the request may already compete. Unless that covers all its partitions, the request is
+	// waiting for partitions[held].
 	held   int
 	left   bool
 	seated func()
 }
 
-// enter queues a request for its partitions, and returns the request's place in the queues (its seat). The second result is true if the
-// request may already compete for all its partitions. Otherwise the request must wait. When another request's call of queues.leave ends
-// that wait, that call returns the callback that is given here.
+// enter queues a request for its partitions, and returns the request's place in the queues (its seat). It also returns true if the request
+// may already compete for all its partitions. Otherwise the request must wait until another request calls queues.leave and makes room.
+// That call of queues.leave then returns the callback "seated" to its caller.
 func (q *queues) enter(partitions []partition, seated func()) (*seat, bool) {
 	s := &seat{partitions: slices.SortedFunc(slices.Values(partitions), partition.compare), seated: seated}
 	q.mu.Lock()
@@ -86,7 +86,7 @@ func (q *queues) leave(s *seat) (seated []func()) {
 	return seated
 }
 
-// queue waits until this node's queues let the request compete for its partitions, and then makes the request's next attempt.
+// This method waits until this node's queues let the request compete for its partitions, and then makes the request's next attempt.
 func (x *run) queue() {
 	x.land()
 	attempt := func() {

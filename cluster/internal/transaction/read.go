@@ -52,9 +52,10 @@ func Reading(rd *request.Read) (*request.Transaction, row.Iterator) {
 type keptRows struct {
 	rd   *request.Read
 	paid ram.Tab
-	// The first of these fields holds the partitions that the iterator has not reached yet. The second holds the current partition.
+	// left holds the partitions that the iterator has not reached yet.
 	left []keptPartition
-	now  keptPartition
+	// The field "now" holds the current partition.
+	now keptPartition
 	// This flag is set if the read had more rows than were copied.
 	short bool
 	err   error
@@ -69,8 +70,8 @@ type keptPartition struct {
 
 // fill copies the rows, up to one more than the read's row limit.
 //
-// The last parameter is true if the page begins inside the first partition. If the read also has a limit for each partition, the reader
-// may skip rows of that first partition. The rows of that partition then do not count towards the row limit.
+// The parameter "resumed" is true if the page begins inside the first partition. If the read also has a limit for each partition, the
+// reader may skip rows of that first partition. The rows of that partition then do not count towards the row limit.
 func (k *keptRows) fill(all []row.Iterator, resumed bool) error {
 	k.left, k.short = nil, false
 	k.paid.Rewind(0)

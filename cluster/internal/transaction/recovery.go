@@ -32,9 +32,9 @@ func (x *run) propose(m *intent, replicaSets []replicaSet) {
 	})), messaging.TransactionAccept, step{ballot: x.ballot, intent: &intent{id: m.id, epoch: m.epoch, partitions: m.partitions}})
 }
 
-// commit is step 3 of the protocol. It asks the replicas to apply the writes of a committed transaction. The callback runs when a majority
-// in each partition has applied them. Applying twice does no harm, because the writes keep their timestamp. So after a failure, the method
-// looks the replicas up again and retries, until the request times out.
+// commit is step 3 of the protocol. It asks the replicas to apply the writes of a committed transaction. The callback "then" runs when a
+// majority in each partition has applied the writes. Applying twice does no harm, because the writes keep their timestamp. So after a
+// failure, the method looks the replicas up again and retries, until the request times out.
 func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	p := newPoll(replicaSets, func(p *poll) {
 		if p.met() {
@@ -60,8 +60,9 @@ func (x *run) commit(m *intent, replicaSets []replicaSet, then func()) {
 	x.ask(p, messaging.TransactionCommit, step{ballot: x.ballot, intent: &intent{id: m.id}})
 }
 
-// finish is step 4: it removes the stored proposals (intents) of a transaction that majorities have applied. If the transaction is this
-// request's own, its client is answered without waiting. An intent that stays behind does no harm, because it is only committed once more.
+// finish is step 4: it removes the stored proposals (intents) of a transaction that majorities have applied. If this request has proposed
+// the transaction itself, the client is answered without waiting for the removal. An intent that stays behind does no harm, because it is
+// only committed once more.
 func (x *run) finish(m *intent, replicaSets []replicaSet) {
 	if !x.isOwn(m) {
 		x.ask(newPoll(replicaSets, func(*poll) { x.resume() }), messaging.TransactionFinish, step{ballot: x.ballot})
@@ -80,9 +81,9 @@ func (x *run) succeed() {
 	x.end(nil)
 }
 
-// recoverIntent finishes or aborts a transaction after a prepare has found its stored proposal (intent). It prepares all partitions of
-// that transaction under a new ballot. If the intent has the highest accepted ballot in each partition, the transaction may have been
-// committed, so it is proposed again. Otherwise it was never committed or is over already, and it is aborted.
+// recoverIntent finishes or aborts a transaction after a prepare has found the transaction's stored proposal (intent). The method prepares
+// all partitions of that transaction under a new ballot. If the intent has the highest accepted ballot in each partition, the transaction
+// may have been committed, so it is proposed again. Otherwise the transaction was never committed or is over already, and it is aborted.
 func (x *run) recoverIntent(m *intent) {
 	replicaSets, ok := x.locate(m.partitions)
 	if !ok {

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// unfiltered returns rd without its filters and limits, and with the columns that the filters need. A filter can be applied only after the
-// rows of several replicas are merged.
+// This function returns a copy of rd that has no filters and no limits, and also selects the columns that the filters need. A filter can
+// be applied only after the rows of several replicas are merged. If rd has no filters, it is returned unchanged.
 func unfiltered(rd *request.Read) *request.Read {
 	if len(rd.Filter) == 0 {
 		return rd
@@ -113,8 +113,8 @@ func (x *run) fetch(p *poll, r *rowsRead, then func()) {
 	end(nil)
 }
 
-// fetchRest reads blocks of rows one after the other, and adds them to the given answer. It stops when the answer has all the rows that
-// the read needs.
+// fetchRest reads blocks of rows one after the other, and adds them to the answer *all. It stops when that answer has all the rows that rd
+// needs.
 func (x *run) fetchRest(rd *request.Read, voters []*ring.Node, all **answer.Answer, done func(error)) {
 	next := *rd
 	if *all != nil {

@@ -51,10 +51,10 @@ type progress struct {
 	reads []*request.Read
 	// epoch identifies the metadata that were used to find the replicas for the current ballot.
 	epoch uint64
-	// This is the run's own transaction, for as long as some voter may have accepted it. While the field is set, the run must find out
-	// whether that transaction was committed before it computes new writes. The flag below is set once a majority in each partition has
-	// accepted the transaction.
-	proposed  *proposal
+	// This is the run's own transaction, for as long as some voter may have accepted it. While the field is set, the run must not compute
+	// new writes. It must first find out whether that transaction was committed.
+	proposed *proposal
+	// This flag is set once a majority in each partition has accepted the run's own transaction.
 	committed bool
 	// applied says that enough replicas have applied the writes to meet the request's consistency level.
 	applied bool
@@ -67,8 +67,8 @@ type progress struct {
 	// time out before graceEnds.
 	seat      *seat
 	graceEnds time.Time
-	// These are the voters to which the request has sent a prepare. Until the request releases them, these voters may reserve partitions
-	// for the request or keep it in their waiting lines.
+	// These are the voters to which the request has sent a prepare. Until the request releases these voters, they may reserve partitions
+	// for the request, or keep the request queued.
 	queued []*ring.Node
 	// This field points to the count of running writes that a TRUNCATE waits for. The request is included in that count during a ballot.
 	// The field is nil between ballots.
@@ -189,8 +189,8 @@ func (x *run) end(err error) {
 	done(err)
 }
 
-// leave frees what the request holds: the partitions that voters have reserved for it, and its place in this node's queues. It also lets a
-// waiting TRUNCATE go ahead.
+// This method frees what the request holds: the partitions that voters have reserved for it, and its place in this node's queues. The
+// method also lets a waiting TRUNCATE go ahead.
 func (x *run) leave() {
 	for _, n := range x.queued {
 		x.send(n, messaging.TransactionFinish, &step{owner: x.owner, last: true}, nil)
@@ -200,7 +200,7 @@ func (x *run) leave() {
 	x.land()
 }
 
-// land removes the request from the count of running writes that a TRUNCATE waits for.
+// This method removes the request from the count of running writes that a TRUNCATE waits for.
 func (x *run) land() {
 	if x.flying != nil {
 		x.flying.Add(-1)
@@ -208,15 +208,15 @@ func (x *run) land() {
 	}
 }
 
-// pause resumes the request after a short wait, because the cause of the failure needs time to go away.
+// This method pauses the request and resumes it after a short wait, because the cause of the failure needs time to go away.
 func (x *run) pause(reason error) {
 	x.reason = reason
 	x.leave()
 	x.after(x.pauses.Next(), x.resume)
 }
 
-// locate begins a ballot, and returns the replicas of some partitions. While one of their tables is being truncated, it pauses the request
-// and returns false.
+// locate begins a ballot, and returns the replicas of some partitions. If the table of one of the partitions is being truncated, locate
+// pauses the request and returns false.
 func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 	x.land()
 	x.flying, x.epoch = x.c.Depart(), x.voter.Epoch()
@@ -227,9 +227,9 @@ func (x *run) locate(partitions []partition) ([]replicaSet, bool) {
 	return x.voter.locate(partitions), true
 }
 
-// prepare is step 1: it asks the voters to promise a new ballot, and runs the callback once majorities have promised. The ballot is as low
-// as possible, so that it does not supersede the ballots of other requests that are waiting at the voters. The voters check TTLs against
-// the given time, or against their own times if the given time is 0.
+// prepare is step 1: it asks the voters to promise a new ballot, and runs the callback "then" once majorities have promised. The ballot is
+// as low as possible, so that it does not supersede the ballots of other requests that are waiting at the voters. The voters check TTLs
+// against the time "now", or against their own times if "now" is 0.
 func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	if !x.ballot.IsZero() {
 		x.Counts.Retries.Add(1)
@@ -246,8 +246,8 @@ func (x *run) prepare(replicaSets []replicaSet, now int64, then func(*poll)) {
 	x.ask(p, messaging.TransactionPrepare, step{ballot: x.ballot, now: now})
 }
 
-// orRetry wraps the callback of a poll, so that the callback runs only if the poll has its majorities. Otherwise the request tries again
-// under a new ballot. It does so at once if it has lost to a higher ballot, and after a pause in all other cases.
+// orRetry wraps "then", the callback of a poll, so that the callback runs only if the poll has its majorities. Otherwise the request tries
+// again under a new ballot. The retry comes at once if the request has lost to a higher ballot, and after a pause in all other cases.
 func (x *run) orRetry(then func(*poll)) func(*poll) {
 	return func(p *poll) {
 		if p.met() {
@@ -329,7 +329,7 @@ func (x *run) hinter(verb messaging.Verb, n *ring.Node, s *step) func() {
 	}
 }
 
-// send sends a step to one node, and passes the reply to the callback. If the callback is nil, no reply is asked for.
+// send sends a step to one node, and passes the reply to the callback "done". If "done" is nil, no reply is asked for.
 func (x *run) send(n *ring.Node, verb messaging.Verb, s *step, done func(*reply, error)) {
 	timeout, flying := x.c.Timeouts().Write, x.flying
 	ended := func(*reply, error) {}

@@ -33,7 +33,7 @@ type intent struct {
 	change []byte
 }
 
-// state is what a voter remembers of a partition. Its methods are pure.
+// state is what a voter remembers of a partition. Its methods have no effects outside the value.
 type state struct {
 	// These fields hold the highest ballot that the voter has promised, and the highest ballot that it has accepted. Neither goes down,
 	// and the accepted ballot is never above the promised one.
@@ -53,7 +53,7 @@ type state struct {
 // maxRescued limits the length of state.rescued, the list of transactions that were committed by a recovery.
 const maxRescued = 32
 
-// allows reports whether the voter may accept a ballot without breaking a promise.
+// This method reports whether the voter may accept a ballot without breaking a promise.
 func (s *state) allows(b paxos.Ballot) bool { return b == s.promised || b.Time > s.promised.Time }
 
 // accept stores a proposed transaction, or nil for an empty proposal. The caller has checked that the ballot breaks no promise. The result
@@ -78,8 +78,8 @@ func (s *state) finish(b paxos.Ballot) bool {
 	return true
 }
 
-// rescue records that a recovery has committed a transaction under a later ballot than its first one. The transaction's original
-// coordinator may still ask for the outcome.
+// This method records that a recovery has committed a transaction under a later ballot than the transaction's first ballot. The
+// transaction's original coordinator may still ask for the outcome.
 func (s *state) rescue(id paxos.Ballot) {
 	if i, found := slices.BinarySearchFunc(s.rescued, id, paxos.Ballot.Compare); !found {
 		s.rescued = slices.Insert(s.rescued, i, id)
@@ -94,8 +94,8 @@ func (s *state) forget(until int64) {
 	s.rescued = slices.DeleteFunc(s.rescued, func(id paxos.Ballot) bool { return id.Time <= s.forgotten })
 }
 
-// expire treats all transactions up to the given ballot time as over. Applied to the zero value, it gives the state of a partition for
-// which nothing is stored.
+// expire treats all transactions up to the given ballot time as over. For a partition with no stored state, calling expire on the zero
+// value gives the partition's state.
 func (s *state) expire(overUpTo int64) {
 	if overUpTo > 0 && s.accepted.Time <= overUpTo {
 		s.accepted = paxos.Ballot{}

@@ -26,7 +26,7 @@ type step struct {
 	parts []part
 }
 
-// rescues reports whether the step's transaction was first proposed under an earlier ballot.
+// This method reports whether the step's transaction was first proposed under an earlier ballot.
 func (s *step) rescues() bool { return s.intent != nil && s.intent.id != s.ballot }
 
 // part is one partition of a step.
@@ -45,7 +45,7 @@ type verdict byte
 
 const (
 	agreed verdict = iota
-	// beaten means that the ballot is too low, and that a higher one would be accepted.
+	// This verdict says that the ballot is too low, and that a higher one would be accepted.
 	beaten
 	// This verdict says that the coordinator must wait. Either a table accepts no new transactions now, or the nodes disagree on who
 	// votes.
@@ -61,9 +61,11 @@ type reply struct {
 	// votes has one element for each partition of the step. It is set only if the voter has agreed, and the step is a prepare, an accept
 	// or a read without a ballot.
 	votes []vote
-	// times[i] is the time against which the partition of votes[i] checks TTLs after the step. The next field is the current value of the
-	// voter's logical clock (see the type tickets). Both fields are set only if step.now was set, and an earlier version never sets them.
-	times  []int64
+	// times[i] is the time against which TTLs are checked, after the step, in the partition of votes[i]. The field is set only if step.now
+	// was set, and never by an earlier version.
+	times []int64
+	// ticket is the current value of the voter's logical clock (see the type tickets). The field is set only if step.now was set, and
+	// never by an earlier version.
 	ticket int64
 }
 

@@ -15,13 +15,14 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// store keeps a voter's Paxos state in the table system.paxos, so that the state is streamed, repaired and recovered like the state of
-// conditional writes. Each partition gets a row of its own, beside the row that conditional writes use. One cell of the row holds the
-// state. Another cell holds the partition's expiry time, against which its TTLs are checked.
+// This type keeps a voter's Paxos state in the table system.paxos. The state is therefore streamed, repaired and recovered like the state
+// of conditional writes. Each partition gets a row of its own, beside the row that conditional writes use. One cell of the row holds the
+// state. Another cell holds the partition's expiry time, against which the partition's TTLs are checked.
 type store struct {
 	*Options
 	table *schema.Table
-	// The first two of these columns hold the state and the expiry time. The third column exists only in the rows of conditional writes.
+	// These are columns of system.paxos. The column "cell" holds the state, and timeCell holds the expiry time. The column "legacy" is set
+	// only in the rows of conditional writes.
 	cell, timeCell, legacy schema.ColumnID
 	// This flag is set if system.paxos may hold Paxos state of transactions. While the flag is false, a cluster of one node neither reads
 	// nor stores such state.
@@ -89,7 +90,7 @@ func (s *store) lock(partitions []partition) (unlock func()) {
 	}
 }
 
-// pass returns when every goroutine that held a lock at the time of the call has released it.
+// This method waits until every goroutine that held one of s.locks at the time of the call has released that lock.
 func (s *store) pass() {
 	for i := range s.locks {
 		func() {
@@ -231,9 +232,9 @@ func (s *store) raise(to horizon) error {
 	return nil
 }
 
-// Obsolete answers two questions of a compaction about a row of system.paxos: whether the row holds the Paxos state of transactions, and
-// whether the row may be dropped. The row may be dropped if everything in it is older than the horizon, because all transactions of that
-// age are over.
+// Obsolete tells a compaction about a row of system.paxos. The result isState says whether the row holds the Paxos state of transactions.
+// The result "obsolete" says whether the row may be dropped. That is so if everything in the row is older than the horizon, because all
+// transactions of that age are over.
 func (s *store) Obsolete(x *row.Row) (isState, obsolete bool) {
 	c := s.cellOf(x)
 	if c == nil {

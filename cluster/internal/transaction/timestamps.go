@@ -22,8 +22,9 @@ import (
 // timestamps of such rows.
 //
 // Second, a ballot's time may lie in the future. Such a time spreads to other partitions, because a transaction's ballot must exceed the
-// ballots of all its partitions. If it were used as a timestamp, it would hide plain writes until that time is reached. So a coordinator
-// with such a ballot asks the voters for the partitions' highest timestamp, and exceeds only that.
+// ballots of all its partitions. A write with that time as its timestamp would hide plain writes until the time is reached. So a
+// coordinator with such a ballot asks the voters for the highest timestamp in the partitions. The timestamp of its writes only has to
+// exceed that one.
 
 // Two clocks count as equal if they differ by at most clockSlack. A time counts as being in the future if its lead exceeds farAhead. Both
 // constants are in microseconds.
@@ -32,7 +33,7 @@ const (
 	farAhead   = 2 * clockSlack
 )
 
-// timestamp returns the present time in microseconds. Unlike Options.Micros it does not follow a wall clock that has jumped ahead.
+// This method returns the present time in microseconds. Unlike Options.Micros, it does not follow a wall clock that has jumped ahead.
 func (v *Voter) timestamp() int64 {
 	micros, now := v.Micros(), v.Now().UnixMicro()
 	if micros > now+clockSlack {
@@ -41,17 +42,17 @@ func (v *Voter) timestamp() int64 {
 	return micros
 }
 
-// chooseTimestamp finds the timestamp for the writes of a ballot that majorities have promised, and passes it to the callback. If too few
-// voters answer, it frees the rows that were read and pauses the request.
+// chooseTimestamp finds the timestamp for the writes of a ballot that majorities have promised, and passes the timestamp to the callback
+// "then". If too few voters answer, the method frees the rows that were read and pauses the request.
 func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(int64)) {
 	now := x.voter.timestamp()
 	if x.ballot.Time <= now+farAhead || len(x.request.Writes) == 0 {
 		then(x.ballot.Time)
 		return
 	}
-	// Ask for the partitions' highest timestamps in a separate round trip. Timestamps that came with the promises could be outdated. One
-	// voter may have promised before it applied a commit that another voter already reports as finished, so its reply would lack that
-	// commit's timestamp.
+	// Ask for the partitions' highest timestamps in a separate round trip. Timestamps that came with the promises could be outdated.
+	// Suppose that one voter promises before it applies a commit, while another voter already reports that commit as finished. The promise
+	// of the former would lack that commit's timestamp.
 	written := lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })
 	for i := range written {
 		s := &written[i]
@@ -79,7 +80,7 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 const searchedBlocks = 4
 
 // tellNewest answers the verb TransactionNewest with an upper bound on the timestamps in the step's partitions. The greatest timestamp of
-// the whole table is good enough if it lies before the step's time. Only otherwise is the partition read.
+// the whole table is good enough if it lies before s.now. If it does not, the partition is read.
 func (v *Voter) tellNewest(s *step) (*reply, error) {
 	r := &reply{}
 	for _, p := range s.parts {
@@ -127,7 +128,7 @@ var errFarFuture = cql.Invalidf("A partition has data with a timestamp after the
 func (v *Voter) Distrust() { v.distrusted.Store(v.Count()) }
 
 // check returns a timestamp that the next ballot in a partition must exceed. This is needed because rows that were not written by
-// transactions may have any timestamp. The result is 0 in two cases: the partition was already checked after such rows last arrived, or
+// transactions may have any timestamp. The result is 0 if the partition was already checked after such rows last arrived. It is also 0 if
 // the promised ballot is above all timestamps of the table.
 func (v *Voter) check(e *entry) (newest int64, err error) {
 	t := v.Table(e.table)
@@ -141,8 +142,8 @@ func (v *Voter) check(e *entry) (newest int64, err error) {
 	return v.newest(t, []byte(e.key), math.MaxInt)
 }
 
-// newest returns the greatest timestamp in a partition. It reads at most the given number of blocks of rows. If the partition is larger,
-// it returns the greatest timestamp of the whole table instead.
+// This method returns the greatest timestamp in a partition. The parameter "blocks" limits how many blocks of rows are read. If the
+// partition is larger, the method returns the greatest timestamp of the whole table instead.
 func (v *Voter) newest(t *schema.Table, key []byte, blocks int) (most int64, err error) {
 	see := func(r *row.Row) {
 		most = max(most, r.Liveness.Timestamp, r.Deletion.Timestamp)

@@ -117,8 +117,8 @@ func (r *Runner) Run(ctx context.Context, c *coordinator.Coordinator, t *request
 	return <-ended
 }
 
-// Start runs a transaction as Run does, but passes the result to the callback instead of waiting for other nodes. In a cluster of one
-// node, it does all the work before it returns.
+// Start runs a transaction as Run does, but passes the result to "done" instead of waiting for other nodes. In a cluster of one node,
+// Start does all the work before it returns.
 func (r *Runner) Start(ctx context.Context, c *coordinator.Coordinator, t *request.Transaction, cl cql.Consistency, done func(error)) {
 	tell := func(err error) {
 		r.Counts.of(err).Add(1)
@@ -213,8 +213,8 @@ func (v *Voter) admit(t *request.Transaction, p partition) (*schema.Table, error
 	return table, nil
 }
 
-// opening reports whether the transactional_mode of a table is being turned on. Until that change has ended, plain conditional writes from
-// before it may still be unfinished.
+// This function reports whether the transactional_mode of a table is being turned on. Until that change has ended, plain conditional
+// writes that began before the change may still be unfinished.
 func opening(t *schema.Table) bool {
 	return t.Options.Transactions.Changing && t.Options.Transactions.From == schema.TransactionsOff
 }

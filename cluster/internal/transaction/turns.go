@@ -15,17 +15,17 @@ const (
 	// whose coordinator has died.
 	lease = time.Second
 	// fastReadPatience limits how long a read without a ballot waits at a voter for the writers in its partitions to finish. After that
-	// time the read runs anyway. It then finds the writer, and its coordinator repeats the read with a ballot.
+	// time the read runs anyway. The read then detects the unfinished writer, so the read's coordinator repeats the read with a ballot.
 	fastReadPatience = 50 * time.Millisecond
 	// maxWaiting bounds the steps that wait at one voter.
 	maxWaiting = 4096
 )
 
-// turns delays the prepares for a partition while another transaction runs in that partition. This keeps competing ballots from beating
-// each other again and again. Safety does not depend on the waiting.
+// This type delays the prepares for a partition while another transaction runs in that partition. This keeps competing ballots from
+// beating each other again and again. Safety does not depend on the waiting.
 //
-// A request waits only for an older request, or for a request whose proposal is already accepted. A request of the second kind waits for
-// nobody, so there is no deadlock.
+// A request waits only for an older request, or for a request whose proposal is already accepted. A request with an accepted proposal
+// waits for nobody, so there is no deadlock.
 type turns struct {
 	clock coordinator.Clock
 	spawn func(func())
@@ -79,7 +79,7 @@ func (t *turns) await(w *waiter) {
 	})
 }
 
-// intent reserves some partitions for a request, because the voter has accepted the request's proposal.
+// This method reserves some partitions for a request, because the voter has accepted the request's proposal.
 func (t *turns) intent(owner paxos.Ballot, partitions []partition) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -108,7 +108,7 @@ func (t *turns) tidy() {
 	}
 }
 
-// change runs the callback under the lock. It then starts the steps whose turn has come. It drops the steps that the callback has
+// This method runs the callback "edit" under the lock. It then starts the steps whose turn has come. It drops the steps that "edit" has
 // returned, and the steps that have timed out.
 func (t *turns) change(edit func() (dropped []*waiter)) {
 	t.mu.Lock()

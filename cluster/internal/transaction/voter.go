@@ -74,7 +74,7 @@ var (
 	errUnknownTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 )
 
-// take runs a step without blocking. It calls the callback once, with either a reply or an error.
+// take runs a step without blocking. It calls "done" once, with either a reply or an error.
 func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.Time, done func(*reply, error)) {
 	partitions := lists.Map(s.parts, func(p part) partition { return p.partition })
 	v.tickets.follow(s.owner.Time)
@@ -112,8 +112,8 @@ func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.T
 	v.turns.await(&waiter{owner: s.owner, partitions: partitions, fastRead: s.ballot.IsZero(), deadline: deadline, run: run, drop: func() { done(nil, errNoTurn) }})
 }
 
-// fenced runs a step unless the coordinator's metadata are outdated. It checks the metadata again after the step, because a change of
-// replicas may have advanced meanwhile. A new replica may then have copied this node's Paxos state before the step changed it.
+// This method runs a step unless the coordinator's metadata are outdated. It checks the metadata again after the step, because a change of
+// replicas may have advanced meanwhile. A new replica may then have copied this node's Paxos state before the step changed that state.
 func (v *Voter) fenced(epoch uint64, f func() (*reply, error)) (*reply, error) {
 	if epoch < v.Fence() {
 		return nil, coordinator.ErrOutdated
@@ -125,8 +125,8 @@ func (v *Voter) fenced(epoch uint64, f func() (*reply, error)) (*reply, error) {
 	return r, err
 }
 
-// open loads the states of a step's partitions, which the caller has locked. The verdict of its reply says whether the voter may agree to
-// the step.
+// This method loads the states of a step's partitions, which the caller has locked. The verdict in the returned reply says whether the
+// voter may agree to the step.
 func (v *Voter) open(s *step, partitions []partition) ([]entry, *reply, error) {
 	for _, p := range s.parts {
 		t := v.Table(p.table)
@@ -157,15 +157,15 @@ func (v *Voter) open(s *step, partitions []partition) ([]entry, *reply, error) {
 	return entries, r, nil
 }
 
-// demand turns the reply into a refusal unless the step's ballot is later than the given time.
+// This method turns the reply into a refusal, unless the step's ballot is later than the time "after".
 func (r *reply) demand(s *step, after int64) {
 	if s.ballot.Time <= after {
 		r.verdict, r.beat, r.votes = beaten, max(r.beat, after), nil
 	}
 }
 
-// elects reports whether the coordinator and this node agree on who votes in a partition. If they did not, two majorities might have no
-// voter in common.
+// This method reports whether the coordinator and this node agree on who votes in a partition. If they did not, two majorities might have
+// no voter in common.
 func (v *Voter) elects(t *schema.Table, p *part) bool {
 	for x := v.Placement(t); x != nil; x = x.Other() {
 		if p.electorate == ring.Elect(x.Replicas(v.Token([]byte(p.key))), cql.Serial, "").ID {
@@ -175,8 +175,8 @@ func (v *Voter) elects(t *schema.Table, p *part) bool {
 	return false
 }
 
-// closed reports whether a table accepts no new transactions: it was dropped, its transactional_mode is being turned off, or Voter.Hold
-// has paused the writes.
+// This method reports whether a table accepts no new transactions. That is so if the table was dropped, if its transactional_mode is being
+// turned off, or if Voter.Hold has paused the writes.
 func (v *Voter) closed(table schema.UUID) bool {
 	t := v.Table(table)
 	return t == nil || t.Options.Transactions.Mode == schema.TransactionsOff || v.holds.any(v.Clock.Now())
@@ -195,7 +195,7 @@ func (v *Voter) prepare(s *step, partitions []partition) (*reply, error) {
 	}
 	for _, p := range s.parts {
 		if t := v.Table(p.table); p.written && t != nil {
-			// A node that would refuse the writes must say so now. Once the transaction is committed, it has to take them.
+			// A node that would refuse the writes must say so now. Once the transaction is committed, the node has to apply the writes.
 			if err := v.Refusal(t); err != nil {
 				return nil, err
 			}
@@ -230,7 +230,7 @@ func (v *Voter) prepare(s *step, partitions []partition) (*reply, error) {
 	return r, nil
 }
 
-// maxAnswers is the size at which a reply takes no more answers.
+// maxAnswers is a size in bytes. Once the read results in a reply reach this size, no further results are added.
 const maxAnswers = 2 << 20
 
 // read adds the rows of the step's reads to a reply. If a read fails, the vote still counts. The coordinator then reads the rows itself,
