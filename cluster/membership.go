@@ -45,7 +45,7 @@ type membership struct {
 
 	data  *mover.Data           // set before the engine counts as open
 	moves atomic.Pointer[moves] // nil without peers
-	// outside is a flag that is set while the node waits for nodetool join. The flag "decommissioned" is set when the node has left the
+	// The flag "outside" is set while the node waits for nodetool join. The flag "decommissioned" is set when the node has left the
 	// cluster.
 	outside, decommissioned atomic.Bool
 	// importing counts the running SSTable imports. No stream may begin during an import, because it would miss the imported rows.
@@ -60,8 +60,8 @@ type moves struct {
 	departed chan struct{}
 }
 
-// newMoverData creates the mover.Data that copies and removes this node's data when token ranges move. The callback must return an error
-// if this node has lost rows that the receiver of a stream asks for.
+// newMoverData creates the mover.Data, which copies and removes this node's data when token ranges move. The callback "whole" checks which
+// rows the receiver of a stream asks for. It must return an error if this node has lost any of those rows.
 func (mb *membership) newMoverData(whole func(stream.Want) error) *mover.Data {
 	streams := stream.New(stream.Options{
 		Settings: mb.opts.Streams, Engine: mb.engine, Now: time.Now, NewID: mb.uuids.Next, Log: mb.opts.Log,

@@ -62,8 +62,8 @@ func (mb *membership) handedOver() bool {
 	return err == nil && left == 0
 }
 
-// awaitDeparture waits until this node serves no more reads. That happens when its decommission has switched the reads to other nodes, or
-// when the node is removed from the cluster. The result is false if the node is closed first.
+// awaitDeparture waits until this node no longer serves reads. That happens when a decommission has switched the reads to other nodes, or
+// when this node is removed from the cluster. The result is false if the node shuts down first.
 func (mb *membership) awaitDeparture() bool {
 	departs := func(s *metadata.State) bool {
 		m := s.MoveOf(mb.self.ID)

@@ -11,8 +11,8 @@ import (
 // stateWords are the states of nodetool status as Cassandra's log spells them.
 var stateWords = map[string]string{"NORMAL": "NORMAL", "JOINING": "bootstrap", "LEAVING": "leaving", "MOVING": "moving"}
 
-// logStates compares two metadata states, and logs a line for each node whose state has changed. The earlier metadata state may be nil.
-// Tools wait for these lines in the log. Source: org.apache.cassandra.service.StorageService.handleStateNormal and its siblings.
+// logStates compares two versions of the cluster metadata, and logs a line for each node whose state has changed. The version "before" may
+// be nil. Tools wait for these lines in the log. Source: org.apache.cassandra.service.StorageService.handleStateNormal and its siblings.
 func logStates(log *slog.Logger, p token.Partitioner, before, next *metadata.State) {
 	for _, x := range next.Topology.Nodes() {
 		if state := stateOf(next, x.ID); before == nil || stateOf(before, x.ID) != state {

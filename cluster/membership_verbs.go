@@ -103,8 +103,8 @@ func (mb *membership) CancelMove(ctx context.Context, id string) error {
 	return admin.Failed("Host ID not found.")
 }
 
-// Decommission implements admin.Mover. If the node is already leaving, as after a restart during a decommission, it waits for that move.
-// Source: StorageService.decommission.
+// Decommission implements admin.Mover. The node may already be leaving, for example after a restart during a decommission. In that case,
+// the method only waits until the node has left. Source: StorageService.decommission.
 func (mb *membership) Decommission(ctx context.Context, force bool) error {
 	switch mode := mb.mode(); mode {
 	case "LEAVING":

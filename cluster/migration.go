@@ -119,8 +119,8 @@ func (p MigrationPort) CheckBatchLog(age time.Duration) (found error) {
 	return cmp.Or(err, found)
 }
 
-// Bar blocks new writes, imports and restores in the given keyspaces for the given duration. It waits for the running writes, and fails if
-// an import or a restore is running in those keyspaces. Each call replaces the block of the previous call.
+// Bar blocks new writes, imports and restores in the given keyspaces for the duration d. It waits for the running writes, and fails if an
+// import or a restore is running in those keyspaces. Each call cancels the block that the previous call has set.
 func (p MigrationPort) Bar(ctx context.Context, keyspaces []string, d time.Duration) error {
 	if err := p.n.migrationBar.bar(keyspaces, d); err != nil || len(keyspaces) == 0 {
 		return err
@@ -171,10 +171,10 @@ func (n *core) checkUnbarred(ms []request.Mutation) error {
 
 // migrationBar keeps imports and writes from running while a migration of their keyspace begins.
 type migrationBar struct {
-	// bars is true while some keyspaces may be blocked. As long as it is false, writes do not lock the mutex.
+	// This flag is set while some keyspaces may be blocked. As long as it is not set, writes do not lock the mutex.
 	bars atomic.Bool
 	mu   sync.Mutex // guards the rest
-	// running lists the keyspace of each import or restore that is in progress.
+	// This list holds the keyspace of each import or restore that is in progress.
 	running []string
 	// barred lists the blocked keyspaces.
 	barred []string
@@ -221,8 +221,9 @@ func refuseWhileMigrating(s *metadata.State, keyspace, what string) error {
 	return nil
 }
 
-// refuseLateTruncation checks another node's request to truncate a table. It returns an error if the table is being migrated, because such
-// a request was delayed and would remove rows that have been copied since. A truncation that the migration itself has ordered is allowed.
+// refuseLateTruncation checks another node's request to truncate a table, and returns an error if the table is being migrated. Such a
+// request must have been delayed since before the migration, and would remove rows that were copied meanwhile. A truncation that the
+// migration itself has ordered is allowed.
 func refuseLateTruncation(s *metadata.State, t *schema.Table) error {
 	if slices.Contains(s.Migration.Emptying, t.ID) {
 		return nil

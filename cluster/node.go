@@ -47,7 +47,7 @@ type Node struct {
 	Inspector *Inspector
 
 	transactions *transactionHost
-	// lock keeps other processes out of the node's folder. It is nil for a node in memory.
+	// This lock keeps other processes out of the node's folder. It is nil for a node that keeps its data only in memory.
 	lock io.Closer
 	// The mutex in the field core.following guards the fields "listeners" and "earlyDrops".
 	listeners []func(schema.Event)
@@ -94,8 +94,8 @@ const (
 	lockName = "node.lock"
 )
 
-// Open loads a node's identity, metadata and data, so that the node can serve requests. It creates the folder if it is missing, and
-// refuses a folder that belongs to somebody else without changing it. A new node waits for its cluster until ctx ends.
+// Open loads a node's identity, metadata and data, so that the node can serve requests. It creates the folder if it is missing. A folder
+// that belongs to somebody else is refused and left unchanged. A new node waits for its cluster until ctx ends.
 func Open(ctx context.Context, o Options) (*Node, error) {
 	o.Timeouts, o.TokensForRF = o.Timeouts.WithDefaults(), cmp.Or(o.TokensForRF, DefaultTokensForRF)
 	if err := o.ResolvePaths(); err != nil {

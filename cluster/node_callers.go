@@ -5,8 +5,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/sampling"
 )
 
-// The users of a Node declare interfaces whose methods belong to several parts of the node. This file combines the parts into values that
-// implement those interfaces.
+// The packages that use a Node declare interfaces whose methods are implemented by different parts of the node. This file combines the
+// parts into values that implement those interfaces.
 
 // Backend is the data and the schema of a node, as statements need them. It implements exec.Writer.
 type Backend struct {

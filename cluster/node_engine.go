@@ -22,9 +22,9 @@ import (
 	"github.com/helenusdb/helenus/storage/sampler"
 )
 
-// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. A replica leaves old tombstones out of its answers.
-// Within this limit, it uses the coordinator's time to decide which tombstones are old. All replicas then leave out the same tombstones,
-// so their digests are equal.
+// clocksDiffer is how far a coordinator's clock may be ahead of a replica's clock. A replica leaves old tombstones out of its answers. As
+// long as the clocks are within this limit, the replica uses the coordinator's time to decide which tombstones are old. All replicas then
+// leave out the same tombstones, so their digests are equal.
 const clocksDiffer = 2 * time.Second
 
 // openEngine opens the node's data in four phases. First it opens the storage engine and replays the commit log. Then it creates the
@@ -203,8 +203,9 @@ func (n *Node) replay(engine *storage.Engine, last *manifest.Run) (storage.Stats
 	return stats, err
 }
 
-// watchLosses sets three callbacks of the engine. Two of them handle a damaged SSTable and a lost commit log. The third lets compactions
-// drop expired Paxos state. If a data directory was lost, watchLosses also marks all data as possibly incomplete.
+// watchLosses sets three callbacks of the engine. o.Damaged handles a damaged SSTable, o.LogLost handles a lost commit log, and
+// o.Compaction.Obsolete lets compactions drop expired Paxos state. If a data directory was lost, watchLosses also marks all data as
+// possibly incomplete.
 func (n *Node) watchLosses(o *storage.Options) error {
 	if o.Damaged == nil { // if the callback is set, disk_failure_policy stops the node
 		o.Damaged = n.Refills.salvager.damaged

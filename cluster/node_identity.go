@@ -56,8 +56,8 @@ func (n *Node) openMetadata(random *rand.Rand) (*metadata.Service, error) {
 	return metadata.Open(m, n.net, random)
 }
 
-// Registered returns the internode address under which the node in a folder is registered in its cluster. It returns false unless the
-// folder holds a member of a cluster of several nodes.
+// Registered reads a node's data folder, and returns the internode address under which that node is registered in its cluster. It returns
+// false unless the node is a member of a cluster with several nodes.
 func Registered(fsys vfs.FS, dir string) (netip.AddrPort, bool) {
 	// Errors are ignored here, because Open reports them.
 	log, _ := metadata.ReadLog(fsys, path.Join(dir, metadataName), schema.NewSnapshot(system.Keyspaces()...))
@@ -88,8 +88,8 @@ func (n *Node) findSelf(s *metadata.State) (*ring.Node, error) {
 	return &self, nil
 }
 
-// fits returns an error if the stored data was created with different options. The parameter "known" is this node's record in the cluster
-// metadata, or nil if the node is not registered yet.
+// This method returns an error if the stored data was created with different options. The parameter "known" is this node's record in the
+// cluster metadata, or nil if the node is not registered yet.
 func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 	switch {
 	case s.Cluster.Name != o.ClusterName:

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// applied makes the node follow a new metadata state. The metadata log calls it for each state, in order.
+// This method brings the node up to date with a new metadata state. The metadata log calls it for each state, in order.
 func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 	n.following.Lock()
 	defer n.following.Unlock()
@@ -88,8 +88,8 @@ func (n *Node) OnSchemaEvent(f func(schema.Event)) {
 }
 
 // catchUp waits for the metadata changes that were made while this node was down. It runs after the peers see the node as up, and before
-// the node serves clients. Once the node counts as up, new schema changes wait for it. So a client finds every acknowledged change on this
-// node.
+// the node serves clients. Once the node counts as up, new schema changes are not acknowledged until this node has them. So a client finds
+// every acknowledged change on this node.
 func (n *Node) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()

@@ -50,7 +50,7 @@ type Options struct {
 	// Handoff holds the initial settings of hinted handoff for a node without peers. Such a node only shows them to the operator.
 	Handoff admin.Handoff
 	Streams stream.Settings
-	// PurgeByTime stands for the setting tombstone_gc: timeout. Tombstones are then purged after gc_grace_seconds, without waiting for a
+	// PurgeByTime stands for the setting "tombstone_gc: timeout". Tombstones are then purged after gc_grace_seconds, without waiting for a
 	// repair.
 	PurgeByTime bool
 

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ResolvePaths makes the path of each folder in the options absolute and clean, so that all parts of the node use the same name for it. It
-// refuses data directories that overlap. Open calls ResolvePaths, but a caller that needs the paths earlier may call it too.
+// ResolvePaths makes the path of each folder in the options absolute and clean, so that all parts of the node use the same name for a
+// folder. It refuses data directories that overlap. Open calls ResolvePaths, but a caller that needs the paths earlier may call it too.
 func (o *Options) ResolvePaths() (err error) {
 	if o.Dir == "" {
 		return nil
@@ -65,9 +65,9 @@ func (d *dataDisks) probe(dir string, hasSSTables bool) error {
 	return nil
 }
 
-// importSource converts the path of a folder that an operator wants to import to the path that the engine uses. A folder inside any data
-// directory is mapped to the same place in the first data directory. The import then finds the parts of a snapshot in all data
-// directories.
+// importSource takes the path of a folder that an operator wants to import, and returns the path by which the engine knows that folder. A
+// folder inside any data directory is mapped to the same place in the first data directory. With that path, the import finds a snapshot's
+// files in all data directories.
 func (d *dataDisks) importSource(dir string) (string, error) {
 	dir, err := d.plain.Abs(dir)
 	if err != nil {

@@ -28,7 +28,7 @@ type PeerOptions struct {
 	// Dial connects to peers. Nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Seeds are the addresses at which a node looks for its cluster. Only a seed creates a new cluster, and only if no member of an
-	// existing cluster contacts it first. The field Listen says how long the seed waits for such a contact.
+	// existing cluster contacts the seed first. The field Listen says how long the seed waits for such a contact.
 	Seeds  []netip.AddrPort
 	Listen time.Duration
 	// SeedSource, if set, replaces Seeds. It is resolved at the start, and again while some members cannot be reached.
@@ -74,7 +74,8 @@ type PeerOptions struct {
 type SeedSource interface {
 	// Resolve returns the current addresses of the seeds, in order. A name that has no address gives a zero value.
 	Resolve(ctx context.Context) []netip.AddrPort
-	// Refresh returns the addresses of all seeds too, but looks up only a few names. It prefers names whose last addresses are not reachable.
+	// Refresh returns the addresses of all seeds, as Resolve does, but looks up only a few names. It prefers names whose last addresses
+	// are not reachable.
 	Refresh(ctx context.Context, reachable func(netip.AddrPort) bool) []netip.AddrPort
 }
 
@@ -98,11 +99,11 @@ func (alone) Handle(messaging.Verb, messaging.Handler) {}
 type peers struct {
 	*messaging.Messenger
 	gossip *gossip.Service
-	// late holds the message handlers that can be set only after the storage engine has opened. It is indexed by verb, and the list
+	// This array holds the message handlers that can be set only after the storage engine has opened. It is indexed by verb, and the list
 	// dataVerbs names these verbs.
 	late [256]atomic.Pointer[messaging.Handler]
 	meta *metadata.Service // nil before start
-	// resolving lets Close wait for the goroutine that runs followSeeds. That goroutine ends when the node's background context
+	// This WaitGroup lets Close wait for the goroutine that runs followSeeds. That goroutine ends when the node's background context
 	// (core.life) is cancelled.
 	resolving sync.WaitGroup
 }
@@ -171,7 +172,7 @@ func (p *peers) Close() error {
 	return errors.Join(p.gossip.Close(), p.Messenger.Close())
 }
 
-// received returns how many requests for data have come from other nodes, and how many of them are not answered.
+// This method returns how many requests for data have come from other nodes, and how many of them are not answered yet.
 func (p *peers) received() (all, open int64) {
 	for _, s := range p.Peers() {
 		for _, lane := range []messaging.Lane{messaging.Small, messaging.Large} {

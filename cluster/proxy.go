@@ -27,7 +27,7 @@ type proxy struct {
 	*core
 	times  proxyTimes
 	tracer *tracing.Tracer
-	// tables generates the rows of the system tables that are computed on each read.
+	// This field generates the rows of the system tables that are computed on each read.
 	tables *system.Tables
 }
 
@@ -46,8 +46,8 @@ func (px *proxy) NewTrace(client, request string, parameters map[string]string) 
 	return px.tracer.Start(client, request, parameters)
 }
 
-// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. If the request is traced, the given text
-// is added to the trace as an event.
+// coordinatorOf returns a coordinator that uses the trace and the timeout of the request in ctx. If the request is traced, the text in the
+// parameter "first" is added to the trace as an event.
 func (px *proxy) coordinatorOf(ctx context.Context, first string) *coordinator.Coordinator {
 	return tracing.Coordinator(ctx, px.coord.Within(cql.Remaining(ctx)), first)
 }
@@ -101,7 +101,7 @@ func (px *proxy) Read(ctx context.Context, rd *request.Read, cl cql.Consistency)
 	return t.rows(row.LiveFilterIn(rd.Scratch, it, rd.Table, rd.Now)), nil
 }
 
-// DiskWaits returns the tracker that shows whether reads wait for the disk. It returns nil for a node in memory.
+// DiskWaits returns the tracker that shows whether reads wait for the disk. It returns nil for a node that keeps its data only in memory.
 func (px *proxy) DiskWaits() *sstable.DiskWaits { return px.engine.DiskWaits() }
 
 // Split implements exec.Splitter. It splits only scans that this node can answer alone, and returns nil for all other reads.

@@ -59,7 +59,7 @@ const (
 // tableTimes holds one table's latencies of reads, scans and writes.
 type tableTimes struct {
 	kinds [writes + 1]latency.Histogram
-	// written counts the unconditional writes to the table. A live migration out of this cluster needs the exact number.
+	// This field counts the unconditional writes to the table. A live migration out of this cluster needs the exact number.
 	written percore.Counter
 }
 
@@ -123,7 +123,7 @@ func (t timing) end(err error) {
 	}
 }
 
-// rows wraps an iterator so that its Close records the latency.
+// This method wraps an iterator, so that closing the iterator records the latency.
 func (t timing) rows(it row.Iterator) row.Iterator {
 	if t.begun.IsZero() {
 		return it

@@ -29,7 +29,7 @@ func (px *proxy) Transact(ctx context.Context, t *request.Transaction, cl cql.Co
 }
 
 // readTransactional reads a transactional table. Some reads must run as plain reads instead of transactions. For such a read, the function
-// returns a nil iterator and the consistency level that the caller must use.
+// returns a nil iterator, together with the consistency level at which the caller must do the plain read.
 func (px *proxy) readTransactional(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, cql.Consistency, error) {
 	plain := px.plainLevel(rd.Table, cl)
 	if rd.Keys == nil || rd.Table.Options.Transactions.Mode != schema.FullTransactions && !cl.IsSerial() {

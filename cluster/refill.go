@@ -17,8 +17,8 @@ import (
 	"github.com/helenusdb/helenus/storage/compaction"
 )
 
-// refillWait is how long a starting node waits to fetch the rows that it has lost. After that it serves clients anyway, and other replicas
-// answer for the missing rows.
+// refillWait is how long a starting node waits while the rows that it has lost are fetched. After that it serves clients anyway, and other
+// replicas answer for the missing rows.
 const refillWait = 3 * time.Second
 
 // refillService finds out which rows this node has lost, and fetches them from other replicas. A gap is a token range of a table in which
@@ -45,8 +45,9 @@ func (rf *refillService) newFiller() *refill.Filler {
 	})
 }
 
-// needsConsent implements refill.Options.NeedsConsent. An older copy would bring back deleted rows and dropped roles. But an operator who
-// restores the node from a snapshot has already asked for the old state.
+// needsConsent implements refill.Options.NeedsConsent. It reports whether an operator must agree before the node serves a table from an
+// older copy of its data folder. Such a copy would bring back deleted rows and dropped roles. No consent is needed after a restore from a
+// snapshot, because the operator has then asked for the old state.
 func (rf *refillService) needsConsent(t *schema.Table) bool {
 	return !rf.opts.Storage.Restored && (!schema.IsSystem(t.Keyspace) || t.Keyspace == "system_auth" && rf.opts.ChecksLogins)
 }
@@ -59,8 +60,8 @@ func (rf *refillService) awaitRefill(ctx context.Context) {
 }
 
 // beforePruning takes a snapshot of a table, just before the node removes rows that the other replicas have deleted and purged. The
-// snapshot is a safeguard. The node selects those rows by their timestamps, and clients can choose any timestamp, so the node might remove
-// the wrong rows.
+// snapshot is a safeguard, because the node might remove the wrong rows. It selects the rows by their timestamps, and clients can choose
+// any timestamp.
 func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) error {
 	if !rf.engine.HasFiles() {
 		return nil
@@ -75,9 +76,9 @@ func (rf *refillService) beforePruning(ctx context.Context, t *schema.Table) err
 // happened since the copy was made.
 func (rf *refillService) rejoin(ctx context.Context) error {
 	// A node without peers has nothing to catch up with. But the old copy of the folder may date from a time when the node was still
-	// alone. So the node may rely on having no peers only after it has fetched the current metadata.
+	// alone. So the node can be sure that it has no peers only after it has fetched the current metadata.
 	relearning := rf.meta.Relearning()
-	// The node applies fetched metadata in the background. Until it has done so, it would still take itself for the only replica.
+	// The node applies fetched metadata in the background. Wait for that, or the node would still believe that it is the only replica.
 	if rf.meta.Reapply(); len(rf.nodes()) <= 1 {
 		if relearning {
 			return errors.New("it has yet to learn which other nodes there are")

@@ -18,8 +18,8 @@ import (
 
 // salvager replaces the damaged SSTables of a node. It records the token ranges in which rows were lost, which are called gaps.
 //
-// A node without peers cannot fetch lost rows from elsewhere. No other node waits for it either. So such a node keeps an SSTable with
-// damaged rows until the operator runs nodetool scrub.
+// A node without peers cannot fetch lost rows from elsewhere, and its damaged files hold up no other node. So such a node keeps an SSTable
+// with damaged rows until the operator runs nodetool scrub.
 type salvager struct {
 	*core
 	found chan struct{} // capacity 1
@@ -66,7 +66,8 @@ func (s *salvager) run(ctx context.Context, e *storage.Engine) {
 	}
 }
 
-// salvage replaces the damaged SSTables by their readable parts. A node without peers accepts a loss of rows only in the keyspace system.
+// This method replaces the damaged SSTables by their readable parts. A node without peers accepts a loss of rows only in the keyspace
+// "system".
 func (s *salvager) salvage(ctx context.Context, e *storage.Engine) (err error) {
 	for _, t := range e.Damaged() {
 		if !s.HasPeers() && t.Keyspace != "system" {
@@ -94,7 +95,7 @@ func (s *salvager) losing(t *schema.Table, l storage.Loss) error {
 	return s.gaps.Lose(refill.Gap{Table: t.ID, Ranges: token.Union(s.opts.Partitioner, l.Ranges...), Since: l.Since, Held: held})
 }
 
-// alone returns the ranges of a table that no other node has. A node that an operator has declared dead does not count.
+// This method returns the ranges of a table that no other node has. A node that an operator has declared dead does not count.
 func (s *salvager) alone(t *schema.Table) token.Ranges {
 	p := s.placementOf(t)
 	if p == nil {
@@ -106,8 +107,8 @@ func (s *salvager) alone(t *schema.Table) token.Ranges {
 	})
 }
 
-// replicated implements storage.Hooks.Replicated. Tables of the keyspace system count as replicated, because a node with peers can learn
-// their content again or do without it.
+// This method implements storage.Hooks.Replicated. Tables of the keyspace "system" count as replicated, because a node with peers can
+// learn their content again or do without it.
 func (s *salvager) replicated(t *schema.Table) bool {
 	return s.HasPeers() && (t.Keyspace == "system" || len(s.alone(t)) == 0)
 }

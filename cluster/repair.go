@@ -45,10 +45,10 @@ type repairs struct {
 	mu sync.Mutex
 	// ids is the last id that was given to a repairRun.
 	ids int
-	// commands counts the repair commands. A repair runs one command for each keyspace.
+	// This field counts the repair commands. A repair runs one command for each keyspace.
 	commands int
 	list     []*repairRun
-	// pending holds the unfinished incremental repairs that this node takes part in. It maps their ids to *repairNote.
+	// This map holds the unfinished incremental repairs that this node takes part in. It maps their ids to *repairNote.
 	pending sync.Map
 }
 
@@ -59,9 +59,10 @@ type repairRun struct {
 	err   string
 	lines []admin.RepairLine
 	news  chan struct{} // closed when there is new output
-	// scheduled marks an automatic repair. It is cancelled if an operator starts a repair of the same data.
+	// This flag marks an automatic repair. Such a repair is cancelled if an operator starts a repair of the same data.
 	scheduled bool
-	// done and total are numbers of tables, and measure the repair's progress. A table that is partly repaired counts as a fraction.
+	// The fields "done" and "total" are numbers of tables, and measure the repair's progress. A table that is partly repaired counts as a
+	// fraction.
 	done, total float64
 
 	// The remaining fields describe the running command. The field "cancel" is nil while no command runs.
@@ -175,7 +176,7 @@ func (rs *repairService) announce(run *repairRun, format string, args ...any) {
 	rs.addLine(run, format, args...)
 }
 
-// advance adds to the progress of a repair. The amount is the fraction of one table that has just been repaired.
+// This method adds to the progress of a repair. The parameter "part" is the fraction of one table that has just been repaired.
 func (r *repairs) advance(run *repairRun, part float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

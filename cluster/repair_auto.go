@@ -25,7 +25,7 @@ type schedule struct {
 }
 
 const (
-	// pausedMark is an empty file in the node's folder that says that the schedule is paused.
+	// pausedMark is the name of an empty file in the node's folder. The file exists while the repair schedule is paused.
 	pausedMark = "repairs-paused"
 	// restShare sets the length of the pause after each step of a scheduled repair. The pause is restShare times as long as the node has
 	// worked on the step, so a busy node does less repair work. Time spent waiting for other replicas does not count as work, so distant
@@ -39,7 +39,7 @@ const (
 var unscheduled = []string{onlyWhenNamed, "system_traces"}
 
 // lookSoon makes the repair scheduler notice a schema change within a second. All changes within that second share one call of the
-// scheduler's Look, because that call is slow when there are many tables.
+// scheduler's method Look, because that method is slow when there are many tables.
 func (s *schedule) lookSoon() {
 	if !s.due {
 		s.due = true

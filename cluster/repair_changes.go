@@ -14,8 +14,8 @@ import (
 
 // A scheduled repair compares only the data that have changed since the previous scheduled repair. It first asks each replica for its
 // baseline (see package arrivals). A baseline names the replica's last scheduled repair, and the lowest write timestamp that the replica
-// has received since then. If all replicas name the same repair, they had equal data after it. So they can now differ only in data whose
-// timestamp is at least the lowest one reported.
+// has received since then. If all replicas name the same repair, they had equal data after that repair. So they can now differ only in
+// data at or above the lowest timestamp that any of them reports.
 
 // DefaultFullRepair is the default of auto_repair_full_interval.
 const DefaultFullRepair = 30 * 24 * time.Hour
@@ -25,8 +25,8 @@ const DefaultFullRepair = 30 * 24 * time.Hour
 type baselines map[schema.UUID]arrivals.Baseline
 
 // beginRound starts a scheduled repair on this replica, and returns the replica's baselines as JSON. A table's baseline names its last
-// scheduled repair, and the lowest timestamp received since then. The given message must have exactly one range, and its State must be the
-// constant "beginning".
+// scheduled repair, and the lowest timestamp received since then. The message "note" must have exactly one range, and note.State must be
+// the constant "beginning".
 func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]byte, error) {
 	out := baselines{}
 	for _, id := range note.Tables {
@@ -34,8 +34,8 @@ func (rs *repairService) beginRound(ctx context.Context, note *repairNote) ([]by
 		if t == nil || len(note.Ranges) != 1 {
 			continue
 		}
-		// Begin may flush a memtable that is older than an eighth of gc_grace_seconds. At least twice that time passes between two
-		// scheduled repairs of a table.
+		// The call of Begin below may flush a memtable that is older than an eighth of gc_grace_seconds. At least twice that time passes
+		// between two scheduled repairs of a table.
 		stale := time.Duration(graceOf(t)) * time.Second / 8
 		if last, ok := rs.engine.Arrivals().Begin(ctx, id, note.Ranges[0], note.ID, stale); ok {
 			out[id] = last
@@ -67,8 +67,8 @@ func (c *repairCommand) findChanges(ctx context.Context, sessions []*repairSessi
 }
 
 // changedSince returns the lowest timestamp at which the replicas of a table can differ. It returns 0 if all data must be compared. That
-// is the case, for example, if the last full comparison is too old or is dated in the future. That comparison must have begun between the
-// two given times.
+// is the case, for example, if the last full comparison began no later than the time "due", and so is too old. It is also the case if that
+// comparison is dated after "now".
 func changedSince(t *schema.Table, all []baselines, due, now time.Time) int64 {
 	since := int64(arrivals.Nothing)
 	for _, of := range all {

@@ -36,10 +36,10 @@ type repairCommand struct {
 	// These two fields both hold the time at which the command began. The field "started" is read from the monotonic clock, and the field
 	// "begun" from the node's trusted clock.
 	started, begun time.Time
-	// rest is the factor for the pauses that slow the repair down in favor of clients (see coordinator.Sweep.Rest).
+	// The repair pauses regularly in favor of clients. This factor sets the length of those pauses (see coordinator.Sweep.Rest).
 	rest int
-	// since is a map with an entry for each table in which only recent changes are compared. The key is the table id, and the value is the
-	// lowest timestamp that is compared.
+	// This map has an entry for each table in which only recent changes are compared. The key is the table id, and the value is the lowest
+	// timestamp that is compared.
 	since map[schema.UUID]int64
 }
 
@@ -58,8 +58,8 @@ func (c *repairCommand) begin(ctx context.Context, s *state) (result string, err
 	return c.carryOut(ctx, s, local)
 }
 
-// own chooses the token ranges that the command repairs, and stores them in c.ranges. The return value is a different list: it holds all
-// ranges that this node replicates. Source: StorageService.getPrimaryRanges, RepairCoordinator.
+// This method chooses the token ranges that the command repairs, and stores them in c.ranges. The result "local" is a different list: it
+// holds all ranges that this node replicates. Source: StorageService.getPrimaryRanges, RepairCoordinator.
 func (c *repairCommand) own(t *ring.Topology, p *ring.Placement) (local []token.Range, err error) {
 	for _, r := range t.Ranges() {
 		replicas := p.Replicas(r.End)
@@ -91,7 +91,7 @@ func (c *repairCommand) texts(ranges []token.Range) []string {
 	return lists.Map(ranges, c.rs.rangeText)
 }
 
-// options formats the options as Cassandra does. Source: RepairOption.toString.
+// This method formats the repair's options as Cassandra does. Source: RepairOption.toString.
 func (c *repairCommand) options() string {
 	preview := "NONE"
 	if c.o.Preview {
@@ -103,7 +103,7 @@ func (c *repairCommand) options() string {
 		strings.Join(c.o.DataCenters, ", "), strings.Join(c.o.Hosts, ", "), preview, len(c.ranges), c.o.Pull, c.o.Force, c.o.IgnoreUnreplicated, c.o.PaxosOnly, c.o.PaxosOnly)
 }
 
-// only returns which data the command compares: the repaired data, the unrepaired data, or all data.
+// This method returns which data the command compares: the repaired data, the unrepaired data, or all data.
 func (c *repairCommand) only() request.RepairState {
 	switch {
 	case c.o.Validate:
@@ -114,12 +114,12 @@ func (c *repairCommand) only() request.RepairState {
 	return request.Unrepaired
 }
 
-// among filters the given replicas, and returns the ones that take part in the repair.
+// This method filters the given replicas, and returns the ones that take part in the repair.
 func (c *repairCommand) among(replicas []*ring.Node) ([]*ring.Node, error) {
 	return c.living(c.chosen(replicas))
 }
 
-// chosen filters the given replicas, and returns the ones that the repair's options select.
+// This method filters the given replicas, and returns the ones that the repair's options select.
 func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
 	return lists.Filter(replicas, func(x *ring.Node) bool {
 		return (len(c.o.DataCenters) == 0 || slices.Contains(c.o.DataCenters, x.DC)) &&
@@ -127,7 +127,7 @@ func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
 	})
 }
 
-// living filters the given nodes, and returns the ones that are up. A node that is down causes an error, unless the repair runs with
+// This method filters the given nodes, and returns the ones that are up. A node that is down causes an error, unless the repair runs with
 // --force.
 func (c *repairCommand) living(nodes []*ring.Node) (out []*ring.Node, err error) {
 	for _, x := range nodes {
@@ -141,7 +141,7 @@ func (c *repairCommand) living(nodes []*ring.Node) (out []*ring.Node, err error)
 	return out, nil
 }
 
-// skipped returns the message that explains why the command has repaired no range.
+// This method returns the message that explains why the command has repaired no range.
 func (c *repairCommand) skipped() string {
 	ranges := strings.Join(c.texts(c.ranges), ", ")
 	if !c.o.IgnoreUnreplicated {
@@ -158,12 +158,12 @@ type repairSession struct {
 	// nodes are the other replicas that take part. This node is not in the list.
 	nodes  []*ring.Node
 	ranges []token.Range
-	// partial is set if the session does not make all replicas equal, as in a preview or when some replicas are left out. Such a session
+	// This flag is set if the session does not make all replicas equal, as in a preview or when some replicas are left out. Such a session
 	// is not recorded as a repair.
 	partial bool
 }
 
-// sessions groups the command's ranges into sessions, by their replicas. Source: RepairCoordinator.getNeighborsAndRanges,
+// This method groups the command's ranges into sessions, by their replicas. Source: RepairCoordinator.getNeighborsAndRanges,
 // ActiveRepairService.getNeighbors.
 func (c *repairCommand) sessions(p *ring.Placement, local []token.Range) ([]*repairSession, error) {
 	if len(c.o.Hosts) > 0 && !slices.ContainsFunc(c.o.Hosts, func(h string) bool { return isNamed(c.rs.self, h) }) {
@@ -250,8 +250,8 @@ func (c *repairCommand) carryOut(ctx context.Context, before *state, local []tok
 	return fmt.Sprintf("Preview complete\n%s: %d rows or deletions are not on all replicas; %d bytes would be sent to other nodes, and %d come here", c.ks, differ, sent, fetched), nil
 }
 
-// enter registers a repair command as running. It fails if another running repair covers some of the same data. But an operator's command
-// takes precedence over a scheduled repair. In that case the scheduled repair is cancelled, and the call waits for it to end.
+// This method registers a repair command as running. It fails if another running repair covers some of the same data. The exception is an
+// operator's command that overlaps with a scheduled repair. The method then cancels the scheduled repair and waits for it to end.
 func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFunc) error {
 	r := &c.rs.repairs
 	r.mu.Lock()
@@ -277,8 +277,8 @@ func (c *repairCommand) enter(sessions []*repairSession, cancel context.CancelFu
 	return nil
 }
 
-// rival returns a running repair that covers some of the same data as this command, and a table that both repair. It returns nil if there
-// is none. The caller holds repairs.mu.
+// This method returns a running repair that covers some of the same data as this command. It also returns a table that the two have in
+// common. The results are nil if there is no such repair. The caller must hold repairs.mu.
 func (c *repairCommand) rival() (*repairRun, *schema.Table) {
 	for _, other := range c.rs.repairs.list {
 		if other.cancel == nil {

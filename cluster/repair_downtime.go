@@ -18,9 +18,9 @@ const (
 	heartbeatEvery = time.Minute
 )
 
-// checkAbsence refuses to start a node that was down for longer than gc_grace_seconds, because it could bring deleted rows back. The check
-// applies only if tombstones are purged by time. Otherwise the other replicas have kept their tombstones until a repair. Source:
-// org.apache.cassandra.service.DataResurrectionCheck.
+// checkAbsence refuses to start a node that was down for longer than gc_grace_seconds, because the node could bring deleted rows back. The
+// check applies only if tombstones are purged by time. Otherwise the other replicas keep their tombstones until a repair, and there is no
+// risk. Source: org.apache.cassandra.service.DataResurrectionCheck.
 func (rs *repairService) checkAbsence() error {
 	if rs.opts.Dir == "" || rs.opts.Peers == nil {
 		return nil

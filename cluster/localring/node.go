@@ -28,8 +28,8 @@ type Node struct {
 
 	mu  sync.Mutex         // guards the rest
 	run *instance.Instance // nil while the node is down
-	// The first network carries the node's connections with other nodes, and the second carries its connections with clients. Each start
-	// creates both anew.
+	// The network "peers" carries the node's connections with other nodes, and "clients" carries its connections with clients. Each start
+	// creates both networks anew.
 	peers, clients *faultnet.Network
 	// This flag is set when the node is killed. It silences the log of the killed instance.
 	dead *atomic.Bool

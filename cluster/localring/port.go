@@ -61,7 +61,7 @@ func (p *port) number() int {
 
 func (p *port) host() string { return p.l.Addr().(*net.TCPAddr).IP.String() }
 
-// IsMissing reports whether this machine lacks a loopback address. macOS has only 127.0.0.1, unless root adds more.
+// IsMissing reports whether this machine lacks the loopback address "host". macOS has only 127.0.0.1, unless root adds more.
 func IsMissing(host string) bool {
 	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	if err == nil {
@@ -123,8 +123,8 @@ func (g *guest) Close() error {
 // Addr implements net.Listener.
 func (g *guest) Addr() net.Addr { return g.port.l.Addr() }
 
-// takePorts binds the same port number on all hosts. It counts up from the given number until it finds a port that is free on all of them.
-// If the last parameter is true, only the given number is tried. The number 0 means any free port.
+// takePorts binds the same port number on all hosts. It counts up from "number" until it finds a port that is free on all of them. If
+// "exact" is true, only that one number is tried. The number 0 means any free port.
 func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
 	const tries = 1000
 	for i := range tries {

@@ -37,8 +37,8 @@ type Options struct {
 	// Native, Internode and Admin are the first port numbers to try. Nodes that have their own addresses all use the same numbers. 0 means
 	// any free port, except that an Admin of 0 turns the admin endpoint off.
 	//
-	// A ring on disk must use exactly the given internode port, because the nodes have stored that port. If the nodes share one address,
-	// they use consecutive ports, starting with the given one.
+	// If Dir is set, no other internode port is tried, because the nodes have stored their ports on disk. Nodes that share one address
+	// then use consecutive ports, starting with Internode.
 	Native, Internode, Admin int
 	// Set is called to adjust the settings of each node. It may be nil.
 	Set func(*config.Config) error

@@ -33,8 +33,8 @@ func (m *Messenger) accept(l net.Listener) {
 	}
 }
 
-// enter registers a connection that has not finished its handshake. If there are too many such connections, it finds the IP address that
-// has the most of them, and closes the oldest one from there. The result is false if the Messenger is closed.
+// This method registers a connection that has not finished its handshake. If there are too many such connections, it closes one: the
+// oldest from the IP address that has the most. The result is false if the Messenger is closed.
 func (m *Messenger) enter(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -53,7 +53,8 @@ func (m *Messenger) enter(c net.Conn) bool {
 	return true
 }
 
-// crowd finds the remote IP address that has the most connections, and returns the index of its first connection.
+// This function finds the remote IP address that has the most connections, and returns the index of the first connection from that
+// address.
 func crowd(all []net.Conn) (first int) {
 	machine := func(c net.Conn) netip.Addr {
 		a, _ := c.RemoteAddr().(*net.TCPAddr)
@@ -68,8 +69,8 @@ func crowd(all []net.Conn) (first int) {
 	return slices.IndexFunc(all, func(c net.Conn) bool { return count[machine(c)] == most })
 }
 
-// leave removes a connection from the list of connections in the handshake. It returns false if the connection or the Messenger was closed
-// meanwhile.
+// This method removes a connection from the list of those that are still in their handshake. It returns false if the connection or the
+// Messenger was closed meanwhile.
 func (m *Messenger) leave(c net.Conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -177,7 +178,7 @@ func (m *Messenger) judge(c net.Conn, h *hello, version uint8) (member bool, err
 	return true, nil
 }
 
-// isOther reports whether the peer's address belongs to another host than the given one.
+// isOther reports whether the peer's address is in use by a node whose host id differs from "host".
 func (p *peer) isOther(host [16]byte) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -197,7 +198,8 @@ func (m *Messenger) newInbound(l *link, h hello, member bool) *inbound {
 		c.p = m.peer(h.addr)
 	} else {
 		c.p = m.newPeer(h.addr)
-		// A non-member's address is only its own claim. The peer is marked as closed, so that nothing is ever sent to that address.
+		// Nothing confirms the address that a non-member claims to have. So the peer is marked as closed, and nothing is ever sent to that
+		// address.
 		c.p.closed = true
 		c.p.heard.Store(m.clock())
 	}

@@ -11,8 +11,8 @@ type reserve struct {
 	used  atomic.Int64
 }
 
-// take reserves n bytes, or reserves nothing and returns false. A request for more than a quarter of the limit is granted whenever any
-// room is left, so that no message is too large for a small reserve.
+// This method reserves n bytes, or reserves nothing and returns false. A request for more than a quarter of the limit succeeds if any room
+// at all is left. So even a small reserve can admit a message of any size.
 func (r *reserve) take(n int64) bool {
 	if used := r.used.Add(n); used <= r.limit || n > r.limit/4 && used-n < r.limit {
 		return true
@@ -71,8 +71,8 @@ type turn struct {
 	in  chan struct{}
 }
 
-// wait blocks until the callback succeeds in reserving capacity. It tries the callback at once, and again whenever capacity is released.
-// It returns false if the channel is closed first. The callback runs under the turnstile's lock.
+// This method blocks until the callback "try" succeeds in reserving capacity. It calls "try" at once, and again whenever capacity is
+// released, always under the turnstile's lock. The result is false if the channel "done" is closed first.
 func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	me := &turn{try: try, in: make(chan struct{})}
 	t.mu.Lock()
@@ -99,7 +99,8 @@ func (t *turnstile) wait(try func() bool, done <-chan struct{}) bool {
 	return true
 }
 
-// open admits the waiters that fit now. Call it after releasing capacity, without holding the capacity's lock.
+// This method admits the waiting connections for which there is now room. Call it after releasing capacity, without holding the capacity's
+// lock.
 func (t *turnstile) open() {
 	if t.waiting.Load() == 0 {
 		return

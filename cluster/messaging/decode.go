@@ -10,7 +10,7 @@ import (
 // errMore is returned by decoder.next when the input ends before the next message does.
 var errMore = errors.New("more bytes are needed")
 
-// message is a received message. Unless the message owns its body, the body points into the decoder's input or scratch buffer. Such a body
+// message is a received message. Unless the flag "owned" is set, the body points into the decoder's input or scratch buffer. Such a body
 // is valid only until the next call of decoder.next.
 type message struct {
 	header
@@ -73,8 +73,8 @@ func (d *decoder) next(in []byte) (m message, n int, err error) {
 	return m, n, nil
 }
 
-// open checks the frame at the start of the input. It returns the frame's payload without the sender's clock, the frame's size on the
-// wire, and whether the frame holds whole messages.
+// This method checks the frame at the start of the input. It returns the frame's payload, without the sender's clock. n is the frame's
+// size on the wire, and "whole" is true if the frame holds whole messages.
 func (d *decoder) open(in []byte) (payload []byte, n int, whole bool, err error) {
 	if len(in) < frameHeader {
 		d.need = frameHeader
@@ -108,7 +108,7 @@ func (d *decoder) open(in []byte) (payload []byte, n int, whole bool, err error)
 	return payload[clockSize:], n, v>>34&1 != 0, nil
 }
 
-// unpack decompresses a payload, given its uncompressed size in bytes.
+// unpack decompresses a payload. The parameter "raw" is the uncompressed size in bytes.
 func (d *decoder) unpack(payload []byte, raw int) ([]byte, error) {
 	if cap(d.scratch) < raw {
 		d.scratch = make([]byte, min(max(raw, 2*cap(d.scratch)), maxPayload))
@@ -120,7 +120,7 @@ func (d *decoder) unpack(payload []byte, raw int) ([]byte, error) {
 	return d.scratch[:raw], nil
 }
 
-// part adds a frame's payload to the large message that is being received, and reports whether the message is now complete.
+// This method adds a frame's payload to the large message that is being received, and reports whether the message is now complete.
 func (d *decoder) part(payload []byte) (done bool, err error) {
 	m := &d.large
 	if !d.within {

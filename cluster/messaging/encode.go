@@ -26,7 +26,7 @@ const (
 // encoder.reset.
 type encoder struct {
 	buf []byte
-	// This is the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
+	// This field is the offset in buf at which the unfinished frame begins, or -1 if there is no such frame.
 	open     int
 	clock    uint32
 	compress bool
@@ -37,7 +37,7 @@ type encoder struct {
 // encoders pools encoders between writes, so that an idle connection holds no buffer.
 var encoders = sync.Pool{New: func() any { return &encoder{open: -1} }}
 
-// newEncoder returns an encoder for the frames of one write. The first parameter is the sender's time in microseconds, counted from an
+// newEncoder returns an encoder for the frames of one write. The parameter "clock" is the sender's time in microseconds, counted from an
 // arbitrary start.
 func newEncoder(clock uint32, compress bool) *encoder {
 	e := encoders.Get().(*encoder)
@@ -74,8 +74,8 @@ func (e *encoder) message(h *header, body []byte) {
 	e.buf = append(h.append(e.buf), body...)
 }
 
-// part adds a frame that holds the next part of a large message, and returns the rest of the body. h is the message's header for the first
-// part, and nil for all later parts.
+// This method adds a frame that holds the next part of a large message, and returns the rest of the body. h is the message's header for
+// the first part, and nil for all later parts.
 func (e *encoder) part(h *header, body []byte) (rest []byte) {
 	if e.open >= 0 {
 		e.seal(true)
@@ -134,9 +134,9 @@ func (e *encoder) bytes() []byte {
 	return e.buf
 }
 
-// putFrameHeader writes a frame's header to the first 8 bytes of b. The header begins with two sizes of 17 bits each: the payload's size
-// on the wire, and its uncompressed size. The second size is 0 if the payload is not compressed. Then come one bit that is set if the
-// frame holds whole messages, 5 zero bits, and a 24-bit checksum.
+// putFrameHeader writes a frame's header to the first 8 bytes of b. The header begins with two sizes of 17 bits each. "size" is the
+// payload's size on the wire, and "raw" is its uncompressed size, or 0 if the payload is not compressed. The next bit is "whole", which is
+// set if the frame holds whole messages. Then come 5 zero bits and a 24-bit checksum.
 func putFrameHeader(b []byte, size, raw int, whole bool) {
 	v := uint64(size) | uint64(raw)<<17
 	if whole {

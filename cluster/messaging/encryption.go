@@ -18,8 +18,8 @@ type EncryptionOptions struct {
 	Fallback bool
 	// RequireEndpointVerification requires a peer's certificate to list its internode IP address.
 	RequireEndpointVerification bool
-	// Options holds the certificates. If its ClientAuth is not set, a client certificate is required by default, because anybody who
-	// reaches the port could otherwise join the cluster.
+	// Options holds the certificates. If Options.ClientAuth is not set, a client certificate is required. Otherwise anybody who reaches
+	// the port could join the cluster.
 	certs.Options
 }
 

@@ -53,7 +53,7 @@ func (h *hello) append(dst []byte) []byte {
 	return sign(binary.LittleEndian.AppendUint32(dst, h.name), at)
 }
 
-// sign fills in the length of the handshake message that starts at the given offset in dst, and appends the message's checksum.
+// This function completes the handshake message that starts at dst[at]: it fills in the length field and appends the checksum.
 func sign(dst []byte, at int) []byte {
 	binary.LittleEndian.PutUint16(dst[at+4:], uint16(len(dst)-at-6+4))
 	return binary.LittleEndian.AppendUint32(dst, crc32c(dst[at:]))

@@ -30,7 +30,7 @@ const (
 type header struct {
 	kind   kind
 	answer bool // an answer is wanted
-	// verb is set only in a request, as are epoch, budget and trace.
+	// The fields "verb", "epoch", "budget" and "trace" are set only in a request.
 	verb Verb
 	// size is the size of the body in bytes.
 	size int

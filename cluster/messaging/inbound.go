@@ -31,7 +31,7 @@ type inbound struct {
 	room    capacity
 	held    int64 // capacity reserved for a large request that is arriving
 	replies outbox
-	// gathering is set while replies are only queued, because the connection's goroutine will write them at its next flush.
+	// This flag is set while replies are queued without being written. The connection's goroutine writes them at its next flush.
 	gathering bool
 	ended     bool
 	once      sync.Once
@@ -85,8 +85,8 @@ func (c *inbound) run() error {
 // take dispatches a message by its kind.
 func (c *inbound) take(m *message) error {
 	if m.kind != kindRequest {
-		// This is a reply to one of this node's own requests. It was too large for the connection that carried the request. So the peer
-		// has sent it over the connection that the peer opened for large messages.
+		// This is a reply to one of this node's own requests. The reply was too large for the connection that carried the request, so the
+		// peer sent it over its own connection for large messages.
 		c.p.answer(m, c.now, &c.tasks)
 		return nil
 	}
@@ -133,8 +133,8 @@ func (c *inbound) refuse(m *message) {
 	c.reply(&served{id: m.id, verb: m.verb, deadline: c.now + int64(m.budget)}, nil, f)
 }
 
-// admit reserves capacity for a request until it is answered or expires. While it waits, the connection is not read,
-// which pushes back on the peer.
+// This method reserves capacity for a request until the request is answered or expires. While the method waits for capacity, the
+// connection is not read, which pushes back on the peer.
 func (c *inbound) admit(m *message, deadline int64) (id uint64, err error) {
 	s := served{m.id, m.verb, deadline, int64(m.size) + requestCost}
 	if id = c.tryAdmit(s); id != 0 {
@@ -192,7 +192,7 @@ func (c *inbound) release() {
 	c.mu.Unlock()
 }
 
-// await waits until the callback has succeeded in reserving capacity.
+// This method waits until the callback "ok" has succeeded in reserving capacity.
 func (c *inbound) await(ok func() bool) error {
 	c.tasks.run() // the collected requests hold capacity until they are answered
 	c.flush()

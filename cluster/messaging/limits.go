@@ -29,7 +29,7 @@ type Limits struct {
 }
 
 // Within returns the limits for a node with the given memory limit, in bytes. Each queue size that is not set becomes a fraction of the
-// memory, but no more than its default. The queue to one peer is as large as the memory limit for all client requests together. So client
+// memory, but no more than its default. The queue to one peer gets as much memory as all client requests together may use. So client
 // requests alone cannot fill that queue.
 func (l Limits) Within(memory int64) Limits {
 	usual := Limits{}.withDefaults()

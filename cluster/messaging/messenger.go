@@ -34,7 +34,7 @@ type Options struct {
 	// HostAt, if set, returns the host id of the member that is known to be at an address, or zero. See Message.To.
 	HostAt func(addr netip.AddrPort) [16]byte
 	// Knocked, if set, is called when a member of another cluster connects. While this node has no cluster yet, that means a member of any
-	// cluster. The boolean argument is true if the name of the peer's cluster equals ClusterName. Knocked must not block.
+	// cluster. The argument sameName is true if the name of the peer's cluster equals ClusterName. Knocked must not block.
 	Knocked     func(from netip.AddrPort, sameName bool)
 	ClusterName string
 	// FlushLog, if set, is called before each write to a connection, so that peers never see state that this node would lose if its
@@ -138,7 +138,8 @@ func (m *Messenger) handler(v Verb) Handler {
 	return nil
 }
 
-// Start begins to accept connections from the listeners. Messenger.Close closes the listeners. The first parameter is this node's host id.
+// Start begins to accept connections from the listeners. Messenger.Close closes the listeners. The parameter "host" is this node's host
+// id.
 func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	m.identify(func(id *identity) { id.host = host })
 	for _, p := range *m.peers.Load() {
@@ -154,9 +155,9 @@ func (m *Messenger) Start(host [16]byte, listeners ...net.Listener) {
 	}
 }
 
-// Call sends a request to a peer. If the address is this node's own, the request goes to the local handler. The callback is called exactly
-// once, from another goroutine, and must not block. A nil callback means that no answer is wanted. The error is a *Failure, ErrTimeout or
-// ErrUnreachable, or wraps one of them.
+// Call sends a request to a peer. If the address is this node's own, the request goes to the local handler. The callback "done" is called
+// exactly once, from another goroutine, and must not block. If "done" is nil, no answer is wanted. An error passed to "done" is a
+// *Failure, ErrTimeout or ErrUnreachable, or wraps one of them.
 func (m *Messenger) Call(to netip.AddrPort, msg Message, done func(reply []byte, err error)) {
 	if to == m.opts.Address {
 		m.callSelf(&msg, done)
@@ -293,8 +294,8 @@ func (m *Messenger) identify(change func(*identity)) {
 	m.id.Store(&id)
 }
 
-// Join sets the node's cluster id. Before that, only the verbs needed for joining work. It closes all connections, so
-// that new handshakes carry the id; pending calls are lost.
+// Join sets the node's cluster id. Until then, only the verbs needed for joining work. Join closes all connections, so that the new
+// handshakes carry the id. Pending calls are lost.
 func (m *Messenger) Join(cluster [16]byte) {
 	if m.id.Load().cluster == cluster {
 		return

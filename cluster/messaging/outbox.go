@@ -45,7 +45,7 @@ type outbox struct {
 	room         capacity
 	// cost is the total capacity that the queued messages use.
 	cost int64
-	// writing is set while a goroutine is writing. That goroutine checks the queue again before it stops.
+	// This flag is set while a goroutine is writing. That goroutine checks the queue again before it stops.
 	writing bool
 }
 
@@ -60,8 +60,8 @@ func (b *outbox) push(o *outgoing) (ok bool) {
 	return true
 }
 
-// take empties the queue, and returns its messages and the bytes of the queue's budget that they use. After writing the messages, the
-// caller must pass both results to outbox.done.
+// This method empties the queue and returns the messages. The result "cost" is how many bytes of the queue's budget they use. After
+// writing the messages, the caller must pass both results to outbox.done.
 func (b *outbox) take() (batch []outgoing, cost int64) {
 	batch, cost = b.queue, b.cost
 	b.queue, b.spare, b.cost = b.spare[:0], nil, 0

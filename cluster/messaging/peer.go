@@ -140,7 +140,7 @@ func (p *peer) drain(lane Lane) {
 	}
 }
 
-// misdirected fails the calls in a batch that were meant for a different host than the one that answers at the peer's address.
+// This method fails each call in the batch that was meant for one host, when a different host answers at the peer's address.
 func (p *peer) misdirected(batch []outgoing, c *link) {
 	for i := range batch {
 		if o := &batch[i]; o.kind == kindRequest && o.answer && !o.isFor(c) {
@@ -149,7 +149,7 @@ func (p *peer) misdirected(batch []outgoing, c *link) {
 	}
 }
 
-// connect opens one of the connections to the peer. If that fails, all messages that are queued for it fail.
+// This method opens the connection of one lane to the peer. If connecting fails, so do all messages that are queued for that lane.
 func (p *peer) connect(lane Lane) {
 	cluster := p.m.id.Load().cluster
 	c, err := p.m.dial(p.addr, lane)
@@ -164,8 +164,8 @@ func (p *peer) connect(lane Lane) {
 		p.m.running.Add(1)
 		go p.listen(lane, c)
 		p.mu.Unlock()
-		// This node has joined a cluster since the handshake. Join closes all older connections, but has missed this one because it was
-		// still being opened. Close it now, or the peer would keep treating this node as a non-member.
+		// This node has joined a cluster since the handshake. Join closes all older connections, but missed this one because it was still
+		// being opened. Close the connection now, or the peer would keep treating this node as a non-member.
 		if p.m.id.Load().cluster != cluster {
 			p.lose(lane, c)
 		}
@@ -222,7 +222,7 @@ func (p *peer) listen(lane Lane, c *link) {
 	p.lose(lane, c)
 }
 
-// answer completes a call with the peer's reply. It adds the call's callback to the given tasks.
+// This method completes a call with the peer's reply. It adds the call's callback to the task list "later".
 func (p *peer) answer(m *message, now int64, later *tasks) {
 	p.mu.Lock()
 	c, ok := p.calls.take(m.id)

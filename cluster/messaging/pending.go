@@ -14,17 +14,17 @@ const (
 	maxPending = 1<<slotBits - 1
 )
 
-// pending stores values under generated ids, until they are taken or their deadlines pass. Times are nanoseconds from an arbitrary start.
-// The owner's lock guards the whole struct, and the zero value is empty.
+// This type stores values under generated ids, until they are taken or their deadlines pass. Times are nanoseconds from an arbitrary
+// start. The owner's lock guards the whole struct, and the zero value is empty.
 type pending[T any] struct {
 	// slots[0] is never used, so that the index 0 can mean "no slot".
 	slots []slot[T]
-	// free is the index of the first slot in the list of free slots.
+	// This field is the index of the first slot in the list of free slots.
 	free  uint32
 	count int
 	added uint64
 	wheel [wheelSize]uint32 // the first slot of each bucket
-	// step is the last step of the wheel that expire has processed.
+	// The wheel advances in steps of wheelStep. This field is the last step that pending.expire has processed.
 	step int64
 }
 

@@ -42,8 +42,8 @@ func (m *Messenger) newReader(c net.Conn) reader {
 	return reader{m: m, net: c, dec: decoder{maxMessage: m.limits.MaxMessage}, buf: make([]byte, minReadBuffer), now: m.clock()}
 }
 
-// next returns the next message, or nil if the caller must first call reader.fill. The message is valid only until the next call, but its
-// body stays valid.
+// This method returns the next message, or nil if the caller must first call reader.fill. The message struct is valid only until the next
+// call, but the bytes of its body stay valid.
 func (r *reader) next() (*message, error) {
 	m, n, err := r.dec.next(r.buf[r.r:r.w])
 	r.r += n
@@ -62,7 +62,8 @@ func (r *reader) next() (*message, error) {
 	return &r.msg, nil
 }
 
-// own copies a body out of the read buffer, into memory that is never reused. The small bodies of one frame share one allocation.
+// This method copies a message body out of the read buffer, into memory that is never reused. The small bodies of one frame share one
+// allocation.
 func (r *reader) own(b []byte) []byte {
 	if len(b) > len(r.chunk) {
 		if len(b) > maxChunk/4 {
@@ -132,5 +133,5 @@ func (r *reader) makeRoom() {
 	}
 }
 
-// late returns how long the current frame has waited before it was read.
+// This method returns how long the current frame waited before it was read.
 func (r *reader) late() time.Duration { return r.way.late(r.dec.clock, r.now, r.away) }

@@ -29,7 +29,7 @@ func (s *seldom) ok(now int64, every time.Duration) bool {
 	return now >= next && s.next.CompareAndSwap(next, now+int64(every))
 }
 
-// refused counts a refused connection and logs it at a limited rate.
+// This method counts a refused connection and logs it at a limited rate.
 func (m *Messenger) refused(from net.Addr, err error) {
 	s := &m.stats
 	count := &s.strangers
@@ -52,8 +52,8 @@ func (m *Messenger) refused(from net.Addr, err error) {
 	}
 }
 
-// broken logs a corrupt connection at a limited rate. Ordinary disconnects are not logged; gossip reports nodes that
-// are down.
+// This method logs a corrupt connection at a limited rate. Ordinary disconnects are not logged, because gossip reports nodes that are
+// down.
 func (m *Messenger) broken(c net.Conn, err error) bool {
 	if !errors.Is(err, errCorrupt) {
 		return false
@@ -64,7 +64,7 @@ func (m *Messenger) broken(c net.Conn, err error) bool {
 	return true
 }
 
-// unconnected logs, at a limited rate, why a peer refused this node. An unreachable peer is not logged.
+// This method logs, at a limited rate, why a peer refused this node. An unreachable peer is not logged.
 func (m *Messenger) unconnected(to netip.AddrPort, err error) {
 	e, network := errors.AsType[*net.OpError](err)
 	if err == nil || m.ctx.Err() != nil || network && (e.Op == "dial" || e.Op == "read" || e.Op == "write") {

@@ -8,7 +8,8 @@ import (
 
 // answer completes an admitted request with the handler's result. Duplicate and late answers are dropped.
 func (c *inbound) answer(id uint64, body []byte, err error) {
-	// A small answer is queued under the same lock, because all cores that serve the peer share that lock.
+	// A small answer is queued without releasing c.mu in between. All cores that serve the peer contend for that lock, so it is taken only
+	// once.
 	small, now := err == nil && len(body) <= min(largeMessage, c.m.limits.MaxMessage), c.m.clock()
 	c.mu.Lock()
 	s, ok := c.served.take(id)
@@ -25,7 +26,7 @@ func (c *inbound) answer(id uint64, body []byte, err error) {
 	c.m.turnstile.open()
 }
 
-// outgoing returns the message that answers a request with the given body.
+// This method returns the message that answers a request with the given body.
 func (c *inbound) outgoing(s *served, body []byte, now int64) outgoing {
 	return outgoing{header: header{kind: kindReply, verb: s.verb, id: s.id, size: len(body)}, body: body, to: c.host, queued: now, deadline: s.deadline}
 }

@@ -21,7 +21,7 @@ func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first 
 	}
 	e := m.opts.Encryption
 	switch {
-	// The connection is not encrypted. Messenger.allowed may still refuse it later.
+	// The connection is not encrypted. The method Messenger.allowed may still refuse it later.
 	case first[0] != certs.ClientHello:
 		return nc, first, nil
 	case e == nil:
@@ -34,7 +34,8 @@ func (m *Messenger) unwrap(ctx context.Context, nc net.Conn) (c net.Conn, first 
 	return t, nil, nil
 }
 
-// allowed checks that a peer uses TLS if its address requires that, and that its certificate matches the address.
+// This method checks that a peer uses TLS if TLS is required for the peer's address. If RequireEndpointVerification is set, it also checks
+// that the peer's certificate matches that address.
 func (m *Messenger) allowed(c net.Conn, peer netip.AddrPort) error {
 	e := m.opts.Encryption
 	if e == nil {
@@ -68,7 +69,7 @@ type tlsError struct{ error }
 
 func (e tlsError) Unwrap() error { return e.error }
 
-// wrap starts TLS on an outbound connection if the peer is in scope.
+// This method starts TLS on an outbound connection, if the scope of internode_encryption includes the peer.
 func (m *Messenger) wrap(ctx context.Context, e *Encryption, c net.Conn, peer netip.AddrPort) (net.Conn, error) {
 	if e == nil || !e.o.InternodeEncryption.covers(m.distance(peer)) {
 		return c, nil
@@ -103,7 +104,7 @@ func (m *Messenger) ReloadCertificates() error {
 	return nil
 }
 
-// trusts reports whether a connection's certificate is still trusted. Plain connections always pass.
+// This method reports whether a connection's certificate is still trusted. Plain connections always pass.
 func (e *Encryption) trusts(c net.Conn) bool {
 	t, ok := c.(*tls.Conn)
 	if !ok {

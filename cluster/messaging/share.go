@@ -2,9 +2,9 @@ package messaging
 
 import "github.com/helenusdb/helenus/cql/workers"
 
-// One goroutine reads all requests of a peer, and one reads all of its replies. A busy peer sends more than one core can handle. So these
-// goroutines first collect the reads and writes of one read from the socket, and then share them with idle cores. All other messages are
-// handled in the order of their arrival.
+// One goroutine reads all requests from a peer, and another reads all replies from that peer. A busy peer sends more than one core can
+// handle. So each time these goroutines read from the socket, they collect the messages that read or write data, and share that work with
+// idle cores. All other messages are handled in the order of their arrival.
 
 // mostTasks limits how many messages are collected before the first of them is handled.
 const mostTasks = 1024
@@ -30,12 +30,13 @@ func (t *task) run() {
 type tasks struct {
 	m    *Messenger
 	list []task
-	// pause, unless nil, is called after every replyBatch tasks that the connection's goroutine has run.
+	// This optional callback is called each time the connection's goroutine has run another replyBatch tasks.
 	pause func()
 	ran   int
 }
 
-// add collects a task of the given verb. If the order matters for the verb, add runs the task at once, after the collected ones.
+// This method collects a task of the given verb. If the verb's messages must be handled in order, it instead runs the collected tasks and
+// then the new task, at once.
 func (s *tasks) add(v Verb, t task) {
 	if !v.trait().shared {
 		s.run()
@@ -45,7 +46,7 @@ func (s *tasks) add(v Verb, t task) {
 	}
 }
 
-// run returns when each collected task has either ended or been taken by a helper goroutine.
+// This method runs the collected tasks. It returns when each has either ended or been taken by a helper goroutine.
 func (s *tasks) run() {
 	if len(s.list) < workers.WorthSharing {
 		for i := range s.list {

@@ -9,8 +9,8 @@ import (
 // encryption as the other connections, and is then handed to cluster/stream.
 const streamLane Lane = lanes
 
-// HandleStreams sets the function that serves a stream connection and closes it. Call it before Start. Close waits for
-// f to return.
+// HandleStreams sets the function f, which must serve a stream connection and then close the connection. Call HandleStreams before Start.
+// Messenger.Close waits for f to return.
 func (m *Messenger) HandleStreams(f func(from netip.AddrPort, c net.Conn)) { m.streams = f }
 
 // DialStream opens a stream connection to the host at an address. It fails if another host answers there.

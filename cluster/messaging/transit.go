@@ -11,16 +11,16 @@ const transitWindow = 30 * time.Second
 // difference is taken to mean no waiting, and any excess over it is the waiting time.
 type transit struct {
 	seen bool
-	// Each frame yields a difference between the receiver's and the sender's clock, in microseconds. The first field is the smallest
-	// difference in the current and the previous window. The second field is the smallest difference in the current window alone.
+	// Each frame yields a difference between the receiver's and the sender's clock, in microseconds. The field "least" is the smallest
+	// difference in the current and the previous window. The field "next" is the smallest difference in the current window alone.
 	least, next uint32
 	// This field holds the end of the current window, in nanoseconds.
 	until int64
 }
 
-// late returns how long a frame has waited in queues. The first parameter is the sender's clock in microseconds, which wraps around. The
-// second is the receiver's clock in nanoseconds. The third says how long the socket went unread. The result is capped at that duration,
-// because a stall of the sender's clock would otherwise look like waiting time.
+// This method returns how long a frame has waited in queues. "sent" is the sender's clock in microseconds, which wraps around, and "now"
+// is the receiver's clock in nanoseconds. "away" is how long the socket went unread. The result is capped at "away", because a stall of
+// the sender's clock would otherwise look like waiting time.
 func (t *transit) late(sent uint32, now int64, away time.Duration) time.Duration {
 	d := uint32(now/1000) - sent
 	switch {

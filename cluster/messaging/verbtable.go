@@ -24,7 +24,7 @@ type trait struct {
 	lane Lane
 	late bool // executed even after its deadline
 	open bool // accepted from nodes outside the cluster too
-	// shared is set if the messages of the verb may be handled in any order, and on several goroutines at once.
+	// This flag is set if the messages of the verb may be handled in any order, and on several goroutines at once.
 	shared bool
 }
 

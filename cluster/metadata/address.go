@@ -15,8 +15,8 @@ import (
 // Displaced reports whether a node cannot be reached because another node has taken its address and its new address is unknown.
 func Displaced(n *ring.Node) bool { return n.Internode.Port() == 0 }
 
-// Shown returns a node's record as it should be shown to operators. While a dead node is being replaced at its own address, its record has
-// no address. The result then shows the address of the replacement.
+// Shown returns a node's record as it should be shown to operators. While a new node replaces a dead node at the same address, the dead
+// node's record has no address. Shown then fills in the address of the new node.
 func (s *State) Shown(n *ring.Node) *ring.Node {
 	for _, l := range s.Lost {
 		if next := s.Node(l.Successor); l.Node == n.ID && !n.Internode.IsValid() && next != nil {
@@ -34,12 +34,12 @@ func (p place) displaced() place {
 
 func placeOf(n *ring.Node) place { return place{n.Internode, n.Native} }
 
-// This method returns a copy of the state that uses the node addresses from the given map. It returns s itself if no address changes. No
-// two entries of the map may have the same internode address.
+// This method returns a copy of the state in which the nodes have the addresses from the map "found". It returns s itself if no address
+// changes. The internode addresses in the map must all be different.
 func (s *State) at(found map[schema.UUID]place) *State {
 	nodes, taken := s.Topology.Nodes(), map[netip.AddrPort]bool{}
 	for _, n := range nodes {
-		// A node that is being replaced at its own address stays without an address.
+		// A dead node whose replacement uses the same address stays without an address.
 		if p, ok := found[n.ID]; ok && n.Internode.IsValid() {
 			taken[p.Internode] = true
 		}
@@ -92,9 +92,10 @@ func (m *Machine) tellAddresses() {
 	})
 }
 
-// vouch proposes another member's last known address to the metadata log, on behalf of that member. It handles one member at a time. A
-// member may have changed its address while the log had no majority. The member cannot register the address later if it is down or runs an
-// older version. If the proposed address turns out to be wrong, the member corrects the log itself.
+// This method proposes another member's last known address to the metadata log, on behalf of that member. It handles one member at a time.
+//
+// This is needed if a member changed its address while the log had no majority. The member cannot register the address later if it is then
+// down or runs an older version. If the proposed address turns out to be wrong, the member corrects the log itself.
 func (r *roll) vouch() {
 	m, nodes := r.m, r.m.state.Topology.Nodes()
 	absent := func(n *ring.Node) bool { _, ok := r.present[n.ID]; return !ok && n.ID != m.disk.host }
@@ -115,9 +116,9 @@ func (r *roll) vouch() {
 	}
 }
 
-// displacement returns the command that takes an address away from the node n, so that a different node can register that address. The
-// node n later registers its new address itself. The address must be freed first, because all versions refuse a duplicate address. The
-// command is an ordinary Register, so that all versions understand it.
+// displacement returns the command that takes an address away from the node n, so that a different node can register that address. This
+// must happen first, because all versions of Helenus refuse a duplicate address. The node n later registers its new address itself. The
+// command is an ordinary Register, so that older versions understand it too.
 func (m *Machine) displacement(n *ring.Node) *Command {
 	p := placeOf(n).displaced()
 	if slices.ContainsFunc(m.state.Topology.Nodes(), func(x *ring.Node) bool { return x.Internode == p.Internode }) {

@@ -33,8 +33,8 @@ type Command struct {
 	Migration *MigrationChange `json:"migration,omitempty"`
 }
 
-// change is the effect of a command. Its apply method edits a shallow copy of the state. So the method must replace maps and slices
-// instead of modifying them in place. If the method returns an error, the state stays unchanged and the proposer gets the error.
+// This interface is the effect of a command. Its apply method edits a shallow copy of the state. So the method must replace maps and
+// slices instead of modifying them in place. If the method returns an error, the state stays unchanged and the proposer gets the error.
 type change interface {
 	fmt.Stringer
 	apply(next *State) error
@@ -43,7 +43,7 @@ type change interface {
 // String describes the command in one line, for the output of helenus metadata log.
 func (c *Command) String() string { return c.change().String() }
 
-// change returns the change that the command holds. It returns nil unless exactly one change is set.
+// This method returns the change that the command holds. It returns nil unless exactly one change is set.
 func (c *Command) change() change {
 	var is change
 	count := 0
@@ -262,8 +262,8 @@ func (r *Register) apply(s *State) error {
 	return nil
 }
 
-// place checks the tokens that a new node asks for, or allocates tokens if it asks for none. It runs while the command is applied, so two
-// nodes cannot take the same token.
+// This method checks the tokens that a new node asks for, or allocates tokens if the node asks for none. It runs while the command is
+// applied, so two nodes cannot take the same token.
 func (s *State) place(n *ring.Node, r *Register) error {
 	if len(n.Tokens) == 0 {
 		if r.NumTokens < 1 || r.NumTokens > maxTokens {

@@ -14,7 +14,7 @@ import (
 
 const discoverTimeout = time.Second
 
-// place holds the two addresses of a node: one for other nodes, and one for clients.
+// This type holds the two addresses of a node: one for other nodes, and one for clients.
 type place struct {
 	Internode netip.AddrPort `json:"internode"`
 	Native    netip.AddrPort `json:"native"`
@@ -31,18 +31,18 @@ type card struct {
 	Began int64 `json:"began"`
 	// Up is how long the node has been running. Releases whose storage format is 5 or lower may leave it 0.
 	Up time.Duration `json:"up,omitempty"`
-	// Wall is the time of the wall clock when the node started, in Unix microseconds. Began can be later than that if the clock ran ahead
+	// Wall is the time of the wall clock when the node started, in Unix microseconds. Began can be later than Wall if the clock ran ahead
 	// during an earlier run.
 	Wall int64 `json:"wall,omitempty"`
 	// Members is a checksum of the members' ids and addresses, as the node knows them. In a large ring, the list of members makes up
-	// nearly all of an answer. So an answer leaves the list out if the caller has the same checksum. Older versions leave the field 0.
+	// nearly all of an answer to Discover. So the answer leaves the list out if the caller has the same checksum. Older versions leave the
+	// field 0.
 	Members uint64 `json:"members,omitempty"`
 }
 
-// precedes compares two processes that have the same host id, and reports whether the process that c describes started first. The later
-// process must be running from a copy of the node's folder. The two may be on machines with different clocks, so their uptimes are
-// compared. Their start times are compared only if the uptimes are unknown, or are so close that network delay could explain the
-// difference.
+// This method compares the cards of two processes that have the same host id, and reports whether c's process started first. The process
+// that started later can only be running from a copy of the node's folder. The two machines may have different clocks, so the uptimes are
+// compared. The start times are compared only if the uptimes are unknown, or so close that network delay could explain the difference.
 func (c *card) precedes(other *card) bool {
 	switch {
 	case c == nil:
@@ -60,7 +60,7 @@ type discovery struct {
 	Cluster *Cluster `json:"cluster,omitempty"`
 	Claim   claim    `json:"claim,omitempty"`
 	Epoch   uint64   `json:"epoch,omitempty"`
-	// Nodes lists the members without their tokens, each with the addresses at which the answering node last found it.
+	// Nodes lists the members, without their tokens. Each member has the addresses at which the answering node last found that member.
 	Nodes   []NodeRecord `json:"nodes,omitempty"`
 	Joiners []joiner     `json:"joiners,omitempty"`
 	HasData bool         `json:"has_data,omitempty"`
@@ -87,7 +87,7 @@ func (d *discovery) has(node schema.UUID) bool {
 	return slices.ContainsFunc(d.Nodes, func(n NodeRecord) bool { return n.ID == node })
 }
 
-// began returns the time at which the answering node started, or 0 if the answer does not include it.
+// This method returns the time at which the answering node started, or 0 if the answer does not include that time.
 func (d *discovery) began() int64 {
 	if d.Card == nil {
 		return 0
@@ -114,8 +114,8 @@ func (m *Machine) membersSum() uint64 {
 
 func (m *Machine) place() place { return place{m.opts.Self.Node.Internode, m.opts.Self.Node.Native} }
 
-// describe returns this node's answer to a Discover request, without the fields Seen, Twin and HasData. The parameter is the caller's
-// checksum of the members, or 0.
+// This method returns this node's answer to a Discover request, without the fields Seen, Twin and HasData. The parameter "members" is the
+// checksum that the requesting node sent in card.Members, or 0.
 func (m *Machine) describe(members uint64) *discovery {
 	d := &discovery{Host: m.disk.host, Moves: true, Format: format.Newest}
 	if m.state == nil {
@@ -138,7 +138,7 @@ func (m *Machine) describe(members uint64) *discovery {
 	return d
 }
 
-// discovered handles a Discover request. The request comes either from a new node that looks for its cluster, or from a member that looks
+// This method handles a Discover request. The request comes either from a new node that looks for its cluster, or from a member that looks
 // for the other members.
 func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
@@ -163,8 +163,8 @@ func (m *Machine) discovered(r *messaging.Request, reply func([]byte, error)) {
 	reply(json.Marshal(d))
 }
 
-// discover sends a Discover request to whichever node is at an address. The callback gets the answer, or nil if there is none. The card c
-// describes this node, and may be nil.
+// This method sends a Discover request to whichever node is at an address. The callback "done" gets the answer, or nil if there is none.
+// The card c describes this node, and may be nil.
 func (m *Machine) discover(at netip.AddrPort, c *card, timeout time.Duration, done func(*discovery)) {
 	out := messaging.Message{Verb: messaging.Discover, Timeout: timeout}
 	if c != nil {

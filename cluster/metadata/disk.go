@@ -45,8 +45,8 @@ type disk struct {
 	grown int
 	// size is the size of the snapshot's state, in bytes.
 	size int
-	// state is the encoded State from a record of the kind recordState. A node has such a record while it waits for a log. The field is
-	// nil once there is a snapshot.
+	// This field is the encoded State from a record of the kind recordState. A node has such a record while it waits to receive a Raft
+	// log. The field is nil once there is a snapshot.
 	state []byte
 }
 
@@ -158,8 +158,8 @@ func (d *disk) keep(m *raftpb.Message) error {
 	return d.storage.Append(m.Entries)
 }
 
-// save makes Raft's state durable. Saving a snapshot rewrites the whole file. If no hard state is given, save writes the last one that it
-// has in memory. Raft hands over each hard state only once, and the last one may not be on disk yet.
+// This method makes Raft's state durable. Saving a snapshot rewrites the whole file. If "hard" is nil, the last hard state in memory is
+// written instead. That one may not be on disk yet, and Raft never hands it over a second time.
 func (d *disk) save(hard *raftpb.HardState, entries []*raftpb.Entry, snapshot *raftpb.Snapshot) error {
 	m := &raftpb.Message{Entries: entries, Snapshot: snapshot}
 	hard = cmp.Or(hard, d.hard)
@@ -226,8 +226,8 @@ func (d *disk) rewrite() error {
 	return d.replace(parts...)
 }
 
-// shrink rewrites the log file to make it smaller after a compaction. Unlike disk.rewrite, it recovers from a failure such as a full disk:
-// it reopens whichever file is in place, the old or the new. That is safe because both files have all entries.
+// This method rewrites the log file to make it smaller after a compaction. Unlike disk.rewrite, it recovers from a failure such as a full
+// disk: it reopens whichever file is in place, the old or the new. That is safe because both files have all entries.
 func (d *disk) shrink() error {
 	whole := d.journal != nil
 	err := d.rewrite()

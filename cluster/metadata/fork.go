@@ -12,13 +12,14 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// The metadata log can fork if it has only one voter. That voter commits entries even while all other nodes are down. If it was started
-// from an old copy of its data folder, no peer is there to notice, and its log diverges from the other nodes' logs. Raft cannot repair a
-// fork, so the log is begun anew, as a new generation. The new generation normally starts from the other nodes' state. It starts from the
-// voter's state only if the voter has seen more schema changes and at least as many nodes.
+// The metadata log can fork if it has only one voter, because that voter commits entries even while all other nodes are down. If the voter
+// was then started from an old copy of its data folder, no peer is there to notice. Its log diverges from the other nodes' logs.
+//
+// Raft cannot repair a fork, so the log is begun anew, as a new generation. The new generation normally starts from the other nodes'
+// state. It starts from the voter's state only if the voter has seen more schema changes and at least as many nodes.
 
-// witnessed records whether, since this node started, a peer has confirmed that the node does not run from an old copy of its data folder.
-// A node without peers keeps that record only in memory.
+// This method records whether a peer has confirmed, during the current run, that this node's data folder is not an old copy. A node
+// without peers does not save that fact to disk.
 func (m *Machine) witnessed(is bool) {
 	if m.life.Unwitnessed != is {
 		return
@@ -33,16 +34,16 @@ func (m *Machine) witnessed(is bool) {
 	}
 }
 
-// mayHaveForked reports whether this node's log may have forked from the log of a member. A fork is possible until some peer has confirmed
-// that this node's folder is not an older copy. If the result is true, this node must send the member no Raft messages until the member
-// has answered a Discover request.
+// mayHaveForked reports whether this node's log may have forked from the log of the given member. A fork is possible until some peer has
+// confirmed that this node's folder is not an older copy. If the result is true, this node must send no Raft messages to that member until
+// the member has answered a Discover request.
 func (m *Machine) mayHaveForked(member uint64) bool {
 	return m.life.Unwitnessed && !m.roll.met[member] &&
 		slices.ContainsFunc(slices.Collect(maps.Keys(m.life.Seen)), func(id schema.UUID) bool { return raftID(id) == member })
 }
 
-// endFork resolves a fork between this node's log and the other nodes' logs. It fetches the log with the highest epoch from the others,
-// and starts a new generation, so that this node can take part in Raft again.
+// endFork resolves a fork between this node's log and the other nodes' logs, so that this node can take part in Raft again. It fetches the
+// log with the highest epoch from the other nodes, and starts a new generation of the log.
 func (m *Machine) endFork(round int, others []*position) {
 	others = slices.DeleteFunc(others, func(p *position) bool { return p.Generation != m.state.Generation })
 	if len(others) == 0 {

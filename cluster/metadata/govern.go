@@ -15,8 +15,8 @@ import (
 // A silent member still counts as up for this many ticks.
 const recently = 2 * electionTicks
 
-// govern keeps the Raft membership in line with the registered nodes: each node becomes a learner, and wantedVoters picks the voters. It
-// acts only on the leader, and reports whether it proposed a change.
+// This method keeps the Raft membership in line with the registered nodes: each node becomes a learner, and wantedVoters picks the voters.
+// It does nothing unless this node is the leader. It reports whether it proposed a change.
 func (m *Machine) govern() bool {
 	if m.leader != m.id || m.state == nil || m.applied < m.reshaped || len(m.members.GetVotersOutgoing()) > 0 || m.governed {
 		return false
@@ -85,8 +85,8 @@ func (m *Machine) tooEarly(c *Command) bool {
 	return x != nil && x.Kind == Leaving && (m.votes(raftID(x.Node)) || len(m.members.GetVotersOutgoing()) > 0)
 }
 
-// removals returns the membership changes that drop the nodes which have left the cluster. It delays each removal, so that the node can
-// first learn that it has left. If the leader itself has left, the method transfers the leadership.
+// This method returns the Raft membership changes that drop the nodes which have left the cluster. Each removal is delayed, so that the
+// departing node can first learn that it has left. If the leader itself has left, the method transfers the leadership.
 func (m *Machine) removals(nodes []*ring.Node) (changes []*raftpb.ConfChangeSingle) {
 	for _, id := range slices.Concat(m.members.GetVoters(), m.members.GetLearners()) {
 		if slices.ContainsFunc(nodes, func(n *ring.Node) bool { return raftID(n.ID) == id }) {
@@ -118,7 +118,7 @@ func (m *Machine) handOver(nodes []*ring.Node) {
 
 func (m *Machine) votes(id uint64) bool { return slices.Contains(m.members.GetVoters(), id) }
 
-// missed reports whether a member has been silent for so long that it should stop being a Raft voter.
+// This method reports whether a member has been silent for so long that the member should stop being a Raft voter.
 func (m *Machine) missed(id uint64) bool {
 	return id != m.id && time.Duration(m.lastSeen[id])*tick > m.opts.Limits.Absence
 }
@@ -132,11 +132,11 @@ func (m *Machine) candidates() map[uint64]bool {
 	return are
 }
 
-// wantedVoters picks the Raft voters: one in a cluster of up to two nodes, three in a cluster of up to four nodes, and otherwise five. It
-// spreads them over data centers and racks, prefers current voters, and always keeps the leader.
+// wantedVoters picks the Raft voters. A cluster of one or two nodes gets one voter, a cluster of three or four gets three, and a larger
+// cluster gets five. The function spreads the voters over data centers and racks, prefers current voters, and always keeps the leader.
 //
-// A voter that has been silent for too long stays a voter only while no other node can replace it. If there are not five responsive nodes
-// to choose from, at most three voters are picked.
+// A voter that has been silent for too long stays a voter only while no other node can replace it. If fewer than five nodes are
+// responsive, at most three voters are picked.
 func wantedVoters(nodes []*ring.Node, leader uint64, votes, missed, candidate func(id uint64) bool) []uint64 {
 	var left []*ring.Node
 	present := 0

@@ -15,13 +15,13 @@ import (
 
 const (
 	joinTimeout = 10 * time.Second
-	// patientRounds is the number of rounds for which a joining node waits for a silent member. After that, it assumes that the member
-	// holds data and has the address that the log gives.
+	// patientRounds is the number of rounds for which a joining node waits for a silent member. After that, the joining node assumes that
+	// the member holds data and is at the address recorded in the log.
 	patientRounds = 10
 )
 
-// Join rejoins the node's cluster, joins the cluster of its seeds, or founds a new cluster. It calls the callback once the node is a
-// member. If the node cannot become a member, the callback gets the error.
+// Join rejoins the node's cluster, joins the cluster of its seeds, or founds a new cluster. It calls the callback "done" once the node is
+// a member. If the node cannot become a member, "done" gets the error.
 func (m *Machine) Join(done func(error)) {
 	switch {
 	case m.state == nil:
@@ -48,7 +48,7 @@ type census struct {
 	live map[schema.UUID]*discovery
 }
 
-// joinBy asks all members whether they run and hold data, and then has a seed register this node.
+// joinBy asks all members whether they are running and hold data. It then asks a seed to register this node.
 func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 	if d.Cluster.Name != m.opts.Self.Cluster {
 		s.done(fmt.Errorf("%v is of cluster %q, this node is configured for %q", seed, d.Cluster.Name, m.opts.Self.Cluster))
@@ -75,8 +75,8 @@ func (m *Machine) joinBy(s *search, seed netip.AddrPort, d *discovery) {
 	})
 }
 
-// enter decides how this node joins the cluster. If any member holds data, this node bootstraps, which copies its share of the data first.
-// Otherwise it enters the ring at once.
+// This method decides how this node joins the cluster. If any member holds data, this node bootstraps: it first copies its share of the
+// data. Otherwise it enters the ring at once.
 func (m *Machine) enter(s *search, c *census) {
 	if j, ok := m.earlierAttempt(c); ok {
 		m.opts.Log.Info("Taking back a join that did not finish", slog.String("node", j.String()))
@@ -123,9 +123,9 @@ func (m *Machine) enter(s *search, c *census) {
 	}
 }
 
-// This method returns the candidates for the dead node that this node is to replace. With --replace-address, the candidates are the node
-// at that address and any node that has lost the address to another node. Without the flag, they are the nodes that have the same
-// Options.StableName as this node.
+// This method returns the dead nodes that this node may be meant to replace. With --replace-address, these are the node at that address,
+// and any node that had the address until another node took it. Without the flag, they are the nodes that have the same Options.StableName
+// as this node.
 func (m *Machine) named(c *census) (all []schema.UUID) {
 	at := m.opts.Replace
 	if !at.IsValid() {
@@ -147,8 +147,8 @@ func (m *Machine) named(c *census) (all []schema.UUID) {
 }
 
 // earlierAttempt looks for an abandoned join that blocks this node's join. It returns a node that began to join and no longer answers.
-// Such a node is in the way in three cases: it has this node's address, it is the node to be replaced, or it was trying to replace the
-// same node.
+// Such a silent node is in the way in three cases. It may have this node's address. It may be the node that this node is to replace. Or it
+// may have been trying to replace that same node.
 func (m *Machine) earlierAttempt(c *census) (schema.UUID, bool) {
 	named := m.named(c)
 	for _, j := range c.Joiners {
@@ -219,8 +219,8 @@ func (m *Machine) register(s *search, seed netip.AddrPort, d *discovery) {
 		case err != nil || json.Unmarshal(b, &o) != nil:
 			m.joined = nil
 			m.notAccepted(s, seed, err)
-		// Retry if the command has to wait, or if another node has this node's address. By the next round that node may have moved to
-		// another address. If it has not, that round reports what the operator must do.
+		// Retry if the command has to wait, or if another node has this node's address. By the next round, the other node may have moved
+		// to a new address. If it has not moved, the next round reports what the operator must do.
 		case o.Stale, o.Refused == addressTaken(m.place().Internode).Error():
 			m.opts.Log.Info("Waiting to join", slog.String("reason", o.Refused))
 			// Retry with a new command ID, because the metadata log would repeat its refusal for the old ID.

@@ -14,15 +14,15 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// LifeName is the name of a file next to the metadata log. The file records when this node ran and when it last saw each peer run, so that
-// a start from an older copy of the folder can be detected.
+// LifeName is the name of a file next to the metadata log. The file records when this node ran, and when each peer was last known to run.
+// These times reveal whether a node was started from an older copy of its data folder.
 const LifeName = "node.life"
 
 const (
 	// beatEvery is how often a node makes a beat: it saves the current time as proof that it ran, and reports that time to some peers. A
 	// copy of the folder that is less than beatEvery out of date may go undetected.
 	beatEvery = 2 * time.Second
-	// beatStride helps to tell two copies of a node's folder apart. A running node regularly saves the current time as proof that it ran,
+	// beatStride helps to distinguish two copies of a node's folder. A running node regularly saves the current time as proof that it ran,
 	// and such a time is called a beat. Within one uninterrupted run, all beats are a multiple of beatStride microseconds apart. The first
 	// beat gets a random offset. So nodes that run from two copies of a folder save different beats, even if their clocks show the same
 	// times.
@@ -35,8 +35,8 @@ const (
 type span struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
-	// Strided is about the run of the node that began at the end of this span. It is set if the times that the run has saved as proof of
-	// life are multiples of beatStride apart. Older versions did not space those times in this way.
+	// Strided describes the run of the node that began at the time To. It is set if that run's beats (its saved times, see beatEvery) are
+	// multiples of beatStride apart. Older versions did not space their beats in this way.
 	Strided bool `json:"strided,omitempty"`
 }
 
@@ -53,8 +53,8 @@ type history struct {
 
 func (s span) has(beat int64) bool { return s.From < beat && beat < s.To }
 
-// lacks reports whether the history is missing a time at which the node is known to have run. If so, the node was running from another
-// copy of its data folder at that time.
+// This method reports whether the history is missing the time "beat", at which the node is known to have run. If so, the node was running
+// from another copy of its data folder at that time.
 func (h *history) lacks(beat int64) bool {
 	if g := h.gapBefore(beat); g != nil && g.Strided && (beat-g.To)%beatStride != 0 {
 		return true
@@ -88,8 +88,8 @@ type lifeRecord struct {
 	Relearn bool `json:"relearn,omitempty"`
 	// Silent is the time at which the node stopped taking part in Raft in order to copy the log from its peers. It survives restarts.
 	Silent int64 `json:"silent,omitempty"`
-	// Unwitnessed is set while this node is the only Raft voter, and no peer has answered it since its start. The node commits entries
-	// meanwhile without any peer. So if it turns out to run from an older copy of its folder, its log has forked from the peers' logs.
+	// Unwitnessed is set while this node is the only Raft voter and has had no answer from any peer since it started. Meanwhile the node
+	// commits entries on its own. So if its folder turns out to be an older copy, its log has forked from the peers' logs.
 	Unwitnessed bool `json:"unwitnessed,omitempty"`
 	// Rival is set if this node founded a new cluster when it should have joined an existing one. It is the address of a member of the
 	// existing cluster.
@@ -101,9 +101,10 @@ type life struct {
 	lifeRecord
 	fs   vfs.FS
 	path string
-	// This is the start of the current run, in Unix microseconds. If the clock has gone back, the value is raised above every time that an
-	// earlier run has saved in this folder. The next field holds the same start by the monotonic clock.
-	began   int64
+	// This field is the start time of the current run, in Unix microseconds. If the clock has gone back, the value is raised above every
+	// time that an earlier run has saved in this folder.
+	began int64
+	// This field is the same start time by the monotonic clock.
 	started time.Time
 	// wall is the time of the wall clock at the start of this run, in Unix microseconds.
 	wall int64
@@ -159,8 +160,8 @@ func (l *life) save() error {
 	return vfs.ReplaceFile(l.fs, l.path, vfs.Seal(b))
 }
 
-// beat saves the current time as proof that the node runs. A long pause since the last beat is recorded as a gap, like a restart, because
-// the machine may have been resumed from a snapshot.
+// This method saves the current time (a beat) as proof that the node runs. A long pause since the last beat is treated like a restart and
+// recorded as a gap, because the machine may have been resumed from a snapshot.
 func (l *life) beat(now time.Time, random *rand.Rand) error {
 	before, at := l.history, max(now.UnixMicro(), l.Beat+1, l.began)
 	if !l.beating || at-l.Beat > 3*beatEvery.Microseconds() {
@@ -178,8 +179,8 @@ func (l *life) beat(now time.Time, random *rand.Rand) error {
 	return nil
 }
 
-// lose records that the node's folder is an older copy. The evidence is the given time: the node ran then, but the folder's history lacks
-// that time. The history is extended to cover the time, so that the same loss is not detected again.
+// This method records that the node's folder is an older copy. The evidence is the time "beat": the node ran then, but the folder's
+// history lacks that time. The history is extended to cover the time, so that the same loss is not detected again.
 func (l *life) lose(beat int64) error {
 	l.Gaps = slices.DeleteFunc(slices.Clone(l.Gaps), func(g span) bool { return g.has(beat) })
 	l.Lost, l.Relearn, l.Beat, l.beating = true, true, max(l.Beat, beat, l.began), false
@@ -202,9 +203,9 @@ func (l *life) lackLog() error {
 	return l.save()
 }
 
-// see records the latest time at which a peer is known to have run. That time comes from h, the peer's own history. If h lacks the time
-// that this node recorded earlier, the peer runs from an old copy of its data folder. This node then keeps the earlier time, because the
-// peer will learn from it that its folder is old.
+// This method records the latest time at which a peer is known to have run. That time comes from h, the peer's own history. If h lacks the
+// time that this node recorded earlier, the peer runs from an old copy of its data folder. This node then keeps the earlier time, because
+// that time is the evidence from which the peer will learn that its folder is old.
 func (l *life) see(peer schema.UUID, h *history) {
 	if !h.lacks(l.Seen[peer]) {
 		l.Seen[peer] = h.Beat

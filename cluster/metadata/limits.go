@@ -10,14 +10,14 @@ import (
 type Limits struct {
 	// Rewrite is how much the log file may grow before it is rewritten (1 MiB).
 	Rewrite int
-	// Message limits the size of one message to a member (1 MiB). A larger entry is sent alone. The second field limits the bytes in
-	// flight to a member (8 MiB).
+	// Message limits the size of one message to a member (1 MiB). A larger entry is sent alone. Sent limits the bytes in flight to a
+	// member (8 MiB).
 	Message, Sent uint64
 	// Uncommitted bounds the leader's uncommitted entries (16 MiB). Further proposals are dropped and retried.
 	Uncommitted uint64
 	// Command bounds the size of one command (24 MiB, enough for the JSON of a 16 MiB statement). State bounds the size of the whole
-	// metadata (32 MiB), which must fit into one message and into one log record of 64 MiB. Once the metadata reach that size, only small
-	// commands are accepted.
+	// metadata (32 MiB), which must fit into one message and into one log record of 64 MiB. Once the metadata reach the limit State, only
+	// small commands are accepted.
 	Command, State int
 	// Absence is how long a voter may be silent before it is replaced (5 minutes).
 	Absence time.Duration

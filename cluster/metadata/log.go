@@ -60,8 +60,8 @@ func ReadLog(fsys vfs.FS, path string, base *schema.Snapshot) (*Log, error) {
 // errNoCluster means that the log has no state.
 var errNoCluster = errors.New("the node has never been part of a cluster")
 
-// OpenLog opens the log file at the given path. The base schema is the schema that a new node starts with. The caller must have exclusive
-// use of the file until Close.
+// OpenLog opens the log file at the given path. The parameter "base" is the schema that a new node starts with. The caller must have
+// exclusive use of the file until Close.
 func OpenLog(fsys vfs.FS, path string, folder *format.Folder, base *schema.Snapshot) (*Log, error) {
 	if _, err := fsys.Stat(path); err != nil {
 		return nil, fmt.Errorf("metadata log: %w", err)
@@ -150,8 +150,8 @@ func (l *Log) Recover() error {
 	return nil
 }
 
-// recovered returns the snapshot with which the next generation of the log begins. The snapshot holds the state s. Its only voter is the
-// node that owns the log file d.
+// This function returns the snapshot with which the next generation of the log begins. The snapshot holds the state s, and its only voter
+// is the node that owns the log file d.
 func recovered(s *State, d *disk) (*raftpb.Snapshot, error) {
 	next := *s
 	next.Generation++

@@ -72,7 +72,8 @@ type Options struct {
 	// Applied is called with each new state in order, and with the schema events that led to it. The new state has the nodes' addresses as
 	// View returns them.
 	Applied func(old, next *State, events []schema.Event)
-	// Moved is called with the result of View whenever a node is found at a new address. This callback and the ones below it may be nil.
+	// Moved is called with the result of View whenever a node is found at a new address. Moved and all later callbacks in this struct may
+	// be nil.
 	Moved func(view *State)
 	// Up reports whether a member can be reached. The Machine immediately starts to search for a member that cannot be reached.
 	Up func(*ring.Node) bool
@@ -101,13 +102,14 @@ type Machine struct {
 	node   *raft.RawNode
 	state  *State // nil until the node has a cluster
 	leader uint64
-	// members is the Raft membership as of the last applied entry. The next field holds the index of that entry.
+	// This field is the Raft membership as of the last applied entry.
 	members *raftpb.ConfState
+	// This field is the index of the last applied entry.
 	applied uint64
 	// This flag is set if this node has always been the only member. All its log entries then count as committed.
 	alone bool
-	// The first field counts the ticks since the leader's last message. The second field is the election timeout, in ticks. An election
-	// starts when the count reaches the timeout.
+	// The field "quiet" counts the ticks since the leader's last message. The field "patience" is the election timeout, in ticks. An
+	// election starts when the count reaches the timeout.
 	quiet, patience int
 	ticking         bool
 	// lastSeen counts the ticks since each member's last message. The leader keeps these counts.
@@ -124,14 +126,15 @@ type Machine struct {
 	proposed map[schema.UUID]bool
 	waiting  map[schema.UUID]func(Outcome)
 	// This map holds the address from which each member sent its last message. An entry is kept until the metadata have that address. The
-	// metadata lack the address if the member has moved to it, or has joined while this node was down.
+	// metadata may lack the address because the member has just moved there, or because the member joined while this node was down.
 	heard map[uint64]netip.AddrPort
-	// The first two fields name the cluster id and the log generation that this new node has asked to join. The third is a callback that
-	// runs once the node is a member.
-	joining   schema.UUID
+	// This field is the id of the cluster that this new node has asked to join.
+	joining schema.UUID
+	// This field is the generation of the log that this new node has asked to join.
 	joiningAt uint64
-	joined    func(error)
-	// broken is set after a failure that retrying cannot fix. The node then takes no further part in the log.
+	// This callback runs once this new node is a member.
+	joined func(error)
+	// This error is set after a failure that retrying cannot fix. The node then takes no further part in the log.
 	broken error
 	stall  stall
 	// This flag is set during a call of Machine.ready, so that nested calls can be detected.
@@ -139,8 +142,8 @@ type Machine struct {
 
 	life *life
 	roll *roll
-	// The first field caches the result of Machine.View: the metadata, with each node at the address where it was last found. The second
-	// field is the State from which that result was computed. The cache is valid as long as that State is the current one.
+	// The field "view" caches the result of Machine.View: the metadata, with each node at the address where it was last found. The field
+	// "viewed" is the State from which that result was computed. The cache is valid as long as that State is the current one.
 	view, viewed *State
 	searching    *search // nil unless the node was new at its start
 	// founded is set if this run of the node founded the cluster.
@@ -148,7 +151,7 @@ type Machine struct {
 	// This flag is set while this node's proposal to update its own addresses is pending.
 	telling    bool
 	relearning bool
-	// sum is the checksum of the members in the topology "summed". See card.Members.
+	// The field "summed" is the topology for which the members' checksum was last computed, and "sum" is that checksum. See card.Members.
 	summed *ring.Topology
 	sum    uint64
 	// reunion is set only if all nodes were restored from snapshots, so that no node had a Raft log. It then describes the new log that
@@ -244,8 +247,8 @@ func (m *Machine) startRaft() error {
 	return err
 }
 
-// source is the storage from which Raft reads the log. Its snapshot is always the current state, because an older snapshot would not list
-// a joining node as a member.
+// This type is the storage from which Raft reads the log. Its snapshot is always the current state, because an older snapshot would not
+// list a joining node as a member.
 type source struct {
 	*raft.MemoryStorage
 	m *Machine
@@ -278,8 +281,8 @@ func (m *Machine) HostID() schema.UUID { return m.disk.host }
 // State returns the newest state, or nil while the node has no cluster.
 func (m *Machine) State() *State { return m.state }
 
-// View returns the newest state, with each node at the address where it was last found. Those addresses may be newer than the addresses in
-// State, because the log can record an address only while a majority of the voters is up.
+// View returns the newest state, with each node at the address where it was last found. Those addresses may be newer than the ones that
+// Machine.State returns, because the log can record an address only while a majority of the voters is up.
 func (m *Machine) View() *State {
 	if m.viewed != m.state {
 		m.view, m.viewed = m.state.at(m.roll.found), m.state
@@ -287,7 +290,8 @@ func (m *Machine) View() *State {
 	return m.view
 }
 
-// moved updates the view after a node was found at a new address, and calls Options.Moved if an address in the view has changed.
+// This method updates the cached result of View after a node was found at a new address. If an address in that result has changed, it
+// calls Options.Moved.
 func (m *Machine) moved(host schema.UUID) {
 	delete(m.heard, raftID(host))
 	old, next := m.View(), m.state.at(m.roll.found)
@@ -339,8 +343,8 @@ func (m *Machine) listen() {
 	m.env.Handle(messaging.LogFetch, m.fetched)
 }
 
-// step must be called with the result of each call into Raft. It logs an error and then processes Raft's pending work. It ignores a
-// dropped proposal, because proposals are retried.
+// This method must be called with the result of each call into Raft. It logs the error, if any, and then processes Raft's pending work. It
+// ignores the error for a dropped proposal, because proposals are retried.
 func (m *Machine) step(err error) {
 	if err != nil && !errors.Is(err, raft.ErrProposalDropped) {
 		m.opts.Log.Debug("Raft refused a step", slog.Any("reason", err))
@@ -348,7 +352,7 @@ func (m *Machine) step(err error) {
 	m.ready()
 }
 
-// ready processes Raft's pending work: it persists entries, sends messages, and applies committed entries.
+// This method processes Raft's pending work: it persists entries, sends messages, and applies committed entries.
 func (m *Machine) ready() {
 	if m.running {
 		// This is a nested call. The loop of the outer call picks up the new work.
@@ -371,8 +375,8 @@ func (m *Machine) ready() {
 	m.startTicking()
 }
 
-// handle sends the messages of a raft.Ready and applies its committed entries. The caller must first write the raft.Ready to disk with
-// Machine.keep.
+// This method sends the messages of a raft.Ready and applies its committed entries. The caller must first write the raft.Ready to disk
+// with Machine.keep.
 func (m *Machine) handle(rd raft.Ready) error {
 	if rd.SoftState != nil && rd.Lead != m.leader {
 		m.leader = rd.Lead
@@ -397,9 +401,9 @@ func (m *Machine) handle(rd raft.Ready) error {
 	return m.compact()
 }
 
-// keep writes the parts of a raft.Ready that must be on disk before anything is sent or applied. That includes the commit index, because
-// applying an entry changes other files. A log with a single member need not store the commit index, because all its entries count as
-// committed.
+// This method writes the parts of a raft.Ready that must be on disk before anything is sent or applied. That includes the commit index,
+// because applying an entry changes other files. A log with a single member need not store the commit index, because all its entries count
+// as committed.
 func (m *Machine) keep(rd *raft.Ready) error {
 	snapshot := rd.Snapshot
 	if raft.IsEmptySnap(snapshot) {
@@ -474,7 +478,7 @@ func (m *Machine) install(s *raftpb.Snapshot) error {
 	return nil
 }
 
-// apply applies a committed entry. An entry from a later version stops the log on this node until it is upgraded.
+// This method applies a committed entry. An entry from a later version of Helenus stops the log on this node until the node is upgraded.
 // Skipping the entry would make this node's state diverge.
 func (m *Machine) apply(e *raftpb.Entry) error {
 	invariant.Check(e.GetIndex() == m.applied+1, "entry %d of the metadata log follows entry %d", e.GetIndex(), m.applied)
@@ -485,8 +489,8 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		if err := proto.Unmarshal(e.Data, &cc); err != nil {
 			return fmt.Errorf("entry %d: %w", m.applied, err)
 		}
-		// Clear the old members first. Raft may ask for a snapshot while it applies the membership change, and may already have the new
-		// members by then. That snapshot must not list the old members.
+		// Clear the old members first. While ApplyConfChange runs, Raft may already use the new members and ask for a snapshot. That
+		// snapshot must not list the old members.
 		m.members = nil
 		m.members = m.node.ApplyConfChange(&cc)
 		return nil
@@ -548,8 +552,8 @@ func (m *Machine) answerProposer(o Outcome) {
 // stays the same, however large the state is.
 const rewritePart = 2
 
-// compact replaces the applied entries with a snapshot and rewrites the log file, once the file has grown enough. If no entry was applied
-// since the last snapshot, that snapshot is kept.
+// Once the log file has grown enough, this method replaces the applied entries with a snapshot and rewrites the file. If no entry was
+// applied since the last snapshot, that snapshot is kept.
 func (m *Machine) compact() error {
 	if m.disk.grown < max(m.opts.Limits.Rewrite, m.disk.size/rewritePart) || m.state == nil || m.members == nil {
 		return nil
@@ -569,8 +573,8 @@ func (m *Machine) compact() error {
 	return nil
 }
 
-// address returns a member's address. It prefers the address from which the member's last message came, unless the member has been silent
-// for a while.
+// This method returns a member's address. It prefers the address from which the member's last message came, unless the member has been
+// silent for a while.
 func (m *Machine) address(id uint64) (netip.AddrPort, bool) {
 	if addr, ok := m.heard[id]; ok && m.lastSeen[id] < recently {
 		return addr, true

@@ -61,13 +61,14 @@ type Migration struct {
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
 	// Census holds the origin's write counts from the beginning of a comparison pass.
 	Census *Census `json:"census,omitempty"`
-	// Keep names the cluster whose version wins if a row's lists or counters differ between the clusters after the switch. The operator
-	// makes this choice.
+	// Keep names the cluster whose version wins if a row's lists or counters differ between the clusters after the switch to this cluster.
+	// The operator makes this choice.
 	Keep MigrationSide `json:"keep,omitempty"`
-	// Emptied says that the origin has truncated a table since the switch.
+	// Emptied says that the origin has truncated a table since the switch to this cluster.
 	Emptied bool `json:"emptied,omitempty"`
 
-	// A node that runs an older version drops the fields below when it changes the record. The migration then continues as a copy by CQL.
+	// If a node that runs an older version changes this record, the fields below are lost. The migration then continues by copying rows
+	// through CQL.
 
 	// Peers lists the addresses that all nodes of the origin had when the migration began. They are tried if no address in Origin answers.
 	Peers []string `json:"peers,omitempty"`
@@ -80,8 +81,8 @@ type Migration struct {
 	Emptying []schema.UUID `json:"emptying,omitempty"`
 	// Snapshots is nil if the rows are copied by CQL.
 	Snapshots *SnapshotCopy `json:"snapshots,omitempty"`
-	// Guessed counts the copied rows that may be inexact, by "keyspace.table". They are inexact because CQL does not show tombstones and
-	// row markers. AcceptInexact is set if the operator has allowed the switch to this cluster despite such rows.
+	// Guessed counts the copied rows that may be inexact, by "keyspace.table". A copy can be inexact because CQL does not show tombstones
+	// and row markers. AcceptInexact is set if the operator has allowed the switch to this cluster despite such rows.
 	Guessed       map[string]int64 `json:"guessed,omitempty"`
 	AcceptInexact bool             `json:"accept_inexact,omitempty"`
 	// Roles is nil unless roles were copied. The migration's "check" step may set the field before the migration begins.
@@ -124,8 +125,8 @@ func (m *Migration) Receives(table schema.UUID, job string) bool {
 // whether other clients have written to the origin.
 type Census struct {
 	Pass uint64 `json:"pass"`
-	// Starts is a hash of the origin's nodes and their start times. If it changes, the counts cannot be compared, because a restarted node
-	// counts from 0.
+	// Starts is a hash of the origin's nodes and their start times. The counts of two records with different hashes cannot be compared,
+	// because a restarted node counts from 0.
 	Starts uint64 `json:"starts"`
 	// Foreign counts the unconditional writes of other clients, by "keyspace.table". Each entry is the origin's count minus the writes
 	// that this cluster has sent. Entries that are 0 are left out.

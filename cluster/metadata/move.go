@@ -80,8 +80,8 @@ type Lost struct {
 	Final bool `json:"final,omitempty"`
 }
 
-// Unclean names a node that has given up some ranges but still stores their rows. It also holds the epoch in which the node gave the
-// ranges up. The node has missed all later deletions in those ranges, so it must remove the rows before it gains any range.
+// Unclean names a node that has given up some ranges but still stores their rows. Epoch is the epoch in which the node gave the ranges up.
+// The node has missed all later deletions in those ranges, so it must remove the rows before it gains any range.
 type Unclean struct {
 	Node  schema.UUID `json:"node"`
 	Epoch uint64      `json:"epoch"`
@@ -182,9 +182,9 @@ func (m *Motion) UncleanSince(node schema.UUID) uint64 {
 
 func switched(m *Move) bool { return m.Phase >= Switched }
 
-// arrange sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is the second
-// ring that writes must reach while nodes move. For each move, s.other has the tokens that reads do not use: the new tokens until reads
-// switch, and the old tokens afterwards.
+// This method sets the nodes of the cluster, and builds two rings from them. s.Topology is the ring that reads use now. s.other is a
+// second ring that writes must also reach while nodes move. For each move, s.other has the tokens that reads do not use: the new tokens
+// until reads switch, and the old tokens afterwards.
 func (s *State) arrange(nodes []*ring.Node) {
 	for i := 0; invariant.Enabled && i < len(nodes); i++ {
 		for _, other := range nodes[:i] {
@@ -199,7 +199,8 @@ func (s *State) arrange(nodes []*ring.Node) {
 	s.Topology, s.other = s.ringOf(nodes, switched), other
 }
 
-// ringOf builds a ring from the nodes. The callback says which moves to treat as complete. Every other move is treated as not begun.
+// ringOf builds a ring from the nodes. The callback "done" says which moves to treat as complete. Every other move is treated as not
+// begun.
 func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology {
 	for _, m := range s.Moves {
 		for _, c := range m.Tokens {
@@ -221,8 +222,8 @@ func (s *State) ringOf(nodes []*ring.Node, done func(*Move) bool) *ring.Topology
 
 func sameNode(a, b *ring.Node) bool { return a == b || reflect.DeepEqual(a, b) }
 
-// edited returns a copy of the list of nodes in which one node is changed. The callback makes the change, on a copy of the node with the
-// given id.
+// This function returns a copy of the list in which the node with the given id is changed. The callback "edit" makes the change, on a copy
+// of that node.
 func edited(nodes []*ring.Node, id schema.UUID, edit func(*ring.Node)) []*ring.Node {
 	nodes = slices.Clone(nodes)
 	for i, n := range nodes {

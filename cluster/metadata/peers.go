@@ -25,9 +25,10 @@ const snapshotTimeout = 30 * time.Second
 // which a learner counts as down. That leaves time to repeat a lost heartbeat.
 const longestRest = recently - 5
 
-// needless reports whether a message is a heartbeat to a Raft learner that can be skipped. A learner starts no election, so it needs
-// heartbeats only to catch up, and to show the leader that it is up. A learner that has the whole log therefore gets fewer heartbeats, and
-// the pauses grow with the number of learners. Otherwise the leader of 200 idle nodes would exchange 2,000 messages a second.
+// This method reports whether a message is a heartbeat that can be skipped. Only heartbeats to Raft learners qualify. A learner starts no
+// election, so it needs heartbeats only to catch up, and to show the leader that it is up. A learner that has the whole log therefore gets
+// fewer heartbeats, and the pauses grow with the number of learners. Otherwise the leader of 200 idle nodes would exchange 2,000 messages
+// a second.
 func (m *Machine) needless(msg *raftpb.Message) bool {
 	learners := m.members.GetLearners()
 	// If the heartbeat's commit index is the leader's last index, the learner has the whole log. Raft never sends a commit index above the
@@ -150,7 +151,7 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	return nil
 }
 
-// doubts reports whether a Raft message must be dropped because this node may have been started from an old copy of its data folder.
+// This method reports whether a Raft message must be dropped because this node may have been started from an old copy of its data folder.
 // Election messages are accepted only from peers that have answered this node's Discover request, because that answer would reveal an old
 // copy. A heartbeat is dropped if its commit index lies beyond the end of this node's log, which proves that the node has lost entries.
 func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
@@ -161,7 +162,8 @@ func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 			return true
 		}
 	case raftpb.MsgApp, raftpb.MsgSnap:
-		// A copy from the time when this node was alone would otherwise learn the ring, and serve it, before it learns that it lacks rows.
+		// This node's folder may be an old copy from the time when it was the only node. If it accepted log entries now, it would learn
+		// the ring and serve its ranges before finding out that it lacks rows.
 		if m.life.Unwitnessed && !m.roll.met[msg.GetFrom()] {
 			m.roll.call(from)
 			return true
@@ -175,8 +177,8 @@ func (m *Machine) doubts(from netip.AddrPort, msg *raftpb.Message) bool {
 	return false
 }
 
-// restart discards this node's log in order to follow a newer generation of the log, which another node has recovered. The current state
-// is kept until the new log's state arrives.
+// This method discards this node's log in order to follow a newer generation of the log, which another node has recovered. The current
+// state is kept until the new log's state arrives.
 func (m *Machine) restart(generation uint64) error {
 	m.opts.Log.Warn("The metadata log was recovered on another node: this node follows the new one", slog.Uint64("generation", generation))
 	next := *m.state

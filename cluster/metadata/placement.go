@@ -23,7 +23,7 @@ func (s *State) replication(ks *schema.Keyspace) map[string]string {
 	return ks.Replication
 }
 
-// Placement returns which nodes are the replicas for each range of a keyspace. If the keyspace uses LocalStrategy, the given node is the
+// Placement returns which nodes are the replicas for each range of a keyspace. If the keyspace uses LocalStrategy, the node "self" is the
 // only replica.
 func (s *State) Placement(ks *schema.Keyspace, self *ring.Node) (*ring.Placement, error) {
 	by, err := ring.ParseStrategy(s.replication(ks))
@@ -64,8 +64,8 @@ type Shifts map[string][]ring.Shift
 // Shifts returns the ranges whose replicas a move changes.
 func (s *State) Shifts(m *Move) Shifts { return s.shifts(m, switched) }
 
-// shifts returns the ranges whose replicas the move m changes. The callback says which other moves to treat as complete. The remaining
-// moves are treated as not begun.
+// This method returns the ranges whose replicas are changed by the move m. The callback "done" says which other moves to treat as
+// complete. The remaining moves are treated as not begun.
 func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	if m.Keyspace != "" {
 		return Shifts{m.Keyspace: s.between(s.Topology, s.Topology, s.Placed[m.Keyspace], m.Replication)}
@@ -84,8 +84,8 @@ func (s *State) shifts(m *Move, done func(*Move) bool) Shifts {
 	return out
 }
 
-// This method returns the ranges whose replicas differ between two layouts of a keyspace. Each layout is given as a ring and a
-// replication.
+// This method returns the ranges whose replicas differ between two layouts of a keyspace. The old layout is the ring "before" with the
+// replication "from". The new layout is the ring "after" with the replication "to".
 func (s *State) between(before, after *ring.Topology, from, to map[string]string) []ring.Shift {
 	// Errors are ignored here, because Placement reports a strategy that cannot be parsed.
 	x, _ := ring.ParseStrategy(from)
@@ -96,7 +96,7 @@ func (s *State) between(before, after *ring.Topology, from, to map[string]string
 	return ring.Shifts(s.partitioner, ring.NewPlacement(before, x, nil), ring.NewPlacement(after, y, nil))
 }
 
-// replicates checks whether a schema change alters the replication of a keyspace that has tables. If so, it returns the keyspace and its
+// This method checks whether a schema change alters the replication of a keyspace that has tables. If so, it returns the keyspace and its
 // new replication, and otherwise nil.
 func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string) {
 	if put, ok := c.(*schema.PutKeyspace); ok {
@@ -108,8 +108,8 @@ func (s *State) replicates(c schema.Change) (*schema.Keyspace, map[string]string
 }
 
 // MustSpread reports whether a schema change alters a keyspace's replication while nodes are moving, or while an earlier change of that
-// replication is unfinished. Such a change cannot take effect at once, even if Command.Spread is not set. Its data must be copied by a
-// move of its own, after the running moves.
+// replication is unfinished. Such a change cannot take effect at once, even if Command.Spread is not set. The keyspace's data must be
+// copied by a separate move, after the running moves.
 func (s *State) MustSpread(c schema.Change) bool {
 	ks, _ := s.replicates(c)
 	return ks != nil && (s.nodesMove() || s.Placed[ks.Name] != nil)
@@ -124,7 +124,8 @@ func (s *State) ShiftsBy(c schema.Change) Shifts {
 	return Shifts{ks.Name: s.between(s.Topology, s.Topology, s.replication(ks), to)}
 }
 
-// Nodes returns the nodes that the callback selects from any of the changing ranges, sorted by ID and without duplicates.
+// Nodes calls the callback "role" for each range whose replicas change, and collects the nodes that it returns. The result is sorted by ID
+// and has no duplicates.
 func (all Shifts) Nodes(role func(*ring.Shift) []*ring.Node) (out []*ring.Node) {
 	for _, list := range all {
 		for i := range list {
@@ -149,7 +150,7 @@ func (s *State) Awaited(m *Move) []*ring.Node {
 	})
 }
 
-// independent reports whether no two moves change the same range, in whatever order they end.
+// This method reports whether the running moves all change different ranges, whatever the order in which the moves end.
 func (s *State) independent() bool {
 	if len(s.Moves) < 2 {
 		return true

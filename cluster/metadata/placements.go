@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Placements holds the replica placement of every keyspace in one State. Keyspaces with equal replication share one placement, so a schema
-// change need not visit each keyspace. It is immutable.
+// Placements holds the replica placement of every keyspace in one State, and is immutable. Keyspaces with equal replication share one
+// placement, so a schema change need not visit each keyspace.
 type Placements struct {
 	state    *State
 	distinct []*ring.Placement
@@ -21,8 +21,8 @@ type Placements struct {
 	byReplication map[string]int
 }
 
-// Placements returns the placements of all keyspaces in s. The given node is the only replica of keyspaces that use LocalStrategy. The
-// second parameter holds earlier placements, which are reused if they are still valid. It may be the zero value.
+// Placements returns the placements of all keyspaces in s. The node "self" is the only replica of keyspaces that use LocalStrategy. The
+// parameter "old" holds earlier placements, which are reused if they are still valid. It may be the zero value.
 func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) {
 	p := Placements{state: s, byReplication: map[string]int{}}
 	var known persistent.Map[string, *schema.Keyspace]
@@ -40,7 +40,7 @@ func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) 
 	return p, nil
 }
 
-// renewed takes a placement from an earlier state, and returns it with the epoch of s. The placement must still be valid.
+// This method takes a placement from an earlier state, and returns it with the epoch of s. The placement must still be valid.
 func (s *State) renewed(p *ring.Placement) *ring.Placement {
 	if p.Strategy.Kind != ring.Local {
 		p = new(*p)

@@ -25,11 +25,11 @@ func timeFor(size int, least time.Duration) time.Duration {
 	return least + time.Duration(size)*slowLine
 }
 
-// Propose adds a command to the log, and retries until this node has applied the command. It then passes the outcome to the callback. Call
-// Forget to give up.
+// Propose adds a command to the log, and retries until this node has applied the command. It then passes the outcome to the callback
+// "done". Call Forget to give up.
 func (m *Machine) Propose(c *Command, done func(Outcome)) { m.propose(c, true, done) }
 
-// propose adds a command to the log. The second parameter is false if another node has forwarded the command.
+// This method adds a command to the log. The parameter "own" is false if another node has forwarded the command.
 func (m *Machine) propose(c *Command, own bool, done func(Outcome)) {
 	if m.state != nil {
 		if o, ok := m.state.outcome(c.ID); ok {
@@ -61,7 +61,7 @@ func (m *Machine) tooLarge(size int) bool {
 // Forget stops waiting for a command. It may still be applied.
 func (m *Machine) Forget(id schema.UUID) { delete(m.waiting, id) }
 
-// push proposes a command until it has an outcome or is forgotten.
+// This method proposes a command again and again, until the command has an outcome or Forget is called for it.
 func (m *Machine) push(c *Command, b []byte, own bool) {
 	if m.waiting[c.ID] != nil {
 		m.offer(c, b)
@@ -93,7 +93,7 @@ func (m *Machine) decides() bool {
 	return len(m.members.GetVoters()) == 1 && m.members.Voters[0] == m.id && len(m.members.VotersOutgoing) == 0
 }
 
-// offer hands a command to Raft, if this node is the leader and has not proposed it yet.
+// This method hands a command to Raft, if this node is the leader and has not proposed the command yet.
 func (m *Machine) offer(c *Command, b []byte) {
 	if m.absent() != nil || m.state == nil || m.silent() {
 		return

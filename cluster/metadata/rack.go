@@ -9,7 +9,7 @@ import (
 const defaultRack = "rack1"
 
 // chooseRack may override the rack of a new node that has an Options.StableName. Such a node gets its rack from a platform such as
-// Kubernetes. The aim is that no node is alone in its rack. That node would be a replica of every row, and would get far more data than
+// Kubernetes. The aim is that no node is alone in its rack. A lone node would be a replica of every row, and would get far more data than
 // its volume was sized for.
 //
 // A replacement node takes the rack of the node that it replaces. With Options.StayInDefaultRack, a new node joins the default rack if all

@@ -17,9 +17,9 @@ import (
 )
 
 // A node that runs from an older copy of its folder has forgotten entries that it acknowledged and votes that it gave. That would break
-// Raft's guarantees, so the node stays out of Raft (it is "silent") until it has relearned the log. It asks enough voters that at least
-// one of them has every committed entry, and copies the most advanced of their logs. It also treats its vote in their newest term as
-// already given.
+// Raft's guarantees, so the node stays out of Raft (it is "silent") until it has relearned the log. The node asks so many voters that at
+// least one of them must have every committed entry, and copies the most advanced of their logs. It also acts as if it had already voted
+// in the newest term that those voters report.
 
 const relearnAgain = 300 * time.Millisecond
 
@@ -36,15 +36,15 @@ type position struct {
 	// doing that.
 	Silent  int64    `json:"silent,omitempty"`
 	Reunion *reunion `json:"reunion,omitempty"`
-	// Log is a raftpb.Message with the state and the entries after it. It is sent only if the request asked for it, by having a body.
+	// Log is a raftpb.Message with the state and the entries after it. Log is filled in only if the LogFetch request had a non-empty body.
 	Log []byte `json:"log,omitempty"`
 
 	at netip.AddrPort
 }
 
-// reunion describes a new Raft log that was started because no node had a log, after all nodes were restored from snapshots. It maps each
-// node's Raft id to the time at which that node stopped taking part in Raft. A node that has stayed out of Raft ever since cannot have
-// forgotten a vote or an entry of the new log.
+// reunion describes a new Raft log that was started after all nodes were restored from snapshots, so that no node had a log. The field
+// Silent maps each node's Raft id to the time at which that node stopped taking part in Raft. A node that has stayed out of Raft ever
+// since cannot have forgotten a vote or an entry of the new log.
 type reunion struct {
 	Generation uint64           `json:"generation"`
 	Silent     map[uint64]int64 `json:"silent"`
@@ -68,7 +68,7 @@ func (m *Machine) ownLog() (*raftpb.Message, error) {
 	return &raftpb.Message{Snapshot: snapshot, Entries: m.disk.entriesAfter(m.applied)}, err
 }
 
-// fetched handles a LogFetch request from a node that is copying the log from its peers.
+// This method handles a LogFetch request from a node that is copying the log from its peers.
 func (m *Machine) fetched(r *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -91,8 +91,8 @@ func (m *Machine) fetched(r *messaging.Request, reply func([]byte, error)) {
 	reply(json.Marshal(p))
 }
 
-// fetch asks a node for the position of its log. If the second parameter is true, it asks for the log itself too. The callback gets nil if
-// the node does not answer.
+// This method asks a node how far its log has advanced. If "whole" is true, it asks for the log itself too. The callback "done" gets nil
+// if the node does not answer.
 func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 	out := messaging.Message{Verb: messaging.LogFetch, Timeout: discoverTimeout}
 	if whole {
@@ -111,7 +111,7 @@ func (m *Machine) fetch(at netip.AddrPort, whole bool, done func(*position)) {
 func (m *Machine) silent() bool { return m.roll.opening() || m.life.Relearn }
 
 // This method is called when the node turns out to run from an old copy of its data folder. It starts to copy the log from the peers. The
-// parameter is a time at which the node ran, but which the folder does not record. It is 0 if no such time is known.
+// parameter "beat" is a time at which the node ran, but which the folder does not record. It is 0 if no such time is known.
 func (m *Machine) older(beat int64) {
 	m.opts.Log.Warn("This node's folder is an older copy: it catches up from the other nodes")
 	// A failure to save is not fatal, because after a crash the peers reveal the older copy again.
@@ -167,7 +167,8 @@ func (m *Machine) relearn(round int) {
 		if left--; left > 0 {
 			return
 		}
-		// An old log may name this node as the only voter. That proves nothing while another node, which has answered before, is silent.
+		// No peer has answered, and this node's log names it as the only voter. But that log may be out of date. So try again later if any
+		// peer has answered earlier in this run.
 		if len(heard) == 1 && m.decides() && len(m.roll.met) > 0 {
 			m.conclude(round, nil, false)
 			return
@@ -188,8 +189,8 @@ func (m *Machine) relearn(round int) {
 	}
 }
 
-// conclude ends one attempt to copy the log from the peers. If this node now has the most advanced log, and has heard from enough voters,
-// it takes part in Raft again. Otherwise another attempt is scheduled.
+// This method ends one attempt to copy the log from the peers. If this node now has the most advanced log, and has heard from enough
+// voters, it takes part in Raft again. Otherwise another attempt is scheduled.
 func (m *Machine) conclude(round int, heard []*position, hasBest bool) {
 	// The nodes may be in different generations of the log, if they were restored from snapshots that were taken at different times.
 	all := append(heard, m.position())
@@ -248,8 +249,8 @@ func (m *Machine) noteRelearned() error {
 	return err
 }
 
-// reunite handles a cluster in which no node has a log, because all nodes were restored from snapshots. Once all nodes have answered, the
-// node with the newest state starts a new generation of the log. reunite returns the addresses of the nodes that have not answered.
+// This method handles a cluster in which no node has a log, because all nodes were restored from snapshots. Once all nodes have answered,
+// the node with the newest state starts a new generation of the log. The result lists the addresses of the nodes that have not answered.
 func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort) {
 	for _, n := range m.roll.others() {
 		if !m.state.IsLost(n.ID) && !slices.ContainsFunc(heard, func(p *position) bool { return p.ID == raftID(n.ID) }) {
@@ -285,9 +286,11 @@ func (m *Machine) reunite(round int, heard []*position) (silent []netip.AddrPort
 	return nil
 }
 
-// unheard checks whether enough voters have answered this node's request for their logs. This node and the silent voters may together form
-// a majority. They could then have committed an entry that no answering node has. In that case the result lists the addresses of the
-// silent voters. Otherwise it is nil.
+// This method checks whether enough voters have answered this node's request for their logs. If so, it returns nil. Otherwise it returns
+// the addresses of the voters that have not answered.
+//
+// There are too few answers if the missing voters and this node together form a majority. That majority could have committed an entry that
+// no answering node has.
 func (m *Machine) unheard(voters []uint64, heard []*position) (at []netip.AddrPort) {
 	if !slices.Contains(voters, m.id) {
 		return nil

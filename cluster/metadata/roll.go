@@ -18,11 +18,11 @@ const (
 	// callEvery is how often a node sends a Discover request to a member that does not answer. A node with an empty folder listens for
 	// such requests before it founds a new cluster.
 	callEvery = 100 * time.Millisecond
-	// maxCalls limits the Discover requests in one tick. The second constant is the number of members to which a node periodically reports
-	// that it is running.
+	// maxCalls limits the Discover requests in one tick. The constant "witnesses" is the number of members to which a node periodically
+	// reports that it is running.
 	maxCalls, witnesses = 8, 3
-	// enoughCallers is roughly how many members send a Discover request to a missing member in one tick. In a larger cluster, each member
-	// sends less often, to keep to that number.
+	// enoughCallers is roughly how many members send a Discover request to a missing member in one tick. In a cluster with more members,
+	// each of them sends less often, so that the total stays the same.
 	enoughCallers = 16
 	// openingTime limits how long a restarted node spends on finding the other members' addresses. The search may take several Discover
 	// requests in a row, because each answer can name more addresses.
@@ -32,11 +32,11 @@ const (
 	maxStrangers = 64
 )
 
-// roll runs the roll call, which finds the members of a cluster at their current addresses without needing a majority of the voters. It
-// sends Discover requests to the members' last addresses, to the seeds, to every node that calls this node, and to every address that an
-// answer names. Only a node's own answer counts as proof of its address.
+// This type runs the roll call, which finds the members of a cluster at their current addresses without needing a majority of the voters.
+// It sends Discover requests to the members' last addresses, to the seeds, to every node that calls this node, and to every address that
+// an answer names. Only a node's own answer counts as proof of its address.
 //
-// The same requests reveal that a node's folder is an older copy, or that two processes run with the same host id.
+// The same requests also detect a node whose folder is an older copy, and two processes that run with the same host id.
 type roll struct {
 	m *Machine
 	// This map holds the addresses at which each node last answered, and this node's own addresses. No two entries have the same internode
@@ -55,15 +55,15 @@ type roll struct {
 	// aliases holds the addresses, such as seeds, at which a member has answered although it advertises a different address. The set is
 	// cleared periodically, every beatEvery.
 	aliases map[netip.AddrPort]bool
-	// This callback runs when the first round of Discover requests after a restart ends, and is nil afterwards. The integer below counts
-	// the requests that are under way.
-	opened  func(error)
-	begun   bool
+	// This callback runs when the first round of Discover requests after a restart ends. The field is nil afterwards.
+	opened func(error)
+	begun  bool
+	// This field counts the Discover requests that are under way.
 	calls   int
 	ticking bool
 	ticks   int
-	// nextMissing and nextWitness are round-robin counters. The first chooses the next missing member to call. The second chooses the next
-	// member to which this node reports that it is running.
+	// These are round-robin counters. nextMissing chooses the next missing member to call. nextWitness chooses the next member to which
+	// this node reports that it is running.
 	nextMissing, nextWitness int
 	beatFailed, vouching     bool
 }
@@ -75,12 +75,12 @@ func newRoll(m *Machine) *roll {
 	}
 }
 
-// opening reports whether a restarted node is still in its first round of Discover requests, in which it learns what the other nodes know
-// about it.
+// This method reports whether a restarted node is still in its first round of Discover requests. In that round, the node learns what the
+// other nodes know about it.
 func (r *roll) opening() bool { return !r.begun }
 
-// open runs the first round of Discover requests after a restart. It asks every member and every seed once, and also this node's own
-// previous address. It calls the callback when all of them have answered or timed out.
+// This method runs the first round of Discover requests after a restart. It sends one request to every member, to every seed, and to this
+// node's own previous address. It calls the callback "done" when all requests have been answered or have timed out.
 func (r *roll) open(done func(error)) {
 	r.opened = done
 	if r.m.opts.NoPeers {
@@ -118,8 +118,8 @@ func (r *roll) finishOpening() {
 	done(r.m.halted)
 }
 
-// start begins two periodic tasks: recording and reporting that this node runs, and searching for missing members. It does nothing until
-// the cluster has other nodes.
+// This method starts two periodic tasks. One records and reports that this node is running, and the other searches for missing members.
+// The method does nothing until the cluster has other nodes.
 func (r *roll) start() {
 	if r.ticking || r.opening() || r.m.opts.NoPeers || r.m.self() == nil || len(r.m.state.Topology.Nodes()) < 2 {
 		return
@@ -130,7 +130,7 @@ func (r *roll) start() {
 }
 
 func (r *roll) tick() {
-	// A node that has left stops calling, so that it does not lead new nodes to its former cluster.
+	// A node that has left stops sending Discover requests, so that it does not lead new nodes to its former cluster.
 	if r.m.halted != nil || r.m.self() == nil {
 		return
 	}
@@ -153,9 +153,9 @@ func (r *roll) others() []*ring.Node {
 	return slices.DeleteFunc(slices.Clone(r.m.View().Topology.Nodes()), func(n *ring.Node) bool { return n.ID == r.m.disk.host })
 }
 
-// missing returns the addresses that need a Discover request. These are the addresses of the members that do not answer, and the seeds at
-// which no member runs. A node that starts at one of these addresses with an empty folder thus hears of the cluster, and does not found a
-// new one.
+// This method returns the addresses that need a Discover request. These are the addresses of the members that do not answer, and the seeds
+// at which no member runs. A node that starts at one of these addresses with an empty folder thus hears of the cluster, and does not found
+// a new one.
 func (r *roll) missing() (at []netip.AddrPort) {
 	others := r.others()
 	for _, n := range others {
@@ -174,8 +174,8 @@ func (r *roll) missing() (at []netip.AddrPort) {
 	return at
 }
 
-// announce saves the current time on disk as proof that this node runs, and reports that time to the given number of members. It calls the
-// callback when those members have answered or timed out.
+// This method saves the current time on disk as proof that this node runs, and reports that time to "count" members. It calls the callback
+// "done" when those members have answered or timed out.
 func (r *roll) announce(count int, done func()) {
 	life, others := r.m.life, r.others()
 	maps.DeleteFunc(life.Seen, func(id schema.UUID, _ int64) bool { return r.m.state.Node(id) == nil })
@@ -223,8 +223,8 @@ func (r *roll) call(at netip.AddrPort) {
 	})
 }
 
-// ask sends a Discover request with this node's description to an address, and records the answer. The callback gets the answer, or nil if
-// no member of this cluster answered.
+// This method sends a Discover request with this node's description to an address, and records the answer. The callback "done" gets the
+// answer, or nil if no member of this cluster answered.
 func (r *roll) ask(at netip.AddrPort, timeout time.Duration, done func(*discovery)) {
 	r.m.discover(at, r.m.card(), timeout, func(d *discovery) {
 		if d != nil && (d.Cluster == nil || d.Cluster.ID != r.m.state.Cluster.ID) {
@@ -253,8 +253,8 @@ func (r *roll) answered(at netip.AddrPort, d *discovery) {
 		return
 	}
 	if d.Host == m.disk.host {
-		// A process with this node's host id has answered, and it runs from a copy of this node's folder. Nothing needs to be done,
-		// because that process stops by itself when it finds this one.
+		// The answer comes from another process with this node's host id, which runs from a copy of this node's folder. Nothing needs to
+		// be done, because that process stops by itself when it finds this one.
 		return
 	}
 	if m.life.lacks(d.Seen) {
@@ -318,8 +318,8 @@ func (r *roll) locate(at netip.AddrPort, d *discovery) {
 	}
 }
 
-// remember saves a member's address to disk if the log does not have it, so that this node can find the member without seeds after a
-// restart.
+// This method saves a member's address to disk if the metadata log does not have that address. After a restart, this node can then find
+// the member without seeds.
 func (r *roll) remember(host schema.UUID, p place) {
 	life := r.m.life
 	switch n := r.m.state.Node(host); {
@@ -333,8 +333,9 @@ func (r *roll) remember(host schema.UUID, p place) {
 	}
 }
 
-// greeted handles a Discover request from a member. Another process with the same host id may have started earlier and still answer. If
-// so, the callback gets that process's address. Otherwise it gets the zero address.
+// This method handles a Discover request from the member that c describes. Another process with that member's host id may have started
+// earlier and may still be answering. If so, the callback "done" gets the address of that earlier process. Otherwise it gets the zero
+// address.
 func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	known := r.m.View().Node(c.Host)
 	if known != nil && known.Internode == c.Internode {
@@ -365,9 +366,9 @@ func (r *roll) greeted(c *card, done func(twin netip.AddrPort)) {
 	})
 }
 
-// follow updates the known addresses after a change in the metadata log. If the change contradicts the address at which a node was last
-// found, that address is forgotten, because the log's address may be newer. If the log is wrong, the next Discover request finds the node
-// again. Log entries about this node or about its address are ignored, because this node knows its own address best.
+// This method updates the known addresses after a change in the metadata log. If the change contradicts the address at which a node was
+// last found, that address is forgotten, because the log's address may be newer. If the log is wrong, the next Discover request finds the
+// node again. Log entries about this node or about its address are ignored, because this node knows its own address best.
 func (r *roll) follow(old, next *State) {
 	forget := func(is func(id schema.UUID, p place) bool) {
 		for id, p := range r.found {

@@ -15,8 +15,8 @@ import (
 // Saved holds a node's identity and metadata in the form in which a data snapshot stores them.
 //
 // A member of a cluster saves its state, but neither its log entries nor its vote. The snapshots of different nodes are taken at different
-// moments, so their logs could elect a leader that lacks a committed entry. Instead, a restored member gets the log from the other
-// members. If no member has a log, the member with the newest state starts a new log.
+// moments. If the nodes restored their logs, they could elect a leader that lacks a committed entry. Instead, a restored member gets the
+// log from the other members. If no member has a log, the member with the newest state starts a new log.
 type Saved struct {
 	// Log is what ReadLog would return for the file.
 	Log *Log `json:"-"`
@@ -43,7 +43,7 @@ func Save(fsys vfs.FS, path string, folder *format.Folder, host schema.UUID, s *
 	return json.Marshal(&x)
 }
 
-// DecodeSaved decodes the bytes that Save returned. The base schema is the schema that a new node starts with. The given name identifies
+// DecodeSaved decodes the bytes that Save returned. The parameter "base" is the schema that a new node starts with, and "name" identifies
 // the source of the bytes in error messages.
 func DecodeSaved(name string, b []byte, base *schema.Snapshot) (*Saved, error) {
 	x := new(Saved)

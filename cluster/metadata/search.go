@@ -19,14 +19,15 @@ const (
 	searchAgain = 300 * time.Millisecond
 	// complainEvery is the number of rounds between two log messages about silent nodes.
 	complainEvery = 30
-	// These constants say how long a new seed waits for silent seeds before it founds a cluster. firstPatience applies to the first seed
-	// in the list. It is short, because nodes that are started one by one all wait for the first seed. seedPatience applies to every other
-	// seed, and equals Cassandra's ring delay.
+	// These constants say how long a new seed waits for silent seeds before it founds a cluster. firstPatience applies to the node that is
+	// first in the seed list. This wait is short, because nodes that are started one by one all depend on that seed. seedPatience applies
+	// to every other seed, and equals Cassandra's ring delay.
 	firstPatience, seedPatience = 3 * time.Second, 30 * time.Second
 	maxCallers                  = 8
 )
 
-// claim ranks a new node's right to found a cluster. Among nodes with equal claims, the node with the lowest host id founds it.
+// This type ranks a new node's right to found a cluster. Among nodes with equal claims, the node with the lowest host id founds the
+// cluster.
 type claim uint8
 
 const (
@@ -57,15 +58,15 @@ type search struct {
 	command *Command
 	done    func(error)
 	rounds  int
-	// wake starts the next round at once. It is nil during a round.
+	// This function starts the next round at once. The field is nil during a round.
 	wake func()
 }
 
 // Knock handles a request from a member of a cluster that this node does not belong to. Such requests come because members regularly
 // contact their seeds and each missing member.
 //
-// The boolean is true if the caller's cluster is known to have the name that this node is configured with. A new node then knows that its
-// cluster exists. If this node has just founded a second cluster of that name, it halts.
+// sameName is true if the requesting node's cluster is known to have the name that this node is configured with. If this node is new, it
+// then knows that its cluster exists. If this node has just founded a second cluster of that name, it halts.
 func (m *Machine) Knock(from netip.AddrPort, sameName bool) {
 	if s := m.searching; s != nil && m.state == nil {
 		if s.exists = s.exists || sameName; !slices.Contains(s.callers, from) {
@@ -88,8 +89,8 @@ func (m *Machine) rivalled() error {
 		m.opts.Self.Cluster, m.life.Rival, m.life.Rival, m.place().Internode, path.Clean(m.life.path))
 }
 
-// search runs one round of a new node's search for its cluster: it asks the seeds, and the nodes that have called. Rounds repeat until one
-// of those nodes belongs to a cluster, or this node may found the cluster.
+// This method runs one round of a new node's search for its cluster. It asks the seeds, and the nodes that have contacted this node.
+// Rounds repeat until one of those nodes belongs to a cluster, or this node may found the cluster.
 func (m *Machine) search(s *search) {
 	// The seed's answer to the registration was lost, but the metadata log has arrived and lists this node as a member.
 	if m.self() != nil {
@@ -121,9 +122,9 @@ func (m *Machine) search(s *search) {
 	})
 }
 
-// consider founds a cluster if two conditions hold: this node ranks first among the new nodes that could found it, and it has waited long
-// enough. Otherwise it schedules the next round of the search. The last parameter is true if a member has contacted this node, and this
-// node has not yet asked that member for its cluster.
+// This method founds a cluster if two conditions hold: this node ranks first among the new nodes that could found one, and it has waited
+// long enough. Otherwise the method schedules the next round of the search. The parameter "called" is true if a member has contacted this
+// node, and this node has not yet asked that member for its cluster.
 func (m *Machine) consider(s *search, seeds []netip.AddrPort, answers []*discovery, called bool) {
 	own, wait := m.claim(), m.opts.Listen
 	first := own != noClaim && !s.exists && !called
@@ -173,7 +174,7 @@ func (m *Machine) searchIn(s *search, d time.Duration) {
 	m.env.AfterFunc(d, s.wake)
 }
 
-// found founds a new cluster, with this node as its only member.
+// This method founds a new cluster, with this node as its only member.
 func (m *Machine) found() error {
 	self := &m.opts.Self
 	next := &State{Cluster: Cluster{randomUUID(m.env.Rand()), self.Cluster, self.Partitioner}, Topology: ring.New(nil), Schema: m.opts.Base}

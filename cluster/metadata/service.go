@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Service runs a Machine on one goroutine, and calls Options.Applied, which may be slow, on a second goroutine. Its methods may be called
-// from any goroutine except those two.
+// Service runs a Machine on one goroutine. A second goroutine calls Options.Applied, which may be slow. The methods of Service may be
+// called from any goroutine except those two.
 type Service struct {
 	machine *Machine
 	net     loop.Network
@@ -27,8 +27,9 @@ type Service struct {
 	effects *loop.Loop
 
 	mu sync.Mutex // guards the rest
-	// state is the newest state for which Options.Applied has returned. The list below it holds the callbacks that wait for later epochs.
-	state   *State
+	// This field is the newest state for which Options.Applied has returned.
+	state *State
+	// This list holds the callbacks that wait for later epochs.
 	waiting []awaited
 }
 
@@ -100,8 +101,8 @@ func (s *Service) reached(next *State) {
 	}
 }
 
-// Then runs the callback once this node has fully applied the given epoch, which may be at once. It returns false if too many callbacks
-// are waiting.
+// Then runs the callback "then" once this node has fully applied the given epoch, or immediately if it already has. The result is false if
+// too many callbacks are waiting.
 func (s *Service) Then(epoch uint64, then func()) bool {
 	s.mu.Lock()
 	switch {
@@ -161,7 +162,7 @@ func (s *Service) Join(ctx context.Context) error {
 	return s.wait(ctx, 1)
 }
 
-// on is a method that runs f on the machine's goroutine, and waits until f has returned.
+// This method runs f on the Machine's goroutine, and waits until f has returned.
 func (s *Service) on(f func(m *Machine)) {
 	done := make(chan struct{})
 	if s.log.Post(func() { defer close(done); f(s.machine) }) {
@@ -217,8 +218,8 @@ func (s *Service) Outvoted(up func(*ring.Node) bool) (wait string) {
 // farewellTime is how long a stopping node waits for other nodes to record the last time at which it ran.
 const farewellTime = 200 * time.Millisecond
 
-// Farewell reports to some members that this node has run until now, so that they can detect a later start from an older copy of its
-// folder.
+// Farewell reports to some members that this node has run until now. With that time, they can detect if this node later starts from an
+// older copy of its folder.
 func (s *Service) Farewell() {
 	told := make(chan struct{})
 	s.on(func(m *Machine) {
@@ -253,8 +254,8 @@ func (s *Service) CatchUp(ctx context.Context, peers []netip.AddrPort) error {
 	return err
 }
 
-// Removed asks a peer whether it has a newer state that no longer lists this node. A removed node has to ask, because the leader sends it
-// nothing.
+// Removed asks a peer whether it has a newer state that no longer lists this node. A removed node has to ask, because the leader no longer
+// sends anything to such a node.
 func (s *Service) Removed(ctx context.Context, peer netip.AddrPort) bool {
 	return slices.ContainsFunc(s.discover(ctx, []netip.AddrPort{peer}), s.excludedBy)
 }
@@ -315,8 +316,8 @@ func (s *Service) Propose(ctx context.Context, c *Command) (Outcome, error) {
 	decided := func(o Outcome) {
 		reach = o.Epoch
 		// The command was refused because other commands came first, and the caller will build it again. So Propose waits until this node
-		// has applied those commands, which may take long. Otherwise the new command would be refused too, and would waste a synced entry
-		// of the log.
+		// has applied those other commands, which may take long. Otherwise the rebuilt command would be refused too, and would waste a log
+		// entry and its fsync.
 		if now := s.machine.State(); o.Stale && now != nil {
 			reach = now.Epoch
 		}

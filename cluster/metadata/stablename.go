@@ -11,7 +11,8 @@ import (
 // is lost.
 const markBytes = 6
 
-// marked returns the host id with its last bytes replaced by a hash of the stable name. If the name is "", it returns the id unchanged.
+// This function returns the host id with its last bytes replaced by a hash of the stable name. If the name is "", it returns the id
+// unchanged.
 func marked(host schema.UUID, name string) schema.UUID {
 	if name != "" {
 		sum := sha256.Sum256([]byte(name))

@@ -27,7 +27,7 @@ func (m *Machine) Stalled() error {
 	return nil
 }
 
-// absent returns the reason why this node takes no part in Raft, or nil.
+// This method returns the reason why this node takes no part in Raft, or nil.
 func (m *Machine) absent() error { return cmp.Or(m.broken, m.Stalled()) }
 
 // persist runs a step that writes to disk. If the step fails, the node stays out of Raft, and the step is retried in the background until
@@ -71,8 +71,8 @@ func (m *Machine) persistAgain() {
 	m.ready()
 }
 
-// cannotRelearn logs a warning when this node has failed to store the metadata log that it is copying from its peers. The next attempt at
-// the copy repeats the write.
+// cannotRelearn logs a warning when this node has failed to store the metadata log that it is copying from its peers. The next attempt to
+// copy the log repeats the write.
 func (m *Machine) cannotRelearn(round int, err error) {
 	if round%complainEvery == 1 {
 		m.opts.Log.Warn("Cannot write the metadata log that this node has relearned", slog.Any("reason", err))

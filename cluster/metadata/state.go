@@ -37,8 +37,8 @@ type State struct {
 	// Generation counts how often the log was restarted, for example by an operator after a majority of the voters was lost.
 	Generation uint64
 	// Reused has an entry for each table that was created with a given id instead of a new one, as in a restore. The value is the schema's
-	// epoch at that creation. A node that skips schema changes needs the epoch to distinguish the table from an earlier table with the
-	// same id.
+	// epoch when that table was created. A node that has skipped some schema changes needs this epoch to distinguish the table from an
+	// earlier table with the same id.
 	Reused map[schema.UUID]uint64
 	// Format is the newest storage format that any change in the log has needed so far, or 0. All nodes support that format.
 	Format    format.Version

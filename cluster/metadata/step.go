@@ -188,9 +188,9 @@ func (s *State) remove(n *ring.Node, force bool) error {
 	return nil
 }
 
-// declare records a node as dead. It also cancels the moves of live nodes and of keyspaces, unless their reads have already switched to
-// the new replicas. Those moves might wait for the dead node forever, and restoring the dead node's replicas takes priority. Canceled
-// joins and keyspace moves restart by themselves later.
+// This method records a node as dead. It also cancels the moves of live nodes and of keyspaces, except those whose reads have already
+// switched to the new replicas. The canceled moves might otherwise wait for the dead node forever, and restoring the dead node's replicas
+// takes priority. Canceled joins and keyspace moves restart by themselves later.
 func (s *State) declare(l Lost) {
 	for _, m := range slices.Clone(s.Moves) {
 		if switched(m) {
@@ -202,7 +202,7 @@ func (s *State) declare(l Lost) {
 	s.Lost = append(s.Lost, l)
 }
 
-// restores reports whether a move restores the replicas of a dead node, by removing or by replacing that node.
+// This method reports whether a move restores the replicas of a dead node, by removing or by replacing that node.
 func (s *State) restores(m *Move) bool {
 	return m.Kind == Removing || m.Kind == Joining && s.predecessor(m.Node) != nil
 }
@@ -291,7 +291,8 @@ func (step *MoveStep) advance(s *State) error {
 	return nil
 }
 
-// end removes a move from the state. If its reads have switched, the move is completed. Otherwise it is canceled.
+// This method removes a move from the state. If reads have already switched to the new replicas, the move is completed. Otherwise it is
+// canceled.
 func (s *State) end(m *Move) {
 	surplus := (*ring.Shift).Gainers
 	if switched(m) {

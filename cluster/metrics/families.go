@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 )
 
-// Write writes all metrics of a node in Prometheus's text format. If the last parameter is true, it uses the metric names of the JMX
-// exporter. Otherwise it uses the names of cassandra-exporter.
+// Write writes all metrics of a node in Prometheus's text format. If "jmx" is true, it uses the metric names of the JMX exporter.
+// Otherwise it uses the names of cassandra-exporter.
 func Write(out io.Writer, n *Node, jmx bool) error {
 	w := &writer{out: bufio.NewWriterSize(out, 256<<10), jmx: jmx, common: label("cassandra_cluster", n.Cluster)[1:]}
 	if !jmx {

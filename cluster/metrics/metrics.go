@@ -35,9 +35,9 @@ type figure struct {
 	value                             int64
 }
 
-// Gauge adds a gauge for the whole node. The first two parameters are the gauge's names in cassandra-exporter and in the JMX exporter,
-// without the prefix "cassandra_". An empty name leaves the gauge out of that naming scheme. A name may be followed by labels, each after
-// a comma.
+// Gauge adds a gauge for the whole node. The parameter "exporter" is the gauge's name in cassandra-exporter, and "jmx" is its name in the
+// JMX exporter, both without the prefix "cassandra_". An empty name leaves the gauge out of that naming scheme. A name may be followed by
+// labels, each after a comma.
 func (n *Node) Gauge(exporter, jmx, help string, value int64) {
 	n.figures = append(n.figures, figure{"cassandra_", exporter, jmx, "gauge", help, value})
 }

@@ -11,7 +11,7 @@ import (
 // ticksPerSecond is the unit of processor times in /proc.
 const ticksPerSecond = 100
 
-// process writes the figures of the Go runtime and, on Linux, of the process.
+// This method writes the metrics of the Go runtime and, on Linux, of the process.
 func (w *writer) process() {
 	put := func(name, kind, help string, v float64) {
 		w.header(name, kind, help)
@@ -41,8 +41,8 @@ func (w *writer) process() {
 	put("cassandra_os_1m_load_average", "gauge", "Load average of the machine.", numbersAfter("/proc/loadavg", "")(0))
 }
 
-// numbersAfter reads a file, and finds the last occurrence of the given text in it. The returned function gives the i-th field after that
-// text as a number, or NaN. If the text is empty, the fields are counted from the start of the file.
+// numbersAfter reads a file, and finds the last occurrence of "text" in it. The returned function gives the i-th field after that
+// occurrence as a number, or NaN. If "text" is empty, the fields are counted from the start of the file.
 func numbersAfter(file, text string) func(i int) float64 {
 	b, _ := os.ReadFile(file) // a missing file counts as empty
 	rest := string(b)

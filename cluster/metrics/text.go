@@ -35,8 +35,8 @@ func label(name, value string) string {
 	return "," + name + `="` + escaper.Replace(strings.ToValidUTF8(value, "\uFFFD")) + `"`
 }
 
-// header writes the HELP and TYPE lines of a metric family, unless that family is already the current one. If the suffix of the name
-// suggests another type than the given one, the family is declared as untyped.
+// This method writes the HELP and TYPE lines of a metric family, unless that family is already the current one. The parameter "kind" is
+// the type. If the suffix of the name suggests a different type, the family is declared as untyped.
 func (w *writer) header(name, kind, help string) {
 	if name == w.family {
 		return
@@ -66,9 +66,9 @@ func (w *writer) sample(suffix, labels, more, quantile string, v float64) {
 
 var quantileLabels = [len(Quantiles)]string{`,quantile="0.5"`, `,quantile="0.75"`, `,quantile="0.95"`, `,quantile="0.99"`}
 
-// group writes metric families that have one series for each item, such as each table. Its methods take the family's names in
-// cassandra-exporter and in the JMX exporter, without the prefix. An empty name leaves the family out of that naming scheme. A name may be
-// followed by more labels, each after a comma.
+// This type writes metric families that have one series for each item, such as each table. Its methods take two names for a family, both
+// without the prefix: "exporter" for cassandra-exporter, and "jmx" for the JMX exporter. An empty name leaves the family out of that
+// naming scheme. A name may be followed by more labels, each after a comma.
 type group[T any] struct {
 	*writer
 	prefix string

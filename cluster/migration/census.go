@@ -19,7 +19,7 @@ var errForeign = errors.New("other clients may have written to rows of the origi
 // ignoresAll reports whether the operator has confirmed, with --ignore-client all, that no other client writes to the migrating keyspaces.
 func ignoresAll(m *metadata.Migration) bool { return slices.Contains(m.Ignored, "all") }
 
-// reliesOnComparison reports whether a write that only the origin has would be lost by entering the given phase. That is true of every
+// reliesOnComparison reports whether entering the phase "to" would lose any write that has reached only the origin. That is true of every
 // phase except Verifying. Going back to Verifying is safe, because the origin then serves the reads again.
 func reliesOnComparison(to metadata.MigrationPhase) bool { return to != metadata.Verifying }
 
@@ -91,8 +91,8 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	return c, nil
 }
 
-// noteTruncation reports whether the origin has truncated a table between two counts of its writes: m.Census and the given newer count. If
-// the truncation came after the switch, only this cluster still has the rows, so noteTruncation sets m.Emptied.
+// noteTruncation reports whether the origin has truncated a table between two counts of its writes: m.Census and the newer count "now". If
+// the truncation came after the switch to this cluster, only this cluster still has the rows, so noteTruncation sets m.Emptied.
 //
 // This check is a fallback. Migration.Truncations usually reveals a truncation first, but a node that runs an older version drops that
 // field from the record.

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// changes builds mutations from rows. The size of a mutation is limited, so a large row is spread over several mutations. It is not safe
-// for concurrent use.
+// This type builds mutations from rows, and is not safe for concurrent use. The size of a mutation is limited, so a large row is spread
+// over several mutations.
 type changes struct {
 	request.Builder
 	done []request.Mutation

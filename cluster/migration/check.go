@@ -22,8 +22,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// check examines the origin and creates the origin's schema in this cluster. It returns the initial migration record, and notes on what
-// cannot be migrated exactly. If the migration is not possible, check changes nothing.
+// This method examines the origin and creates the origin's schema in this cluster. It returns the initial migration record, and notes on
+// what cannot be migrated exactly. If the migration is not possible, the method changes nothing.
 func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *metadata.Migration, notes []string, err error) {
 	if s.Active() {
 		return nil, nil, errors.New("a migration is under way: see helenus migrate status")
@@ -87,8 +87,8 @@ func isView(c schema.Change) bool {
 	return ok && put.Table.View != nil
 }
 
-// checkUnsupported returns an error if the origin has schema objects that Helenus does not support. The list describes those objects. If
-// the operator has agreed to skip them, only a trigger causes an error.
+// checkUnsupported returns an error if the origin has schema objects that Helenus does not support. The list "left" describes those
+// objects. If "skip" is true, the operator has agreed to leave them out, and only a trigger causes an error.
 func checkUnsupported(left []string, skip bool) error {
 	if len(left) > 0 && (!skip || slices.ContainsFunc(left, isTrigger)) {
 		return fmt.Errorf("the origin has unsupported objects: %s. --skip-unsupported leaves them out, "+
@@ -160,8 +160,8 @@ func (s *Service) checkSameOrigin(ctx context.Context, a *admin.MigrationStep, m
 	return err
 }
 
-// compareSchemas returns an error if a table in this cluster does not match the origin's table of the same name. If the last parameter is
-// true, it is also an error for this cluster to lack a table, view, type or function of the origin.
+// compareSchemas returns an error if a table in this cluster does not match the origin's table of the same name. If "whole" is true, it is
+// also an error for this cluster to lack a table, view, type or function of the origin.
 func compareSchemas(ours, theirs *schema.Snapshot, keyspaces []string, whole bool) error {
 	for _, t := range slices.Concat(tablesOf(ours, keyspaces), tablesOf(theirs, keyspaces)) {
 		a, b := ours.Table(t.Keyspace, t.Name), theirs.Table(t.Keyspace, t.Name)
@@ -275,7 +275,7 @@ func checkMasks(ctx context.Context, c *origin.Cluster, user string, t *schema.T
 	return nil
 }
 
-// limits returns notes for the operator on the ways in which the migrated data may differ from the origin's data.
+// This method returns notes for the operator on the ways in which the migrated data may differ from the origin's data.
 func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schema.Table) ([]string, error) {
 	notes := []string{
 		"Exact: helenus migrate copy --from-snapshots, which needs the files of the origin's nodes.",

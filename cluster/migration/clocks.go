@@ -13,8 +13,8 @@ const (
 	// maxSkew is the largest allowed difference between this node's clock and any clock of the origin. This node's clock decides which
 	// rows have expired, so a node whose clock is ahead would leave live rows out of the copy.
 	maxSkew = 2 * time.Second
-	// maxClockLead is how far the clock of the cluster that decides conditional writes may be ahead of the other cluster's clock. It is
-	// checked when the other cluster takes over those writes.
+	// maxClockLead limits the difference between the two clusters' clocks at the moment when one cluster takes over the conditional
+	// writes. The clock of the cluster that hands them over may be ahead by at most this much.
 	maxClockLead = 500 * time.Millisecond
 	// driftPart bounds clock drift: two clocks are assumed to differ in speed by at most one part in driftPart.
 	driftPart = 1000
@@ -22,16 +22,16 @@ const (
 
 // originClock is what this node knows of the origin's clocks. It is safe for concurrent use.
 type originClock struct {
-	// skew holds an error while a clock of the origin differs from this node's clock by more than maxSkew.
+	// This field holds an error while a clock of the origin differs from this node's clock by more than maxSkew.
 	skew trouble
 
 	mu sync.Mutex // guards the rest
-	// The field floor is a time that all clocks of the origin had reached at the last measurement. The second field is the local time of
-	// that measurement, and has a monotonic reading. Both fields are zero until the first measurement.
+	// The field "floor" is a time that all clocks of the origin had reached at the last measurement. The field "measured" is the local
+	// time of that measurement, and has a monotonic reading. Both fields are zero until the first measurement.
 	floor, measured time.Time
 }
 
-// earliest returns a time that all clocks of the origin have reached by now. It returns the zero time before the first measurement.
+// This method returns a time that all clocks of the origin have reached by now. It returns the zero time before the first measurement.
 func (c *originClock) earliest() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -46,9 +46,9 @@ func (c *originClock) earliestLocked() time.Time {
 	return c.floor.Add(passed - passed/driftPart)
 }
 
-// note records the time of the origin's slowest clock. The caller has just asked the origin for that time, and passes the duration of the
-// request. The new reading replaces the stored one in two cases: it is a tighter lower bound, or it shows that the origin's clock has been
-// set back.
+// This method records "slowest", the time of the origin's slowest clock. The caller has just asked the origin for that time, and "took" is
+// how long the request took. The new reading replaces the stored one if it is a tighter lower bound, or if it shows that the origin's
+// clock has been set back.
 func (c *originClock) note(slowest time.Time, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,7 +57,7 @@ func (c *originClock) note(slowest time.Time, took time.Duration) {
 	}
 }
 
-// readClocks asks the origin's nodes for their times, and returns the time of the slowest clock. The second result is an error if any of
+// readClocks asks the origin's nodes for their times, and returns the time of the slowest clock. The result "skew" is an error if any of
 // those clocks differs from this node's clock by more than maxSkew.
 func (s *Service) readClocks(ctx context.Context, c source) (slowest time.Time, skew, err error) {
 	before := s.clock.Wall()
@@ -106,9 +106,9 @@ func (p *passage) EarliestBallot() int64 {
 	return 0
 }
 
-// awaitClock runs before the two clusters swap the role of deciding conditional writes. It waits until the clocks of the cluster that
-// takes over have passed the clocks of the other cluster. A conditional write takes its timestamp from the clock, so without this wait it
-// could lose against an earlier conditional write.
+// awaitClock runs before one cluster takes over the conditional writes from the other. It waits until the clocks of the cluster that takes
+// over have passed the clocks of the other cluster. A conditional write takes its timestamp from the clock, so without this wait a new
+// write could lose against an earlier one.
 func (p *passage) awaitClock(ctx context.Context) error {
 	before := time.UnixMicro(p.clock.Timestamp())
 	earliest, latest, err := p.origin.Clocks(ctx)

@@ -20,8 +20,8 @@ const (
 	markEvery = 5 * time.Second
 )
 
-// copy reads the rows of this node's primary ranges from the origin by CQL, and writes them to all their replicas in this cluster. It
-// resumes from the position that is saved in the migration record.
+// This method reads the rows of this node's primary ranges from the origin by CQL, and writes them to all their replicas in this cluster.
+// It resumes from the position that is saved in the migration record.
 func (r *run) copy(ctx context.Context, state *metadata.State) {
 	m, sh, self := &state.Migration, r.shareOf(state), r.port.Self().ID
 	mark, saved := m.Copied[self], time.Now()
@@ -80,12 +80,12 @@ type batch struct {
 	// These fields count the batch's rows: all of them (rows), the rows without cells (keyOnly), and the rows that may be inexact
 	// (guessed). Every copied row may be inexact, unless it belongs to a counter table.
 	rows, keyOnly, guessed int64
-	// end is the position of the batch's last row. It is nil if a read cannot resume from that row.
+	// This field is the position of the batch's last row. It is nil if a read cannot resume from that row.
 	end *request.Position
 }
 
-// copyRows copies the rows that a read selects, and runs the callback after each batch is written. It continues to read from the origin
-// while a batch is being written.
+// copyRows copies the rows that a read selects, and calls the callback "written" after each batch is written. It continues to read from
+// the origin while a batch is being written.
 func (r *run) copyRows(ctx context.Context, rd request.Read, written func(*batch) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	// A read error is only recorded here and returned later, so that the rows which were read before the error are still written.

@@ -20,7 +20,7 @@ type judge struct {
 	exactExpiry bool
 }
 
-// same reports whether two cells count as equal. It ignores their paths.
+// This method reports whether two cells count as equal. It ignores their paths.
 func (j judge) same(c *schema.Column, a, b *row.Cell) bool {
 	if c.Type.Kind == types.Counter {
 		return row.CounterTotal(a.Value) == row.CounterTotal(b.Value)
@@ -46,12 +46,13 @@ func (j judge) sameColumn(c *schema.Column, a, b *row.Row) bool {
 	return slices.EqualFunc(cellsOf(a, c), cellsOf(b, c), func(x, y row.Cell) bool { return comparePaths(c, &x, &y) == 0 && j.same(c, &x, &y) })
 }
 
-// equal reports whether two live rows count as equal. A nil row stands for a row that does not exist.
+// This method reports whether two live rows count as equal. A nil row stands for a row that does not exist.
 func (j judge) equal(sc scope, a, b *row.Row) bool {
 	return (a == nil) == (b == nil) && lists.All(sc.columns(), func(c *schema.Column) bool { return j.sameColumn(c, a, b) })
 }
 
-// differences calls f for each cell path of a column at which two rows differ. If one row lacks the cell, f gets nil for that row.
+// This method compares the column c in two rows, and calls f for each cell path at which they differ. If one row lacks the cell, f gets
+// nil for that row.
 func (j judge) differences(c *schema.Column, ours, theirs *row.Row, f func(ours, theirs *row.Cell)) {
 	for a, b := cellsOf(ours, c), cellsOf(theirs, c); len(a)+len(b) > 0; {
 		switch {
@@ -77,8 +78,8 @@ const lookAhead = 64
 // (theirs). It keeps the common elements where it can, because replacing the whole list after each append would fill the list with
 // tombstones.
 //
-// New elements get fresh ids. The id of a deleted element cannot be reused, because its tombstone would hide an element with an old
-// timestamp.
+// New elements get fresh ids. The id of a deleted element cannot be reused: the tombstone for that id would hide a new element that has an
+// old timestamp.
 func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) (gone, added []row.Cell) {
 	add := func(list []row.Cell, place int64) {
 		for i, e := range list {
@@ -86,8 +87,9 @@ func (j judge) editList(c *schema.Column, ours, theirs []row.Cell, salt uint64) 
 			added = append(added, e)
 		}
 	}
-	// The slice rest holds the elements of our list that are not yet kept or deleted. The slice theirs[from:] holds the origin's elements
-	// that are not yet placed. The variable last is the time in the id of the most recently kept element.
+	// The slice "rest" holds the elements of our list that are not yet kept or deleted. The slice theirs[from:] holds the origin's
+	// elements that are not yet placed. Each element's id is a timeuuid, and "last" is the time in the id of the most recently kept
+	// element.
 	rest, from, last := ours, 0, int64(0)
 	for i := range theirs {
 		at := slices.IndexFunc(rest[:min(len(rest), lookAhead)], func(e row.Cell) bool { return j.same(c, &e, &theirs[i]) })

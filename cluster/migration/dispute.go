@@ -12,13 +12,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Timestamps cannot decide between two versions of a list or a counter. After the switch, a difference may come from a write that has
-// failed in this cluster, or from an acknowledged write that only the origin has. The row does not show which of the two happened. Such a
-// row is called disputed: it stays unchanged in both clusters until the operator chooses which cluster's version to keep.
+// Timestamps cannot decide between two versions of a list or a counter. After the switch to this cluster, a difference has two possible
+// causes: a write has failed in this cluster, or an acknowledged write has reached only the origin. The row does not show which of the two
+// happened. Such a row is called disputed. It stays unchanged in both clusters until the operator chooses which cluster's version to keep.
 
-// disputedAfter is how many times a node must find the same difference in a list or a counter again before it reports a dispute. The
-// operator must then choose which cluster's version to keep. Until then, the difference may just be a slow write. While clients' writes
-// are paused, finding the difference once is enough.
+// disputedAfter is how many repeated comparisons must find the same difference in a list or a counter before the node reports a dispute.
+// Until then, the difference may just be a slow write. While clients' writes are paused, finding the difference once is enough. After the
+// report, the operator must choose which cluster's version to keep.
 const disputedAfter = 2
 
 var errDisputed = errors.New("has another list or counter at the origin. Give --keep helenus if failed or concurrent writes explain that. " +
@@ -28,14 +28,14 @@ var errDisputed = errors.New("has another list or counter at the origin. Give --
 // does not solve that problem: the operator must choose a version.
 func IsDispute(problem string) bool { return strings.HasSuffix(problem, errDisputed.Error()) }
 
-// disputes reports whether reconciling the two rows would overwrite a list or a counter at the origin. The rows must differ.
+// This method reports whether reconciling the two rows would overwrite a list or a counter at the origin. The rows must differ.
 func (m *reconciler) disputes(ours, theirs *row.Row) bool {
 	return !m.originDecides && (m.sc.table.Counter ||
 		slices.ContainsFunc(m.sc.columns(), func(c *schema.Column) bool { return isList(c) && !m.sameColumn(c, ours, theirs) }))
 }
 
-// choose records in m which cluster's version the operator has chosen with --keep, for the rows whose lists or counters differ. It returns
-// an error if the step or the phase does not allow that choice.
+// This function records the operator's --keep option in m. That option says which cluster wins in the rows whose lists or counters differ.
+// The result is an error if the step or the phase does not allow the choice.
 func choose(m *metadata.Migration, step string, side metadata.MigrationSide) error {
 	switch {
 	case side == "" || side == m.Keep:
@@ -57,9 +57,8 @@ func choose(m *metadata.Migration, step string, side metadata.MigrationSide) err
 	return nil
 }
 
-// forgetChoice clears the choice that the operator has made with --keep. If the operator had chosen the origin, forgetChoice also starts a
-// new comparison of all rows. That choice made the nodes stop tracking the rows whose lists or counters differ, so those rows must be
-// found again.
+// forgetChoice clears the choice that the operator has made with --keep. If the operator had chosen the origin, the nodes have stopped
+// tracking the rows whose lists or counters differ. So forgetChoice then starts a new comparison of all rows, to find those rows again.
 func forgetChoice(m *metadata.Migration) {
 	if m.Keep == metadata.OriginSide {
 		m.Pass++

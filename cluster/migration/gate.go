@@ -15,13 +15,13 @@ import (
 // it pauses clients' writes or truncates a table.
 type gate struct {
 	mu sync.Mutex // guards the rest
-	// flying is the number of operations that have entered and not yet left.
+	// This field is the number of operations that have entered the gate and not yet left it.
 	flying int
-	// The channel changed is closed to wake the waiters whenever the gate's state changes. It is nil while nobody waits.
+	// This channel is closed to wake the waiters whenever the gate's state changes. It is nil while nobody waits.
 	changed chan struct{}
 }
 
-// change runs f under the lock, and then wakes all waiting goroutines.
+// This method runs f under the lock, and then wakes all waiting goroutines.
 func (g *gate) change(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -31,8 +31,8 @@ func (g *gate) change(f func()) {
 	}
 }
 
-// unless lets a caller wait for a condition, which the callback tests under the lock. If the condition holds, the result is nil. Otherwise
-// the result is a channel that is closed at the gate's next change, and the caller should then check again.
+// This method lets a caller wait for a condition. The callback "ok" tests the condition under the lock. If the condition holds, the result
+// is nil. Otherwise the result is a channel that is closed at the gate's next change, and the caller should then check again.
 func (g *gate) unless(ok func() bool) <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -76,15 +76,15 @@ const (
 	toChange
 )
 
-// waits reports whether a request must wait while the migration has paused clients' writes. Writes and SERIAL reads always wait. A plain
-// read waits only after this node has agreed to switch back to the origin. Other nodes may complete that switch earlier, and then
-// acknowledge writes that only the origin has. A read from this cluster would miss those writes.
+// This method reports whether a request must wait because the migration has paused clients' writes. During such a pause, writes and SERIAL
+// reads always wait. A plain read waits only after this node has agreed to switch back to the origin. Other nodes may complete that switch
+// before this node does, and then acknowledge writes that only the origin has. A read from this cluster would miss those writes.
 func (r *run) waits(m *metadata.Migration, why purpose) bool {
 	return m.Held && (why == toChange || why == toRead && r.leaving.Load() == m.Version)
 }
 
-// enter counts a request as under way. If the migration has paused such requests, enter first waits for the pause to end. The caller must
-// call s.gate.leave when the request is done. If the migration has ended, enter counts nothing and returns nil.
+// This method counts a request as under way. If the migration has paused such requests, it first waits for the pause to end. The caller
+// must call s.gate.leave when the request is done. If the migration has ended, the method counts nothing and returns nil.
 func (s *Service) enter(ctx context.Context, why purpose) (*passage, error) {
 	var late <-chan time.Time
 	for {

@@ -14,19 +14,20 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// A row that is copied by CQL is called a guess: its values, timestamps and TTLs are right, but its row marker and the tombstones around
-// it are unknown. The metadata log counts such rows. If there are any, the operator must accept them before the switch.
+// A row that is copied by CQL is called a guess. Its values, timestamps and TTLs are right, but its row marker and the tombstones around
+// it are unknown. The metadata log counts such rows. If there are any, the operator must accept them before the switch to this cluster.
 
-// guesses counts the inexact rows that this node has written and not yet reported to the metadata log. It is safe for concurrent use.
+// This type counts the inexact rows that this node has written and not yet reported to the metadata log. It is safe for concurrent use.
 type guesses struct {
 	mu      sync.Mutex // guards the rest
 	pending map[string]int64
-	// The field made is the number of inexact rows that reconciliations have written since this node started.
+	// This field is the number of inexact rows that reconciliations have written since this node started.
 	made int64
 }
 
-// manyGuesses limits the extra comparisons that avoid inexact rows. Before a reconciliation guesses a tombstone or a row marker, the node
-// may compare the row a second time, in case the difference has gone. It stops doing so once it has written manyGuesses inexact rows.
+// manyGuesses limits the extra comparisons that are made to avoid inexact rows. Before a reconciliation guesses a tombstone or a row
+// marker, the node may compare the row a second time, in case the difference has gone. The node stops doing so once it has written
+// manyGuesses inexact rows.
 const manyGuesses = 1000
 
 func (g *guesses) areMany() bool {
@@ -100,12 +101,12 @@ func DescribeGuesses(counts map[string]int64) string {
 	return strings.Join(parts, ", ")
 }
 
-// consequence explains to the operator what can go wrong with a row that was copied by CQL.
+// This text explains to the operator what can go wrong with a row that was copied by CQL.
 const consequence = "CQL hides tombstones, and the timestamp and TTL of the row itself. A write may bring back what the origin had deleted " +
 	"with a later timestamp, and a row that has only its key left may stay or vanish otherwise than at the origin"
 
-// checkAccepted returns an error if the migration is about to switch although some rows may be inexact and the operator has not given
-// --accept-inexact.
+// checkAccepted returns an error if the migration is about to switch to this cluster while some rows may be inexact. The operator can
+// allow that switch with --accept-inexact.
 func checkAccepted(m *metadata.Migration, to metadata.MigrationPhase) error {
 	if to != metadata.Deciding || len(m.Guessed) == 0 || m.AcceptInexact {
 		return nil

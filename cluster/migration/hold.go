@@ -17,12 +17,12 @@ const (
 	// the node that paused them has died.
 	holdTime    = 1500 * time.Millisecond
 	longestHold = 1800 * time.Millisecond
-	// tryTime is how long a step of the operator keeps retrying a change of phase.
+	// tryTime is how long an operator's command keeps retrying a change of phase.
 	tryTime = 20 * time.Second
 )
 
-// turn changes the phase of the migration at a moment when both clusters have equal rows and no write is running. It retries for up to
-// tryTime, and returns how long the writes were held.
+// This method changes the phase of the migration at a moment when both clusters have equal rows and no write is running. It retries for up
+// to tryTime, and returns how long clients' writes were paused.
 func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held time.Duration, err error) {
 	for began := time.Now(); time.Since(began) < tryTime; {
 		if err = r.checkOrigin(ctx, r.record()); err != nil {
@@ -47,9 +47,9 @@ func (r *run) turn(ctx context.Context, from, to metadata.MigrationPhase) (held 
 	return 0, err
 }
 
-// hold pauses the clients' writes on all nodes, runs the callback, and returns how long the writes were paused. The callback may change
-// the migration record that it gets, even if it then fails. The log entry that resumes the writes includes those changes. If another entry
-// has changed the record meanwhile, the changes are dropped and hold returns an error.
+// This method pauses the clients' writes on all nodes, runs the callback "work", and returns how long the writes were paused. The callback
+// gets the migration record and may change it. The changes are saved in the log entry that resumes the writes, even if the callback fails.
+// If another entry has changed the record meanwhile, the changes are dropped and the method returns an error.
 func (r *run) hold(ctx context.Context, phase metadata.MigrationPhase, work func(context.Context, *metadata.Migration) error) (time.Duration, error) {
 	began, lasting := time.Now(), context.WithoutCancel(ctx)
 	ctx, cancel := context.WithTimeout(ctx, holdTime)

@@ -51,8 +51,8 @@ func (l *logins) find(id schema.UUID) (admin.OriginLogin, error) {
 	return admin.OriginLogin{}, errNoLogin
 }
 
-// login returns the origin's credentials with the given id. If this node does not have them, it asks the other nodes. It saves them in a
-// file for the next start.
+// This method returns the origin's credentials with the given id. If this node does not have the credentials, it asks the other nodes. It
+// saves the credentials in a file for the next start.
 func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin, error) {
 	l := &s.logins
 	login, err := l.find(id)
@@ -80,7 +80,7 @@ func (s *Service) login(ctx context.Context, id schema.UUID) (admin.OriginLogin,
 }
 
 // DeleteLogin removes the origin's credentials from a node's folder, including a half-written file that a crash has left. It is exported
-// so that a node which was removed from its cluster, and so cannot start, can still delete the credentials.
+// for a node that was removed from its cluster. Such a node cannot start, but must still be able to delete the credentials.
 func DeleteLogin(fsys vfs.FS, dir string) (failed error) {
 	for _, name := range []string{loginName, loginName + ".new"} {
 		if err := fsys.Remove(path.Join(dir, name)); err == nil {
@@ -110,8 +110,8 @@ func (s *Service) forgetLogin() error {
 	return s.deleteLogin()
 }
 
-// forgetLoginOnLeaving deletes the file with the origin's credentials when this node leaves its cluster, because the node will then never
-// learn that the migration has ended.
+// forgetLoginOnLeaving deletes the file with the origin's credentials when this node leaves its cluster. A node that has left would never
+// learn that the migration has ended, and so would keep the file.
 func (s *Service) forgetLoginOnLeaving(ctx context.Context) {
 	for !s.port.Leaves() && backoff.Sleep(ctx, restTime) == nil {
 		continue

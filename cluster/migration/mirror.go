@@ -38,8 +38,8 @@ func (s *Service) Mirror(ctx context.Context, write func(exec.Mirror) error) err
 	return write(p)
 }
 
-// Read implements exec.Reader. It reads from the cluster that decides: the origin before the switch, and this cluster afterwards. A paging
-// state is only a position in the table, so it stays valid across a switch.
+// Read implements exec.Reader. It reads from the origin before the switch, and from this cluster afterwards. A paging state is only a
+// position in the table, so it stays valid across a switch.
 func (s *Service) Read(ctx context.Context, rd *request.Read, cl cql.Consistency) (row.Iterator, error) {
 	why := toRead
 	if cl.IsSerial() {
@@ -85,7 +85,7 @@ func (s serialRows) Close() {
 }
 
 // passage is the state of the migration as one request or one reconciliation sees it. It says which of the two clusters answers reads and
-// decides conditional writes, and that does not change until the work ends.
+// decides conditional writes. That choice stays fixed until the request or the reconciliation ends.
 type passage struct {
 	*run
 	originDecides bool
@@ -109,8 +109,8 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 		first, second = second, first
 	}
 	// Before the switch, a counter increment goes only to the origin. This cluster later copies the counter's total from the origin, so
-	// applying the increment here too could count it twice. A deletion of counters does go to both clusters, because CQL does not show
-	// tombstones and so could not copy the deletion later.
+	// applying the increment here too could count it twice. A deletion of counters does go to both clusters. It could not be copied later,
+	// because CQL does not show tombstones.
 	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
@@ -142,8 +142,8 @@ func (p *passage) Decide(ctx context.Context, w *exec.Mirrored, here func() erro
 	return columns, rows, err
 }
 
-// stored raises the consistency level ANY to ONE. A hint alone satisfies ANY, but a replica must have the write so that a read at ALL
-// finds it.
+// This function raises the consistency level ANY to ONE. A hint alone satisfies ANY, but a replica must have the write so that a read at
+// ALL finds it.
 func stored(cl cql.Consistency) cql.Consistency {
 	if cl == cql.Any {
 		return cql.One
@@ -155,7 +155,7 @@ func stored(cl cql.Consistency) cql.Consistency {
 // that only one cluster has, so its row is compared afterwards.
 const lateAfter = time.Second
 
-// note marks for another comparison the rows in which a write may have left the two clusters different.
+// This method finds the rows in which the write w may have left the two clusters different, and marks them for another comparison.
 func (p *passage) note(w *exec.Mirrored, oneSided bool, err error) {
 	if !compares(p.record()) {
 		return

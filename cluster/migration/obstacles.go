@@ -18,8 +18,8 @@ const (
 	// obstaclePause is the time between two attempts after an obstacle, which is an error that only the operator can remove. Each attempt
 	// may be a heavy read for the origin.
 	obstaclePause = 30 * time.Second
-	// hopelessAfter is how long a node may keep failing to copy or compare a range of a table without any progress. After that time, the
-	// node reports that the operator must remove the cause.
+	// hopelessAfter is how long a node may keep failing, without any progress, while it copies or compares one range of a table. After
+	// that time, the node reports that the operator must remove the cause.
 	hopelessAfter = 10 * time.Minute
 )
 
@@ -63,7 +63,7 @@ func (r *run) workOn(ctx context.Context, rd *request.Read, f func() error) bool
 	})
 }
 
-// pause waits for obstaclePause, or until the operator repeats a step.
+// This method sleeps for the duration obstaclePause, or until the operator repeats a step.
 func (r *run) pause(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, obstaclePause)
 	defer cancel()

@@ -35,10 +35,10 @@ const (
 	reconcilers = 16
 )
 
-// reason says what must happen before a row that may differ between the clusters can be compared.
+// This type says what must happen before a possibly differing row can be compared between the clusters.
 type reason struct {
-	// serial is the consistency level of a read that must first complete the partition's unfinished Paxos proposals. It is 0 if no such
-	// read is needed.
+	// A read may first have to complete the partition's unfinished Paxos proposals. This field is the consistency level of that read, or 0
+	// if no such read is needed.
 	serial cql.Consistency
 	// inFlight is how long to wait before the comparison, because a write may still be on its way. The wait starts again after each failed
 	// comparison, for example while a replica is down.
@@ -49,14 +49,14 @@ type reason struct {
 type openKey struct {
 	scope
 	reason
-	// The field number gives the order in which the keys were opened: an older key has a lower number.
+	// This field gives the order in which the keys were opened: an older key has a lower number.
 	number uint64
-	// The field due is the time at which the wait for in-flight writes ends. The key is not compared earlier.
+	// This field is the time at which the wait for in-flight writes ends. The key is not compared earlier.
 	due time.Time
-	// The flag busy is set while the row is being reconciled. The flag "again" is set if a write has come since that reconciliation began.
-	// The row must then be compared once more.
+	// The flag "busy" is set while the row is being reconciled. The flag "again" is set if a write has come since that reconciliation
+	// began. The row must then be compared once more.
 	busy, again bool
-	// The field rested is the earliest time for the row's next reconciliation. It is ignored while clients' writes are paused.
+	// This field is the earliest time for the row's next reconciliation. It is ignored while clients' writes are paused.
 	rested time.Time
 	// The field "last" is a hash of both clusters' versions of the row, taken by the latest reconciliation. The field "same" counts the
 	// consecutive reconciliations that have found the same hash again.
@@ -71,18 +71,18 @@ type openKeys struct {
 	limit  int64
 	random func() uint64
 	wake   chan struct{}
-	// The field draining counts the askDrain requests that are running. Such a request comes while clients' writes are paused, and waits
-	// until this node has reconciled all rows that may differ.
+	// This field counts the askDrain requests that are running. Such a request comes while clients' writes are paused, and waits until
+	// this node has reconciled all rows that may differ.
 	draining atomic.Int32
 
 	// mu guards the fields below, and all fields of each openKey except its scope.
 	mu    sync.Mutex
 	keys  map[string]*openKey
 	bytes int64
-	// The field opened is the number of keys that were ever added to the set.
+	// This field is the number of keys that were ever added to the set.
 	opened uint64
-	// The map seen holds the partitions on which this node has seen a Paxos round during one comparison of all rows. The field pass is the
-	// number of that comparison, and seenBytes is the size of the map in memory.
+	// The map "seen" holds the partitions on which this node has seen a Paxos round during one comparison of all rows. The field "pass" is
+	// the number of that comparison, and seenBytes is the size of the map in memory.
 	seen      map[string]bool
 	seenBytes int64
 	pass      uint64
@@ -123,8 +123,8 @@ func (k *openKey) merge(why reason) {
 	}
 }
 
-// isFirst records that a Paxos round was seen on a partition. It returns true if that is the first one during the given comparison of all
-// rows. When the set of seen partitions reaches the memory limit, the set is cleared.
+// isFirst records that a Paxos round was seen on a partition. It returns true if that is the partition's first round during the current
+// comparison of all rows, whose number is "pass". When the set of seen partitions reaches the memory limit, the set is cleared.
 func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	id := sc.id()
 	o.mu.Lock()
@@ -139,11 +139,11 @@ func (o *openKeys) isFirst(sc scope, pass uint64) bool {
 	return true
 }
 
-// due returns the rows that can be reconciled now, oldest first, and marks them as busy.
+// This method returns the rows that can be reconciled now, oldest first, and marks them as busy.
 //
-// Normally a row must rest for a while after each reconciliation. The two flags are exceptions. The first is true while clients' writes
-// are paused, and then no row rests. The second is true if the operator has chosen which cluster's version to keep, and then the rows that
-// wait for that choice do not rest.
+// Normally a row must rest for a while after each reconciliation. There are two exceptions. If "held" is true, clients' writes are paused,
+// and no row rests. If "chosen" is true, the operator has chosen which cluster's version to keep, and the rows that were waiting for that
+// choice do not rest.
 func (o *openKeys) due(held, chosen bool) (out []*openKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -190,9 +190,9 @@ func (o *openKeys) reconcile(k *openKey, f func(openKey) (uint64, error)) {
 	}
 }
 
-// state returns how many rows or row ranges may still differ, and the earliest time at which all of them can be compared. It also returns
-// an error if one of them cannot be reconciled. That happens if its comparison fails, or if the operator must first choose which cluster's
-// version to keep.
+// This method returns how many rows or row ranges may still differ, and the earliest time at which all of them can be compared. It also
+// returns an error if a row cannot be reconciled. That happens if the row's comparison fails, or if the operator must first choose which
+// cluster's version to keep.
 func (o *openKeys) state(chosen bool) (n int64, due time.Time, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

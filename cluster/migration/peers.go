@@ -51,12 +51,12 @@ const (
 	askQuiet = "quiet"
 	// askDrain is answered when the node has reconciled all rows that may still differ between the clusters.
 	askDrain = "drain"
-	// askClock is answered when the clocks of the cluster that is about to take over have passed all timestamps that the other cluster has
-	// used so far.
+	// askClock is sent when one cluster is about to take over from the other. The node answers once the clocks of the cluster that takes
+	// over have passed all timestamps that the other cluster has used so far.
 	askClock = "clock"
 	// askSent asks how many requests the node has sent to the origin. The node answers once its running writes have ended.
 	askSent = "sent"
-	// A node that runs an older version does not know askIdle or the questions after it.
+	// A node that runs an older version does not know askIdle, askRetry or askForget.
 	//
 	// askIdle is answered when the node no longer copies, reconciles or imports rows.
 	askIdle = "idle"

@@ -43,9 +43,9 @@ func tablesOf(s *schema.Snapshot, keyspaces []string) (out []*schema.Table) {
 	return out
 }
 
-// share is one node's part of the copy or the comparison: all migrating tables in the node's primary ranges. One table in one range is
-// called a piece. The pieces are ordered by range, and then by table. So the number of finished pieces measures the progress even if the
-// tables differ in size.
+// This type is one node's share of the copy or the comparison: all migrating tables in the node's primary ranges. One table in one range
+// is called a piece. The pieces are ordered by range, and then by table. So the number of finished pieces measures the progress even if
+// the tables differ in size.
 type share struct {
 	by     token.Partitioner
 	ranges token.Ranges
@@ -71,8 +71,8 @@ func (s share) read(piece int) *request.Read {
 	return rd
 }
 
-// done returns the finished fraction of this node's work, given the current piece (one table in one range) and the position within it. A
-// nil position means the beginning of the piece.
+// This method returns the finished fraction of this node's work. "piece" is the index of the current piece (one table in one range), and
+// "at" is the position within that piece. A nil position means the beginning of the piece.
 func (s share) done(piece int, at *request.Position) float64 {
 	done := float64(piece)
 	if r := s.ranges[piece/len(s.tables)]; at != nil && s.by.Share(r) > 0 {

@@ -12,15 +12,15 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// A reconciliation must not leave a tombstone in this cluster that hides a later write which the origin would accept. So it removes a cell
-// with a tombstone that has the cell's own timestamp. That is safe, because the origin's tombstone for the cell must be at least that new.
-// For the same reason a reconciliation never deletes a whole row, except a row of counters.
+// A tombstone that a reconciliation writes in this cluster must not hide any later write that the origin would accept. So a reconciliation
+// removes a cell with a tombstone that has the cell's own timestamp. That is safe, because the origin's tombstone for the cell must be at
+// least that new. For the same reason a reconciliation never deletes a whole row, except a row of counters.
 
 // errLookAgain makes the caller compare a row once more before a guessed tombstone or row marker is written.
 var errLookAgain = errors.New("the row must be compared again before it is reconciled")
 
-// pull changes a row in this cluster so that it equals the origin's row. After the switch, pull adds no elements to lists, and is not
-// called for counters.
+// This method changes a row in this cluster so that it equals the origin's row. After the switch to this cluster, the method adds no
+// elements to lists, and is not called for counters.
 func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 	if theirs != nil {
 		if err := m.checkExpiry(m.sc, theirs); err != nil {
@@ -39,8 +39,8 @@ func (m *reconciler) pull(ctx context.Context, ours, theirs *row.Row) error {
 	return m.writeHere(ctx, ms)
 }
 
-// pulled returns the mutations that make our row equal to the origin's row. CQL shows neither tombstones nor row markers, so the mutations
-// may have to guess one. The second result is true if they do.
+// This method returns the mutations that make our row equal to the origin's row. CQL shows neither tombstones nor row markers, so the
+// mutations may have to guess one. If they do, the result "guessed" is true.
 func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guessed bool) {
 	b := &changes{by: m.node.Partitioner()}
 	if b.begin(m.sc); m.sc.table.Counter {
@@ -87,8 +87,8 @@ func (m *reconciler) pulled(ours, theirs *row.Row) (ms []request.Mutation, guess
 	return b.end(), guessed
 }
 
-// marker returns the row marker to write, so that the row lives as long in this cluster as at the origin. It returns NoLiveness if this
-// cluster's marker can stay. The last parameter counts the cells in this cluster that the reconciliation deletes or overwrites.
+// This method returns the row marker to write, so that the row lives as long in this cluster as at the origin. It returns NoLiveness if
+// this cluster's marker can stay. The parameter "replaced" counts the cells in this cluster that the reconciliation deletes or overwrites.
 func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	marked, stored := ours != nil && ours.Liveness.IsLive(m.now), m.stored.Liveness
 	switch {
@@ -111,8 +111,8 @@ func (m *reconciler) marker(ours, theirs *row.Row, replaced int) row.Liveness {
 	return row.NoLiveness
 }
 
-// successor returns the origin's cell c, ready to replace this cluster's existing cell, which may be nil. If the origin reports no
-// timestamps for the column, successor chooses a timestamp that beats the existing cell.
+// This method prepares the origin's cell c to replace this cluster's cell "old", which may be nil, and returns the prepared cell. If the
+// origin reports no timestamps for the column, the method chooses a timestamp that beats the old cell.
 func (m *reconciler) successor(col *schema.Column, old *row.Cell, c row.Cell) row.Cell {
 	if m.unstamped[c.Column] && m.originDecides {
 		c.Timestamp = max(c.Timestamp, m.newest(col, &c)+1)
@@ -129,8 +129,8 @@ func (m *reconciler) isBuried(col *schema.Column) bool {
 }
 
 // pullCounters adds to b the changes that make this cluster's counters equal to the origin's counters. A tombstone on a single counter
-// would hide all its later increments. So pullCounters deletes the whole row if it must remove a counter or such a tombstone, and then
-// writes the other counters again.
+// would hide all later increments of that counter. So to remove a counter, or such a tombstone, pullCounters deletes the whole row and
+// then writes the other counters again.
 func (m *reconciler) pullCounters(b *changes, ours, theirs *row.Row) {
 	deleted, anew := m.cover.Timestamp, false
 	for _, col := range m.sc.columns() {
@@ -154,9 +154,9 @@ func (m *reconciler) pullCounters(b *changes, ours, theirs *row.Row) {
 	}
 }
 
-// counter returns a counter cell that has the same total as the origin's cell c, and a later timestamp than the given deletion. The cell
-// repeats the shards that this cluster stores, and one extra shard makes up the difference. So the total is the same whether or not a
-// compaction drops the old cell.
+// This method returns a counter cell that has the same total as the origin's cell c. The new cell's timestamp is later than the timestamp
+// "deleted". The cell repeats the shards that this cluster stores, and one extra shard makes up the difference. So the total is the same
+// whether or not a compaction drops the old cell.
 func (m *reconciler) counter(c row.Cell, deleted int64) row.Cell {
 	clock, count := m.clock.Timestamp(), row.CounterTotal(c.Value)
 	c.Timestamp = max(c.Timestamp, deleted+1)

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// push reconciles a row after the switch. It sets the origin's lists and counters to this cluster's values. For all other cells the
-// timestamps decide, so nothing is deleted at the origin unless this cluster has a tombstone for it.
+// This method reconciles a row after the switch to this cluster. It sets the origin's lists and counters to this cluster's values. For all
+// other cells the timestamps decide, so a cell is deleted at the origin only if this cluster has a tombstone for that cell.
 func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 	if m.sc.table.Counter {
 		return m.send(ctx, m.counterChanges(ours, theirs))
@@ -50,8 +50,8 @@ func (m *reconciler) push(ctx context.Context, ours, theirs *row.Row) error {
 // statementsAtOnce limits the statements in one batch, so that their number fits the count field of the native protocol.
 const statementsAtOnce = 1000
 
-// send writes statements to the origin in order. Each request holds only statements with the same timestamp, which the request itself
-// carries, because a guardrail at the origin may refuse USING TIMESTAMP.
+// This method writes statements to the origin in order. A guardrail at the origin may refuse USING TIMESTAMP, so the timestamp is set on
+// the request instead. Each request therefore holds only statements with the same timestamp.
 func (m *reconciler) send(ctx context.Context, list []exec.Statement) error {
 	for len(list) > 0 {
 		n := 1
@@ -74,8 +74,8 @@ func (m *reconciler) statement(verb planner.Verb, at, expiry int64, a ...exec.As
 	return s
 }
 
-// lacking returns the statements that bring the origin's row up to date with our row. They write whatever the origin is missing: the row's
-// deletion, its row marker, its cells and its lists.
+// This method returns the statements that bring the origin's row up to date with our row. They write whatever the origin is missing: the
+// row's deletion, its row marker, its cells and its lists.
 func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 	if !m.sc.static && !m.cover.IsLive() {
 		out = append(out, m.statement(planner.Delete, m.cover.Timestamp, row.NoLocal))

@@ -23,7 +23,7 @@ type reconciler struct {
 	// row. The method readTombstones sets both fields.
 	stored *row.Row
 	cover  row.Deletion
-	// The flag patient postpones guesses. If it is set, the method pull returns errLookAgain instead of writing a guessed tombstone or row
+	// This flag postpones guesses. If it is set, reconciler.pull returns errLookAgain instead of writing a guessed tombstone or row
 	// marker.
 	patient bool
 }
@@ -60,8 +60,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 		return 0, r.compare(ctx, k.read(m.now), nil)
 	}
 	for reconciled := false; ; reconciled = true {
-		// Our row is read first. The origin has then already received each of its cells, so a cell that the origin lacks was deleted
-		// there.
+		// This cluster's row is read first. By then, the origin has already received every cell of that row. So a cell that the origin
+		// lacks was deleted there.
 		ours, err := m.read(ctx, r.node, cql.All)
 		if err != nil {
 			return 0, err
@@ -71,8 +71,8 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 			return 0, err
 		}
 		found := fingerprint(k.table, ours, theirs)
-		// After the switch, a write may still be on its way to the origin, and reconciling now would apply an increment or an append
-		// twice. So the row is then changed in only two cases. One is that clients' writes are paused and it is this node's turn to
+		// After the switch, a write may still be on its way to the origin. Reconciling now could apply an increment or an append twice. So
+		// after the switch, the row is changed in only two cases. One is that clients' writes are paused and it is this node's turn to
 		// reconcile. The other is that the same difference is found a second time.
 		safe := m.originDecides || r.open.draining.Load() > 0 || found == k.last && !record.Held
 		if reconciled || !safe {
@@ -106,7 +106,7 @@ func (r *run) reconcileKey(ctx context.Context, k *openKey) (uint64, error) {
 	}
 }
 
-// read returns a copy of the live row in one of the two clusters, or nil if the row does not exist there.
+// This method returns a copy of the live row in one of the two clusters, or nil if the row does not exist there.
 func (m *reconciler) read(ctx context.Context, side exec.Reader, cl cql.Consistency) (*row.Row, error) {
 	rd := m.sc.read(m.now)
 	rd.RowLimit = 1
@@ -149,7 +149,7 @@ func (m *reconciler) readTombstones(ctx context.Context) error {
 	return p.Rows.Err()
 }
 
-// newest returns the latest timestamp that this cluster stores for a cell, or for a deletion that covers the cell.
+// This method returns the latest timestamp that this cluster stores for a cell, or for a deletion that covers the cell.
 func (m *reconciler) newest(col *schema.Column, c *row.Cell) int64 {
 	at := m.cover.Timestamp
 	for _, d := range m.stored.Complex {
@@ -164,7 +164,8 @@ func (m *reconciler) newest(col *schema.Column, c *row.Cell) int64 {
 	return at
 }
 
-// checkExpiry returns an error if a cell of the row expires later than this cluster can store, so that a copy would expire too early.
+// checkExpiry returns an error if a cell of the row has an expiry time too far in the future for this cluster to store. A copy of that
+// cell would expire too early.
 func (s *Service) checkExpiry(sc scope, r *row.Row) error {
 	for i := range r.Cells {
 		if at := r.Cells[i].Local; at > row.LastExpiry && at != row.NoLocal && at > s.node.LatestExpiry() {

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// copyRoles updates this cluster's copies of the origin's roles, and returns a summary of what it has copied. The last parameter is the
+// copyRoles updates this cluster's copies of the origin's roles, and returns a summary of what it has copied. The parameter "was" is the
 // summary from an earlier call, or nil. Roles that were created in this cluster are kept. A change that was made to a role in this cluster
 // is kept too, if the change is newer than all data that earlier calls have copied.
 func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedRoles) (*metadata.CopiedRoles, error) {
@@ -37,7 +37,8 @@ func (s *Service) copyRoles(ctx context.Context, c source, was *metadata.CopiedR
 	return &x.now, nil
 }
 
-// isFrom reports whether the recorded copy of the roles was taken from the origin c. It returns false if there is no such record (nil).
+// isFrom reports whether the recorded copy of the roles was taken from the origin c. It returns false if "roles" is nil, which means that
+// no copy is recorded.
 func isFrom(roles *metadata.CopiedRoles, c source) bool {
 	return roles != nil && slices.ContainsFunc(hostIDs(c.Nodes()), func(id schema.UUID) bool { return slices.Contains(roles.Nodes, id) })
 }

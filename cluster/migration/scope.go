@@ -43,7 +43,7 @@ func scopesOf(s *exec.Statement) (out []scope) {
 	return out
 }
 
-// slices returns the scope's rows in the form that request.Read.Slices takes.
+// This method returns the scope's rows in the form that request.Read.Slices takes.
 func (s scope) slices() []row.Slice {
 	switch {
 	case s.static:
@@ -133,8 +133,9 @@ func (c *cursor) step() {
 	}
 }
 
-// eachPair merges two iterators, and calls f for each row that at least one of them has. The arguments of f are a cursor that points to
-// the row, and each iterator's version of the row. A version is nil if its iterator lacks the row.
+// eachPair merges two iterators, and calls f for each row that at least one of them has. f gets the cursor "at", which points to the row.
+// It also gets the row's version from the iterator "here" as "ours", and the version from "there" as "theirs". A version is nil if its
+// iterator lacks the row.
 func eachPair(t *schema.Table, here, there row.Iterator, f func(at *cursor, ours, theirs *row.Row) error) error {
 	ours, theirs := openCursor(t, here), openCursor(t, there)
 	for (ours.row != nil || theirs.row != nil) && cmp.Or(here.Err(), there.Err()) == nil {

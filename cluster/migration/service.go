@@ -25,7 +25,7 @@ import (
 // Options hold what a Service needs of its node.
 type Options struct {
 	Node *cluster.Node
-	// FS and Dir locate the node's folder. Dir is "" for a node that runs in memory.
+	// FS and Dir locate the node's folder. Dir is "" for a node that keeps its data only in memory.
 	FS  vfs.FS
 	Dir string
 	// MaxOpenBytes limits the memory for open keys, which name the rows that must be compared again.
@@ -48,12 +48,12 @@ type Service struct {
 	// that it knows the newest phase. Until then, the field "starting" holds the last error.
 	current  atomic.Pointer[run]
 	starting trouble
-	// The first gate counts the running requests of clients. The second (copiers) counts the running reconciliations and copies, which
+	// The field "gate" counts the running requests of clients. The field "copiers" counts the running reconciliations and copies, which
 	// write the origin's rows to this cluster.
 	gate, copiers gate
 }
 
-// run is this node's state in one migration. None of it survives a restart.
+// This type is this node's state in one migration. None of that state survives a restart.
 type run struct {
 	*Service
 	origin      source
@@ -63,7 +63,7 @@ type run struct {
 	// The field "leaving" records that this node has agreed to switch back to the origin. The node agrees while clients' writes are
 	// paused, and stores here the version of the migration record at that moment.
 	leaving atomic.Uint64
-	// The channel retry wakes any work that has stopped on an error which only the operator can remove.
+	// This channel wakes any work that has stopped on an error which only the operator can remove.
 	retry chan struct{}
 	// The field "verified" is the number (Migration.Pass) of the latest comparison of all rows in which this node has finished its ranges.
 	verified atomic.Uint64
@@ -96,7 +96,7 @@ func New(o Options) *Service {
 	return s
 }
 
-// record returns the migration record from this node's copy of the metadata log. The caller must not change it.
+// This method returns the migration record from this node's copy of the metadata log. The caller must not change the record.
 func (s *Service) record() *metadata.Migration {
 	state, _ := s.port.State()
 	return &state.Migration
@@ -114,8 +114,8 @@ func (s *Service) await(ctx context.Context, holds func(*metadata.State) bool) e
 	return ctx.Err()
 }
 
-// while runs the tasks for as long as the cluster's metadata satisfy a condition. When the condition stops holding, it cancels the tasks
-// and waits for them to end. It does not return earlier, even if all tasks have finished.
+// This method runs the tasks for as long as the cluster's metadata satisfy the condition "holds". When the condition becomes false, the
+// method cancels the tasks and waits for them to end. It does not return earlier, even if all tasks have finished.
 func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, tasks ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -130,9 +130,9 @@ func (s *Service) while(ctx context.Context, holds func(*metadata.State) bool, t
 
 var errChanged = errors.New("the migration has changed meanwhile")
 
-// update changes the migration record with a callback, commits the result to the metadata log, and returns it. If another change is
-// committed first, the callback is called again. The callback must replace the record's maps and slices instead of modifying them, because
-// they are shared.
+// This method changes the migration record with the callback "edit", commits the new record to the metadata log, and returns that record.
+// If another change is committed first, the callback is called again. The callback must replace the record's maps and slices instead of
+// modifying them, because they are shared.
 func (s *Service) update(ctx context.Context, id schema.UUID, edit func(*metadata.Migration) error) (metadata.Migration, error) {
 	for {
 		next := *s.record()
@@ -234,8 +234,8 @@ func (r *run) newPass(ctx context.Context, id schema.UUID) error {
 	return err
 }
 
-// compares reports whether the migration is in a phase in which rows are compared and kept equal. In the earlier phases the nodes need not
-// track differing rows, because the first comparison of all rows is still to come.
+// This function reports whether the migration is in a phase in which rows are compared and kept equal. In the earlier phases the nodes
+// need not track differing rows, because the first comparison of all rows is still to come.
 func compares(m *metadata.Migration) bool {
 	return m.Phase == metadata.Verifying || m.Phase == metadata.Deciding
 }
@@ -266,8 +266,8 @@ func (r *run) followPhases(ctx context.Context) {
 	}
 }
 
-// watch runs once a second, and starts a new comparison pass if an event on this node has called for one. The first node of the ring also
-// looks for clients that talk to the origin directly.
+// This method checks once a second whether an event on this node has called for a new comparison of all rows, and starts one if so. On the
+// first node of the ring, it also looks for clients that talk to the origin directly.
 func (r *run) watch(ctx context.Context) {
 	for backoff.Sleep(ctx, time.Second) == nil {
 		state, _ := r.port.State()

@@ -20,7 +20,7 @@ import (
 
 // The Service reaches everything outside itself through the interfaces in this file, so that a simulation can replace both clusters.
 
-// node gives access to this cluster's data and schema. localNode implements it.
+// This interface gives access to this cluster's data and schema. localNode implements it.
 type node interface {
 	exec.Reader
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
@@ -40,7 +40,7 @@ type localNode struct {
 	admin.HintKeeper
 }
 
-// port gives access to the metadata log and the other nodes. cluster.MigrationPort implements it.
+// This interface gives access to the metadata log and the other nodes. cluster.MigrationPort implements it.
 type port interface {
 	Self() *ring.Node
 	State() (*metadata.State, <-chan struct{})
@@ -59,7 +59,7 @@ type clock interface {
 	Timestamp() int64
 }
 
-// source gives access to the origin. All its methods except WholeSchema are documented at origin.Cluster.
+// This interface gives access to the origin. All its methods except WholeSchema are documented at origin.Cluster.
 type source interface {
 	exec.Reader
 	Scan(ctx context.Context, rd *request.Read, cl cql.Consistency, pace func(bytes int, rest time.Duration)) (row.Iterator, error)
@@ -69,7 +69,7 @@ type source interface {
 	ExactExpiry() bool
 	Records(ctx context.Context, statement string, values ...any) ([]schema.Record, error)
 	// WholeSchema returns the schema of the given keyspaces, or of all keyspaces if none is given. Unsupported objects are left out of the
-	// schema, and the second result describes them.
+	// schema, and the result "left" describes them.
 	WholeSchema(ctx context.Context, keyspaces []string) (whole *schema.Snapshot, left []string, err error)
 	Nodes() []*ring.Node
 	Clients(ctx context.Context) ([]origin.Client, error)
@@ -92,7 +92,7 @@ func (c liveOrigin) WholeSchema(ctx context.Context, keyspaces []string) (*schem
 	return schemaOf(records)
 }
 
-// schemaOf builds a schema from the rows of the origin's system_schema. The second result describes the objects that Helenus does not
+// schemaOf builds a schema from the rows of the origin's system_schema. The result "left" describes the objects that Helenus does not
 // support.
 func schemaOf(records schema.Records) (whole *schema.Snapshot, left []string, err error) {
 	if err := checkTypeNames(records); err != nil {

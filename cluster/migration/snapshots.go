@@ -92,8 +92,8 @@ func (r *run) askForSnapshots(m *metadata.Migration) {
 
 var errNoSnapshots = errors.New("no snapshots are expected now: helenus migrate copy --from-snapshots names the one to take")
 
-// shipment describes what one node of the origin must send. The parameter sender is that node's host id or address. It may be "" if the
-// origin has only one node.
+// This method describes what one node of the origin must send. The parameter "sender" is that node's host id or address, and may be "" if
+// the origin has only one node.
 func (r *run) shipment(ctx context.Context, sender string) (*admin.Shipment, error) {
 	state, _ := r.port.State()
 	m, nodes := &state.Migration, r.origin.Nodes()

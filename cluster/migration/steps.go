@@ -87,8 +87,8 @@ func (s *Service) begin(ctx context.Context, a *admin.MigrationStep) (notes []st
 // servingTime is how long the command helenus migrate mirror waits for the nodes to connect to the origin.
 const servingTime = time.Minute
 
-// awaitServing waits until all nodes mirror writes. The migration has begun in any case, so a node that is late causes a note and not an
-// error.
+// awaitServing waits until all nodes mirror writes. By now the migration has already begun, so a node that is late causes only a note, not
+// an error.
 func (s *Service) awaitServing(ctx context.Context) (notes []string) {
 	for began := time.Now(); ; {
 		_, err := s.askAll(ctx, question{Ask: askServing})
@@ -105,8 +105,8 @@ func (s *Service) awaitServing(ctx context.Context) (notes []string) {
 // earlier.
 const barTime = 5 * time.Minute
 
-// whileEmpty blocks writes and imports in the keyspaces on all nodes, checks that the keyspaces are empty, and runs the callback. The
-// keyspaces must be empty because the comparison would delete any row that only this cluster has.
+// whileEmpty blocks writes and imports in the keyspaces on all nodes, checks that the keyspaces are empty, and runs the callback "commit".
+// The keyspaces must be empty because the comparison would delete any row that only this cluster has.
 func (s *Service) whileEmpty(ctx context.Context, keyspaces []string, commit func(context.Context) error) error {
 	if len(keyspaces) == 0 {
 		return commit(ctx)
@@ -146,7 +146,7 @@ func configure(m *metadata.Migration, a *admin.MigrationStep) {
 
 var errNone = errors.New("nothing is being migrated: begin with helenus migrate mirror")
 
-// The map moves gives two phases for each step that the operator can run: the phase before the step, and the phase after it.
+// This map gives two phases for each step that the operator can run: the phase before the step, and the phase after it.
 var moves = map[string][2]metadata.MigrationPhase{
 	"copy":   {metadata.Mirroring, metadata.Copying},
 	"verify": {metadata.Copying, metadata.Verifying},
@@ -164,7 +164,7 @@ func wrongPhase(m *metadata.Migration) error {
 	return fmt.Errorf("the migration is in the phase %s, so the next step is helenus migrate %s", m.Phase, nextStep[m.Phase])
 }
 
-// running returns this node's state in the current migration, or an error that says why there is no such state.
+// This method returns this node's state in the current migration, or an error that says why there is no such state.
 func (s *Service) running() (*run, error) {
 	if !s.Active() {
 		return nil, errNone
@@ -258,15 +258,15 @@ func (r *run) changeSides(ctx context.Context, from, to metadata.MigrationPhase)
 	return append([]string{fmt.Sprintf("Writes were held for %d ms.", held.Milliseconds())}, unchecked(m, to)...), err
 }
 
-// answers reports whether all nodes of the origin are responding.
+// This function reports whether all nodes of the origin are responding.
 func answers(ctx context.Context, c source) bool {
 	_, _, err := c.Clocks(ctx)
 	return err == nil
 }
 
 // finishAlone ends the migration without the origin's help. Before the switch this may lose writes, so it is then allowed only if the
-// origin does not answer. If the copy has not ended, the operator must also accept that rows are missing. The last parameter is true if
-// the operator has done so.
+// origin does not answer. If the copy has not ended, the operator must also accept that rows are missing. The parameter "incomplete" is
+// true if the operator has accepted that.
 func (s *Service) finishAlone(ctx context.Context, m *metadata.Migration, incomplete bool) (notes []string, err error) {
 	if r := s.current.Load(); m.Phase == metadata.Aborting || m.Phase != metadata.Deciding && r != nil && answers(ctx, r.origin) {
 		return nil, fmt.Errorf("%w. Before the switch, --force is only for an origin that is lost", wrongPhase(m))

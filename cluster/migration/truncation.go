@@ -31,7 +31,7 @@ func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int
 	}
 	next := "It is compared again: wait for helenus migrate verify, and repeat this step"
 	switch {
-	// After the switch, only this cluster still has the rows, so it must not truncate the table.
+	// After the switch, only this cluster still has the rows, so the table must not be truncated here.
 	case m.Phase == metadata.Deciding:
 		m.Emptied, m.Pass, m.Keep, m.Census = true, m.Pass+1, "", nil
 	case m.Snapshots != nil:

@@ -26,8 +26,8 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 		_, err := r.askAll(ctx, question{Ask: askReady})
 		return err
 	}
-	// All nodes are asked twice whether they are ready. After its first answer, a node tracks the rows that its new writes may leave
-	// different. After its second answer, none of its earlier writes is still on its way.
+	// All nodes are asked twice whether they are ready. Once a node has answered the first time, it tracks the rows that its new writes
+	// may leave different. Once it has answered the second time, none of its earlier writes is still on its way.
 	if !persist(ctx, &r.working, func() error { return cmp.Or(ready(), r.checkOrigin(ctx, r.record()), r.measureClocks(ctx)) }) ||
 		!r.awaitCensus(ctx, state) || backoff.Sleep(ctx, inFlightTime) != nil || !persist(ctx, &r.working, ready) {
 		return
@@ -49,10 +49,11 @@ func (r *run) verify(ctx context.Context, state *metadata.State) {
 	r.verified.Store(state.Migration.Pass)
 }
 
-// compare compares the rows that a read selects in both clusters. A row may differ only because it is being written, so a differing row is
-// read again before it is reconciled.
+// This method compares the rows that a read selects in both clusters. A difference may be caused merely by a write in progress, so a
+// differing row is read again before it is reconciled.
 //
-// The callback is set only during a comparison of all rows. It then receives progress reports, and the read from the origin is throttled.
+// The callback "reached" is set only during a comparison of all rows. The callback then receives progress reports, and the read from the
+// origin is throttled.
 func (r *run) compare(ctx context.Context, rd *request.Read, reached func(at *request.Position, rows int64)) error {
 	j, err := r.judgeOf(ctx, rd.Table)
 	if err != nil {
