@@ -28,16 +28,15 @@ const (
 // announcedNode is what this node's clients have last heard about another node.
 type announcedNode struct {
 	node *ring.Node
-	// old is true if clients already know the node, so that they need no NewNode event.
+	// This flag is true if clients already know the node, so that they need no NewNode event.
 	old bool
 	// up is set if the last event said that the node is up.
 	up    bool
 	going bool // a delayed down event is pending
 }
 
-// announcedNodes is the state machine that decides which node events clients get. Each event is sent once, in the order
-// that drivers expect: new before up, and both only when the node serves clients. Source:
-// org.apache.cassandra.transport.Server.EventNotifier.
+// announcedNodes is the state machine that decides which node events clients get. Each event is sent once. NewNode comes before NodeUp, as
+// drivers expect, and both are sent only when that node serves clients. Source: org.apache.cassandra.transport.Server.EventNotifier.
 type announcedNodes struct {
 	self *ring.Node
 	all  []*announcedNode
@@ -47,12 +46,12 @@ type announcedNodes struct {
 	later func(func())
 }
 
-// downDelay delays the event that a node is down. Drivers ignore the event while they have a connection to the node,
-// and the connections of a dead process take a moment to close.
+// downDelay is how long a NodeDown event is delayed. Drivers ignore the event while they still have a connection to that node, and the
+// connections of a dead process take a moment to close.
 const downDelay = 100 * time.Millisecond
 
-// look sends the events for all changes since the last call. It reports the nodes that have joined, left or moved, and the nodes that have
-// started or stopped serving clients.
+// This method sends clients an event for each node that has changed since the last call. A node has changed if it has joined, left or
+// moved, or has started or stopped serving clients.
 func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) {
 	a.all = slices.DeleteFunc(a.all, func(x *announcedNode) bool {
 		gone := !slices.ContainsFunc(nodes, func(n *ring.Node) bool { return n.ID == x.node.ID })
@@ -103,7 +102,7 @@ func (a *announcedNodes) look(nodes []*ring.Node, serves func(*ring.Node) bool) 
 	}
 }
 
-// gone sends the pending down event for a node, unless it was already sent or cancelled.
+// This method sends the pending NodeDown event for x, unless the event was already sent or cancelled.
 func (a *announcedNodes) gone(x *announcedNode) {
 	if x.going {
 		x.going, x.up = false, false
@@ -120,15 +119,15 @@ type eventNotifier struct {
 	*loop.Loop
 	*core
 	known announcedNodes
-	// asked holds a flag for each peer. The flag is true if the peer has sent its gossip state since it last became reachable. Until then,
-	// this node's copy of that state may date from before the peer's restart.
+	// This map holds a flag for each peer. The flag is true if the peer has sent its gossip state since the peer last became reachable.
+	// Until then, this node's copy of that state may date from before the peer's restart.
 	asked map[netip.AddrPort]*bool
 }
 
 // askAgain is the delay before a reachable peer is asked again for its gossip state.
 const askAgain = 100 * time.Millisecond
 
-// OnReach sets the listener for node events, which must not block. Call OnReach once, before the node serves requests.
+// OnReach sets the listener f for node events. The listener must not block. Call OnReach once, before the node serves requests.
 func (cs *clientService) OnReach(f func(native netip.AddrPort, r Reach)) {
 	if cs.peers == nil {
 		return
@@ -169,10 +168,10 @@ func (h *eventNotifier) look() {
 	})
 }
 
-// reached handles a peer that just became reachable or unreachable.
+// This method handles a peer that has just become reachable or unreachable.
 func (h *eventNotifier) reached(peer netip.AddrPort, up bool) {
-	// A peer's gossip state can arrive before the event that the peer is up. The event must then keep the flag which says that the state
-	// has arrived. If it cleared the flag, clients would be told that the peer is down.
+	// A peer's gossip state can arrive before the event that the peer is up. In that case the peer's flag in h.asked is already true, and
+	// must stay true. If the flag were cleared, clients would be told that the peer is down.
 	before := h.asked[peer]
 	answered := new(up && before != nil && *before)
 	h.asked[peer] = answered
@@ -180,7 +179,7 @@ func (h *eventNotifier) reached(peer netip.AddrPort, up bool) {
 	h.ask(peer, answered)
 }
 
-// ask requests a peer's gossip state, and retries while the peer is reachable.
+// This method requests a peer's gossip state, and retries while the peer is reachable.
 func (h *eventNotifier) ask(peer netip.AddrPort, answered *bool) {
 	if !h.peers.gossip.Alive(peer) || h.asked[peer] != answered {
 		return

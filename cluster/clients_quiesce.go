@@ -14,7 +14,8 @@ import (
 // quiesceTime is the longest time that answers are held back.
 const quiesceTime = 100 * time.Millisecond
 
-// quiesceOthers asks the other nodes of the data center to hold back or release their answers, and waits for them.
+// quiesceOthers asks the other nodes of the data center to hold back their answers to clients, or to release the answers if "on" is false.
+// It waits until those nodes have replied.
 func (cs *clientService) quiesceOthers(on bool) {
 	body := []byte{0}
 	if on {
@@ -30,8 +31,8 @@ func (cs *clientService) quiesceOthers(on bool) {
 	wg.Wait()
 }
 
-// serveQuiesce handles the request of a stopping node to hold back or release the answers to this node's clients. The answers are released
-// after quiesceTime in any case.
+// serveQuiesce handles a request from a peer that is stopping. The peer asks this node to hold back its answers to clients, or to release
+// them. The answers are released after quiesceTime in any case.
 func (cs *clientService) serveQuiesce(r *messaging.Request, reply func([]byte, error)) {
 	if t := cs.native.Load(); t != nil && len(r.Body) == 1 {
 		on := r.Body[0] == 1

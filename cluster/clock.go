@@ -31,8 +31,8 @@ type clockService struct {
 	*core
 	repairs *repairService
 	watch   atomic.Pointer[clockWatch] // nil until the node is in its cluster
-	// logged remembers which clock warnings have been logged, by their topics. A topic is removed when its warning no longer applies. Only
-	// the goroutine that compares the clocks uses this field.
+	// This list holds the topics of the clock warnings that have already been logged. A topic is removed when its warning no longer
+	// applies. Only the goroutine that compares the clocks uses this field.
 	logged []string
 }
 
@@ -91,8 +91,8 @@ func (cs *clockService) askClock(at netip.AddrPort) {
 	}
 }
 
-// looked runs after each comparison of clocks. It logs each clock warning that has newly appeared. It also corrects repair records whose
-// time lies in the future.
+// This method runs after each comparison of clocks. It logs each clock warning that has newly appeared. It also corrects repair records
+// whose time lies in the future.
 func (cs *clockService) looked() {
 	var topics []string
 	for _, w := range cs.clock.Warnings(cs.clockPeers()) {
@@ -121,7 +121,7 @@ func (cs *clockService) stopClockWatch() {
 	}
 }
 
-// saveClock saves the clock for the next start. A failure only makes that start assume a crash.
+// saveClock saves the clock's state for the next start. If saving fails, the only effect is that the next start assumes a crash.
 func (cs *clockService) saveClock() {
 	if cs.opts.Dir != "" {
 		_ = cs.clock.Close(cs.opts.FS, cs.opts.Dir)

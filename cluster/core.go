@@ -26,17 +26,17 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 )
 
-// core holds what all parts of a node share. Open sets the fields that are not atomic, and they do not change afterwards.
+// The struct "core" holds what all parts of a node share. Its non-atomic fields are set by Open, and do not change afterwards.
 type core struct {
 	opts    Options
 	started time.Time
-	// self describes this node as it was at the start. The method inRing returns the current description.
+	// This field describes the node as it was when it started. The method inRing returns the current description.
 	self   *ring.Node
 	folder *format.Folder // nil in memory
 	disks  *dataDisks
 	meta   *metadata.Service
 	net    network
-	// peers points to the same object as the field "net". It is nil on a standalone node.
+	// This field points to the same object as the field "net". It is nil on a standalone node.
 	peers    *peers
 	engine   *storage.Engine
 	coord    *coordinator.Coordinator
@@ -47,31 +47,32 @@ type core struct {
 	events   *tableevents.Log
 	settings *tuning.Store
 	clock    *clock.Clock
-	// lastRan is when the node last ran before this start, according to its folder.
+	// lastRan is the time at which the node last ran before this start, as recorded in its data folder.
 	lastRan time.Time
 	uuids   *clock.UUIDs
-	// gaveBallots is a set of node ids. A node is added once fetchBallots has fetched its Paxos ballots.
+	// gaveBallots holds the ids of the nodes from which fetchBallots has already fetched the Paxos ballots.
 	gaveBallots  sync.Map
 	migrationBar migrationBar
 
-	// following is held while the node applies a new metadata state, and while the starting node installs its storage engine.
+	// This mutex is held while the node applies a new metadata state, and while the starting node installs its storage engine.
 	following sync.Mutex
-	// opened points to the storage engine, and is nil until the engine is open. Code that may run during the start must use this pointer
-	// instead of the field "engine".
+	// This field points to the storage engine, and is nil until the engine is open. Code that may run while the node starts must use this
+	// pointer instead of the field "engine".
 	opened atomic.Pointer[storage.Engine]
-	// loaded is set when the node has read its system tables, and has carried out the table drops that it missed while it was down.
+	// This flag is set when the node has read its system tables, and has carried out the table drops that it missed while it was down.
 	loaded atomic.Bool
 	state  atomic.Pointer[state]
 	facts  atomic.Pointer[Facts]
-	// drained is set when nodetool drain begins. The flag "retiring" is set when the node leaves its cluster. The flag "expelled" is set
-	// if the node was removed from the cluster while it was cut off. The metadata of an expelled node will never be updated again.
+	// The flag "drained" is set when nodetool drain begins. The flag "retiring" is set when the node leaves its cluster. The flag
+	// "expelled" is set if the node was removed from the cluster while it was cut off. The metadata of an expelled node will never be
+	// updated again.
 	drained, retiring, expelled atomic.Bool
 
-	// undrained is a context that ends when nodetool drain begins. beginDrain cancels this context.
+	// This context ends when nodetool drain begins. The field beginDrain cancels it.
 	undrained  context.Context //nolint:containedctx // for the verbs that a drain ends
 	beginDrain context.CancelFunc
 
-	// life is the context of all background work. The field "end" cancels this context, and the field "background" is the WaitGroup for
+	// This is the context of all background work. The field "end" cancels this context, and the field "background" is the WaitGroup for
 	// that work.
 	life       context.Context //nolint:containedctx // for background work
 	end        context.CancelFunc
@@ -132,10 +133,10 @@ func (n *core) Partitioner() token.Partitioner { return n.opts.Partitioner }
 // SetFacts sets the node's Facts.
 func (n *core) SetFacts(f Facts) { n.facts.Store(&f) }
 
-// metadata returns the metadata state by which this node currently serves requests.
+// This method returns the metadata state that this node currently uses to serve requests.
 func (n *core) metadata() *metadata.State { return n.state.Load().meta }
 
-// publish installs a metadata state together with the placements of its keyspaces.
+// This method installs a metadata state, together with the replica placement of each keyspace.
 func (n *core) publish(s *metadata.State) error {
 	var known metadata.Placements
 	if old := n.state.Load(); old != nil {
@@ -159,7 +160,7 @@ func (n *core) placementOf(t *schema.Table) *ring.Placement {
 	return n.state.Load().placements.Of(t.Keyspace)
 }
 
-// placement returns the replicas of a table's keyspace, or an InvalidRequest error if the keyspace was dropped.
+// This method returns the replicas of a table's keyspace, or an InvalidRequest error if the keyspace was dropped.
 func (n *core) placement(t *schema.Table) (*ring.Placement, error) {
 	if p := n.state.Load().placements.Of(t.Keyspace); p != nil {
 		return p, nil
@@ -181,8 +182,8 @@ func (n *core) awaitMetadata(ctx context.Context, holds func(*metadata.State) bo
 	return nil
 }
 
-// awaitEpoch runs a callback as soon as this node's metadata have reached the given epoch. If the deadline passes while awaitEpoch is
-// still waiting, the callback never runs.
+// awaitEpoch runs the callback "then" as soon as this node's metadata have reached the given epoch. If the deadline passes before that,
+// the callback never runs.
 func (n *core) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	if s := n.state.Load(); s != nil && s.epoch >= epoch {
 		then()
@@ -195,14 +196,14 @@ func (n *core) awaitEpoch(epoch uint64, deadline time.Time, then func()) {
 	})
 }
 
-// awaitReplication waits until a keyspace's data have reached their new replicas after an ALTER KEYSPACE. Operators run repair, rebuild
-// and cleanup right after that statement, so these commands wait here.
+// awaitReplication waits until a keyspace's data have reached their new replicas after an ALTER KEYSPACE. Repair, rebuild and cleanup call
+// it, because operators run these commands right after that statement.
 func (n *core) awaitReplication(ctx context.Context, keyspace string) error {
 	return n.awaitMetadata(ctx, func(s *metadata.State) bool { return s.Placed[keyspace] == nil })
 }
 
-// movedSince reports whether data may have moved between nodes since an earlier metadata state. That is the case if a move was in progress
-// in that state, or if a move has begun since.
+// movedSince reports whether data may have moved between nodes since the metadata state "before". That is the case if a move was in
+// progress in that state, or if a move has begun since.
 func (n *core) movedSince(before *metadata.State) bool {
 	return len(before.Moves) > 0 || before.LastMove != n.metadata().LastMove
 }

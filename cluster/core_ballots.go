@@ -23,9 +23,9 @@ func (n *core) noteBareJoin() error {
 	return nil
 }
 
-// fetchBallots copies the Paxos ballots of this node's ranges from the other nodes, if this node has joined without data. It is called as
-// part of a repair or a rebuild, which copies the rows. Without the ballots, a conditional write could get a lower timestamp than the
-// write before it.
+// fetchBallots copies the Paxos ballots of this node's ranges from the other nodes, if this node has joined without data. It is called
+// during a repair or a rebuild, when the rows are copied too. Without the ballots, a conditional write could get a lower timestamp than
+// the write before it.
 //
 // All nodes are asked, because the former owners of a range may have the only copies. If some nodes do not answer, the next call asks them
 // again.
@@ -48,7 +48,7 @@ func (n *core) fetchBallots(ctx context.Context) {
 		}
 	}
 	if all {
-		// The error can be ignored, because the caller's sync reports a failing disk.
+		// The error can be ignored. If the disk is failing, the caller finds out when it syncs its data.
 		_ = n.events.Note(tableevents.BallotsFetched, n.events.Mark(), schema.UUID{})
 	}
 }

@@ -19,12 +19,12 @@ import (
 // HasPeers reports whether the cluster has other nodes.
 func (n *core) HasPeers() bool { return len(n.state.Load().topology.Nodes()) > 1 }
 
-// inRing returns this node's current record. It has tokens once the node has entered the ring.
+// inRing returns this node's current record in the ring. The record has tokens once the node has entered the ring.
 func (n *core) inRing() *ring.Node {
 	return cmp.Or(n.byID(n.self.ID), n.self)
 }
 
-// nodes returns all nodes of the cluster, as far as this one knows.
+// This method returns all nodes of the cluster that this node knows of.
 func (n *core) nodes() []*ring.Node {
 	if s := n.state.Load(); s != nil {
 		return s.topology.Nodes()
@@ -35,7 +35,7 @@ func (n *core) nodes() []*ring.Node {
 	return nil
 }
 
-// alive reports whether this node can reach the node x. It is always true if x is this node.
+// This method reports whether this node can reach the node x. The result is always true if x is this node.
 func (n *core) alive(x *ring.Node) bool { return x.ID == n.self.ID || n.net.Alive(x) }
 
 // livePeers returns the addresses of the other nodes that are up.
@@ -59,7 +59,7 @@ func (n *core) hostAt(a netip.AddrPort) (host [16]byte) {
 	return host
 }
 
-// distance reports whether a peer is in the same rack, in the same data center, or in another data center.
+// This method reports whether a peer is in the same rack, in the same data center, or in another data center.
 func (n *core) distance(peer netip.AddrPort) messaging.Distance {
 	nodes, rack := n.nodes(), n.opts.Rack
 	if i := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.Internode == n.opts.Internode }); i >= 0 {
@@ -96,7 +96,7 @@ func (n *core) byID(id schema.UUID) *ring.Node {
 	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.ID == id })
 }
 
-// byAddress returns the node with an internode address, or nil. The address may be given with or without a port.
+// byAddress returns the node that has the given internode address, or nil. The address may be given with or without a port.
 func (n *core) byAddress(text string) *ring.Node {
 	at, err := netip.ParseAddrPort(text)
 	if err != nil {

@@ -110,8 +110,8 @@ func unlessDropped(err error) error {
 	return err
 }
 
-// unlessGone returns the error of an operation on a table. It returns nil instead if the table was dropped or truncated during the
-// operation.
+// unlessGone returns err, which is the result of an operation on the table t. It returns nil instead if the table was dropped or truncated
+// during the operation.
 func (n *core) unlessGone(t *schema.Table, err error) error {
 	if _, unknown := n.engine.Dir(t.ID); unknown != nil || errors.Is(err, compaction.ErrGone) {
 		return nil //nolint:nilerr // a table that is gone needs no work
@@ -225,8 +225,8 @@ func parseKey(t *schema.Table, text string) ([]byte, error) {
 
 func uuidText(id schema.UUID) string { return string(types.AppendUUIDText(nil, id[:])) }
 
-// SchemaAfterChange implements admin.Changer. If a schema change is being applied, it waits for that change to finish. It then returns the
-// schema. The wait is needed because the engine drops a table before the method Schema shows the drop.
+// SchemaAfterChange implements admin.Changer. It waits until any schema change that is being applied has finished, and then returns the
+// schema. Without the wait, the schema could still list a table that the engine has already dropped.
 func (n *core) SchemaAfterChange() *schema.Snapshot {
 	n.following.Lock()
 	defer n.following.Unlock()

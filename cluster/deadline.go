@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// deadline is a cheaper variant of the context that context.WithDeadline returns. It starts no timer until Done is called, so it suits
+// This type is a cheaper variant of the context that context.WithDeadline returns. It starts no timer until Done is called, so it suits
 // work that usually calls only Err.
 type deadline struct {
 	context.Context //nolint:containedctx // it is one

@@ -39,7 +39,7 @@ type DiskOptions struct {
 	// More lists the directories that hold SSTables in addition to Options.Dir.
 	More                     []string
 	DiskPolicy, CommitPolicy Policy
-	// Probe makes the node test at its start whether the file system of each folder supports the operations that it needs.
+	// If Probe is true, the starting node tests whether the file system of each folder supports the operations that the node needs.
 	Probe bool
 }
 
@@ -53,23 +53,25 @@ type Halt struct {
 type dataDisks struct {
 	*disks.Set
 	opts *Options
-	// plain is the file system that the caller passed in. It lacks the wrappers that reserve disk space, detect failures and spread files
+	// This is the file system as the caller passed it in. It lacks the wrappers that reserve disk space, detect failures and spread files
 	// over several data directories.
 	plain   vfs.FS
 	reserve *reserve.FS
-	// lost is a channel that is signalled when the node stops using a failed data directory, so that the engine can forget the SSTables in
-	// that directory. The capacity of the channel is 1.
+	// This channel is signalled when the node stops using a failed data directory, so that the engine can forget the SSTables in that
+	// directory. The capacity of the channel is 1.
 	lost chan struct{}
-	// halts is a channel that receives at most two values: one Halt without Die, and one with Die. The flag "stopped" records that the
-	// first was sent, and the flag "dying" records that the second was sent.
-	halts   chan Halt
+	// This channel receives at most two values: one Halt with Die set to false, and one with Die set to true.
+	halts chan Halt
+	// This flag records that a Halt with Die set to false was sent.
 	stopped atomic.Bool
-	dying   atomic.Bool
-	// failure is the first failure from which only a restart can recover, or nil.
+	// This flag records that a Halt with Die set to true was sent.
+	dying atomic.Bool
+	// This is the first failure that requires a restart of the node, or nil.
 	failure atomic.Pointer[error]
 }
 
-// Halts returns the channel of failures after which the caller has to stop the node from serving, or end the process.
+// Halts returns a channel that reports serious failures. After such a failure, the caller has to stop the node from serving, or end the
+// process.
 func (n *core) Halts() <-chan Halt { return n.disks.halts }
 
 // Healthy returns an error if only a restart can make the node work again.
@@ -115,8 +117,9 @@ func watchDisks(o *Options) *dataDisks {
 // eventsID is the id of the table in which a node records truncations and drops.
 var eventsID = schema.TableID("system", "local")
 
-// standingShare returns how much of the reserved disk space the named file may always use. Some files must stay writable on a full disk. A
-// node learns of a DROP only by appending to its metadata log, and it can delete old commit log files only after writing its manifest.
+// standingShare returns how much of the reserved disk space the named file may always use. Some files must stay writable so that a full
+// disk can be freed. For example, a node can learn of a DROP only by appending to its metadata log. Likewise, it can delete old commit log
+// files only after writing its manifest.
 func standingShare(name string) reserve.Share {
 	switch strings.TrimSuffix(name, ".new") {
 	case metadataName, format.Name:
@@ -205,7 +208,7 @@ func (d *dataDisks) dropLostSSTables(ctx context.Context, e *storage.Engine) {
 	}
 }
 
-// inspect checks that all additional data directories of the last run are still configured and present. It changes no file.
+// This method checks that all additional data directories of the last run are still configured and present. It changes no file.
 func (d *dataDisks) inspect() error {
 	o := d.opts
 	listed, err := disks.Listed(o.FS, o.Dir)
@@ -234,8 +237,8 @@ func (d *dataDisks) inspect() error {
 	return nil
 }
 
-// list records the additional data directories in the node's folder. It first raises the folder's format version, because an older version
-// of Helenus would not look into those directories.
+// This method writes the list of the additional data directories into the node's folder. It first raises the folder's format version,
+// because an older version of Helenus would not look into those directories.
 func (d *dataDisks) list(folder *format.Folder) error {
 	if len(d.opts.Disks.More) == 0 {
 		return nil

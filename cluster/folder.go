@@ -19,8 +19,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// A node never changes a folder that is not its own. It determines the owner by reading only, before it creates or
-// locks any file.
+// A node never changes a folder that is not its own. To find out who owns a folder, the node only reads. It creates or locks no file
+// before that.
 
 // InitMark is a file that marks a new node's initialization as unfinished. It may be created before the node's own
 // files.
@@ -33,8 +33,8 @@ var freshNames = []string{"lost+found", lockName, InitMark, format.Name, format.
 
 func isFresh(name string) bool { return slices.Contains(freshNames, name) || vfs.IsClutter(name) }
 
-// Vacant reports whether a start would create a new node in dir: it is missing, empty, or holds only leftovers of an
-// interrupted start.
+// Vacant reports whether a start would create a new node in dir. That is the case if dir is missing, is empty, or holds only leftovers of
+// an interrupted start.
 func Vacant(fsys vfs.FS, dir string) (bool, error) {
 	names, err := fsys.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -50,8 +50,8 @@ func Vacant(fsys vfs.FS, dir string) (bool, error) {
 	return log == nil, err
 }
 
-// inspect returns an error if one of the node's folders belongs to somebody else, or was created with other options. If an operator has
-// put a snapshot into the data folder to restore the node, the parameter r describes that snapshot. Otherwise r is nil.
+// This method returns an error if one of the node's folders belongs to somebody else, or was created with other options. If an operator
+// has put a snapshot into the data folder to restore the node, the parameter r describes that snapshot. Otherwise r is nil.
 func (o *Options) inspect(r *nodeRestore) error {
 	names, err := o.FS.List(o.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -123,17 +123,17 @@ func firstNames(names []string) string {
 type externalFolder struct {
 	setting, dir string
 	own          *regexp.Regexp // the names of files that a node makes there
-	// inherited is set if a new node may use the files that a former node has left there. Such files do no harm without the former node's
-	// data folder.
+	// This flag is set if a new node may use the files that a former node has left in this folder. Such files do no harm without the
+	// former node's data folder.
 	inherited bool
 }
 
 // homeName is the name of a file that the node writes into each external folder, such as the commit log directory. The file holds the path
-// of the node's data folder. If a new node finds its own path there, it knows that it has replaced the node that used the external folder
-// before.
+// of the node's data folder. A new node may find the path of its own data folder in that file. The new node then knows that it replaces
+// the node that last used the external folder.
 const homeName = "helenus.home"
 
-// hasHome reports whether the external folder was last used together with the given data folder.
+// hasHome reports whether the external folder was last used together with the data folder "home".
 func (b *externalFolder) hasHome(fsys vfs.FS, home string) bool {
 	const maxPath = 64 << 10
 	text, err := vfs.ReadFile(fsys, path.Join(b.dir, homeName), maxPath)
@@ -163,9 +163,9 @@ func (o *Options) externalFolders() []externalFolder {
 	})
 }
 
-// inspect returns an error if the external folder belongs to another node or program. The parameter "log" is the node's metadata log, or
-// nil for a new node. The parameter "marked" is true if the data folder contains the file that states its format version. The first
-// release did not write that file.
+// This method returns an error if the external folder belongs to another node or program. The parameter "log" is the node's metadata log,
+// or nil for a new node. The parameter "marked" is true if the data folder contains a format version file. The first release of Helenus
+// did not write that file.
 func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, home string) error {
 	names, err := fsys.List(b.dir)
 	if errors.Is(err, fs.ErrNotExist) {

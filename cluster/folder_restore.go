@@ -23,19 +23,19 @@ import (
 )
 
 // Backup tools restore a node by copying a snapshot's SSTables into the table folders. That is enough for Cassandra, which keeps
-// everything in tables. Helenus keeps its metadata in a log instead, so a snapshot carries the metadata in two parcels. A parcel is an
-// SSTable that wraps other bytes.
+// everything in tables. Helenus keeps its metadata in a log instead. So a snapshot carries the metadata in two special SSTables, called
+// parcels, which only wrap the metadata's bytes.
 //
-// One parcel holds the node's identity, the ring and the schema, and belongs to the table nodeCarrier. The other parcel holds only the
-// schema, and belongs to the table schemaCarrier. The second parcel is needed because tools leave out system.peers when they restore into
+// The parcel in system.peers (see nodeCarrier) holds the node's identity, the ring and the schema. The parcel in system_schema.keyspaces
+// (see schemaCarrier) holds only the schema. The schema-only parcel is needed because tools leave out system.peers when they restore into
 // another cluster.
 
 func nodeCarrier(s *schema.Snapshot) *schema.Table   { return s.Table("system", "peers") }
 func schemaCarrier(s *schema.Snapshot) *schema.Table { return s.Table("system_schema", "keyspaces") }
 
 const (
-	// restoreMark is the name of a file that exists while a start restores the node from a snapshot. It is empty, or holds a savedSchema
-	// that vfs.Seal has wrapped.
+	// restoreMark is the name of a file that exists while the starting node is being restored from a snapshot. The file is empty, or holds
+	// a savedSchema that vfs.Seal has wrapped.
 	restoreMark = "restore.pending"
 	// replacedName is the file in which a restore keeps the metadata log that it has replaced.
 	replacedName   = metadataName + ".replaced"
@@ -53,17 +53,17 @@ type nodeRestore struct {
 	fs   vfs.FS
 	dir  string
 	base *schema.Snapshot
-	// node holds the saved identity, ring and schema. It is nil if the operator has restored only the schema.
+	// This field holds the saved identity, ring and schema. It is nil if the operator has restored only the schema.
 	node *metadata.Saved
-	// schema is the encoded savedSchema. It is used only if the field "node" is nil.
+	// This field holds the encoded savedSchema. It is used only if the field "node" is nil.
 	schema []byte
-	// anew is true if the folder starts as a new node. That happens when the operator has restored only the schema, and has removed the
-	// former node's identity from the folder.
+	// This flag is true if the restore creates a new node in the folder. That happens when the operator has restored only the schema, and
+	// has removed the former node's identity from the folder.
 	anew bool
 }
 
 // findNodeRestore looks for a snapshot of a whole node in a data folder, and changes nothing. If there are several snapshots, it uses the
-// newest. It returns nil if there is none and no interrupted restore has to be finished.
+// newest. It returns nil if the folder has neither such a snapshot nor an interrupted restore.
 func findNodeRestore(fsys vfs.FS, dir string) (*nodeRestore, error) {
 	base := schema.NewSnapshot(system.Keyspaces()...)
 	r, nodeDir := &nodeRestore{fs: fsys, dir: dir, base: base}, folder.Dir(dir, nodeCarrier(base))
@@ -117,7 +117,7 @@ func exists(fsys vfs.FS, name string) bool {
 
 func (r *nodeRestore) path(name string) string { return path.Join(r.dir, name) }
 
-// replaces reports whether the restore discards the metadata log that is in the folder.
+// This method reports whether the restore discards the metadata log that is in the folder.
 func (r *nodeRestore) replaces() bool { return r.node != nil || r.anew }
 
 // putBack installs the snapshot's metadata in the data folder, which the caller has locked. The SSTables that carried the metadata are
@@ -136,11 +136,11 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	if r.schema != nil {
 		mark = vfs.Seal(slices.Clone(r.schema))
 	}
-	// The record of the node's last run is removed. With that record, the start would take the snapshot's older schema for a mistake and
-	// wait for a newer one. Tables that the snapshot lacks would also count as dropped.
+	// Remove the record of the node's last run. Otherwise the starting node would see that the snapshot's schema is older than in that
+	// run, and would wait for a newer schema. Tables that the snapshot lacks would also count as dropped.
 	err := errors.Join(vfs.WriteFile(fsys, r.path(restoreMark), mark), remove(fsys, r.path(manifest.RunName)), fsys.SyncDir(r.dir))
-	// The node's record of its past runs is removed too. The peers still remember those runs. From this mismatch the node will learn that
-	// it was restored and lacks rows.
+	// Also remove the node's record of its past runs. The peers still remember those runs. From this mismatch the node will learn that it
+	// was restored and lacks rows.
 	if err == nil && r.replaces() {
 		err = remove(fsys, r.path(metadata.LifeName))
 	}
@@ -152,8 +152,8 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 		err = errors.Join(remove(fsys, log), fsys.SyncDir(r.dir))
 	}
 	if err == nil {
-		// Two SSTables have carried the metadata: one with only the schema, and one with the node's identity too. The first is removed
-		// first. If a crash left only that one behind, the next start would create a new node.
+		// Two SSTables have carried the metadata: one with only the schema, and one with the node's identity too. Remove the schema-only
+		// SSTable first. If a crash left only the schema-only SSTable behind, the next start would create a new node.
 		err = snapshot.RemoveParcels(fsys, r.dir, schemaCarrier(r.base))
 	}
 	if err == nil {
@@ -162,7 +162,7 @@ func (r *nodeRestore) putBack(folder *format.Folder) error {
 	return err
 }
 
-// setAside moves the files of a folder that match a pattern into another folder.
+// setAside moves the files that match the pattern from the folder "from" into the folder "to".
 func (r *nodeRestore) setAside(from, pattern, to string) error {
 	names, err := r.fs.List(from)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -206,9 +206,9 @@ func (n *Node) beginRestore(r *nodeRestore) error {
 	}
 	var err error
 	if r.replaces() {
-		// Hints and the commit log are set aside, because they would bring back writes from after the snapshot. If commitlog_directory is
-		// set, backup tools empty that directory themselves. Without the setting, the tools look in Cassandra's default location and miss
-		// this node's log.
+		// Hints and the commit log are set aside, because they would bring back writes from after the snapshot. The commit log needs this
+		// only if commitlog_directory is not set. If it is set, backup tools empty that directory themselves. Otherwise the tools look in
+		// Cassandra's default location and miss this node's log.
 		hints := n.opts.hintsDir()
 		if err = r.setAside(hints, hint.Pattern, path.Join(hints, "replaced")); err == nil && n.opts.Storage.CommitLogDir == "" {
 			err = r.setAside(r.path("commitlog"), "commitlog-*", r.path("commitlog.replaced"))

@@ -22,17 +22,17 @@ import (
 // gossipService publishes this node's gossip state, and reads the states of the other nodes.
 type gossipService struct {
 	*core
-	// off is set by nodetool disablegossip on a standalone node. The flag has no effect, but operators' scripts set it and read it back.
+	// This flag is set by nodetool disablegossip on a standalone node. It has no effect, but operators' scripts set it and read it back.
 	off atomic.Bool
-	// announcing is held while the schema version is published, so that an older version cannot overwrite a newer one.
+	// This mutex is held while the schema version is published, so that an older version cannot overwrite a newer one.
 	announcing sync.Mutex
-	// pagesKnown is when TakeCassandraPages last confirmed that all peers accept Cassandra's paging states. The time is counted from the
-	// node's start. 0 means that no check has succeeded yet.
+	// pagesKnown is the time at which TakeCassandraPages last confirmed that all peers accept Cassandra's paging states. The time is
+	// counted from the node's start. 0 means that no check has succeeded yet.
 	pagesKnown atomic.Int64
 }
 
-// ExchangeDisks gossips how full this node's disk is. It returns a function that looks at the replicas of a partition, and reports the
-// state of the fullest disk among them. The result is nil if all disks in the cluster are below the guardrail's thresholds.
+// ExchangeDisks gossips how full this node's disk is. It returns a function that reports the state of the fullest disk among the replicas
+// of a partition. If all disks in the cluster are below the guardrail's thresholds, ExchangeDisks returns nil instead.
 func (gs *gossipService) ExchangeDisks(own guardrail.Disk) guardrail.Disks {
 	if p := gs.peers; p != nil && guardrail.ParseDisk(p.gossip.Value(gs.self.Internode, gossip.DiskUsage)) != own {
 		p.gossip.Set(gossip.DiskUsage, own.String())
@@ -81,7 +81,7 @@ func (gs *gossipService) SwitchGossip(on bool) error {
 	return p.gossip.Switch(on)
 }
 
-// endpoints returns the gossip state of all nodes. A single node does not gossip, so its state is built here.
+// This method returns the gossip state of all nodes. A standalone node does not gossip, so its state is built here.
 func (gs *gossipService) endpoints() []gossip.Endpoint {
 	if gs.peers != nil {
 		all := gs.peers.gossip.Endpoints()
@@ -180,15 +180,15 @@ func (gs *gossipService) loadOf(x *ring.Node) int64 {
 	return int64(load)
 }
 
-// ServeClients announces whether this node serves clients. Its peers notify their own clients.
+// ServeClients announces through gossip whether this node serves clients. The peers then notify their own clients.
 func (gs *gossipService) ServeClients(on bool) {
 	if gs.peers != nil {
 		gs.peers.gossip.Set(gossip.RPCReady, strconv.FormatBool(on))
 	}
 }
 
-// Leave announces that this node is about to stop, so that peers send it no new requests and notify their clients. It
-// waits up to half a second for pending requests.
+// Leave announces that this node is about to stop. The peers then send this node no new requests, and notify their clients. Leave waits up
+// to half a second for pending requests.
 func (gs *gossipService) Leave() {
 	p := gs.peers
 	if p == nil {

@@ -16,8 +16,8 @@ import (
 )
 
 // An expiry time after 2038 is safe only if every replica can store it, including nodes that join later. So the cluster accepts such
-// writes only after it has raised its data format to format.V7. It raises the format when no node runs with storage_compatibility_mode:
-// CASSANDRA_4 any more.
+// writes only after it has raised its data format to format.V7. The format is raised once no node has storage_compatibility_mode set to
+// CASSANDRA_4.
 
 // A node announces its storage_compatibility_mode as Cassandra 5.0 does, by the messaging version that it gossips.
 const (
@@ -36,8 +36,8 @@ func (gs *gossipService) LatestExpiry() int64 {
 	return row.LastLateExpiry
 }
 
-// anyPeerTells reports whether any other node gossips a messaging version that satisfies the given predicate. The predicate gets an empty
-// string for a node whose version is not known.
+// anyPeerTells reports whether the predicate "matches" is true for the messaging version that any other node gossips. The predicate gets
+// an empty string for a node whose version is not known.
 func (gs *gossipService) anyPeerTells(matches func(netVersion string) bool) bool {
 	s := gs.meta.State()
 	return slices.ContainsFunc(s.Topology.Nodes(), func(x *ring.Node) bool {

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// summedDigest is the value of gossip.SchemaDigest on nodes that compute the schema version as schema.Snapshot.Version does. Older
-// releases do not gossip that state.
+// A node gossips summedDigest as its gossip.SchemaDigest to say that it uses schema.Snapshot.Version as the schema version. Older releases
+// do not gossip a gossip.SchemaDigest.
 const summedDigest = "sum"
 
 // SchemaVersion returns the version of schema s that clients, operators and peers see. While a node of an older release is up, the version

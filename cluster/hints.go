@@ -27,7 +27,7 @@ type hintService struct {
 	keeper  atomic.Pointer[hintKeeper] // nil without peers, and until the engine opens
 	without sync.Map                   // its keys are the data centers that get no hints
 
-	// reported holds the hinted handoff settings of a node without peers. They have no effect on such a node, but operators' scripts set
+	// This field holds the hinted handoff settings of a node without peers. They have no effect on such a node, but operators' scripts set
 	// them and read them back.
 	reported   admin.Handoff
 	reportedMu sync.Mutex // guards reported
@@ -79,8 +79,8 @@ func (hs *hintService) showHandoff() {
 	hs.settings.Show("max_hint_window", window)
 }
 
-// changeHints changes a setting of hinted handoff. On a node with peers, it runs the first callback on the hint goroutine. A node without
-// peers stores no hints, so it runs the second callback instead. That callback only updates the settings that nodetool shows.
+// changeHints changes a setting of hinted handoff. On a node with peers, it runs the callback f on the hint goroutine. A node without
+// peers stores no hints, so there the callback "reported" runs instead. That callback only updates the settings that nodetool shows.
 func (hs *hintService) changeHints(f func(k *hint.Keeper), reported func(h *admin.Handoff)) error {
 	switch {
 	case hs.opts.Peers == nil:
@@ -210,7 +210,7 @@ func (hs *hintService) openHints() (coordinator.Hints, error) {
 	if err != nil {
 		return nil, fmt.Errorf("hints: %w", err)
 	}
-	// The clock's saved state was lost, so the clock is advanced past the time of the newest stored hint.
+	// If the clock's saved state was lost, advance the clock past the time of the newest stored hint.
 	if hs.lastRan.UnixMicro() == 0 {
 		hs.clock.Pass(k.Newest().Add(time.Millisecond).UnixMicro())
 	}

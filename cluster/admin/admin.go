@@ -31,14 +31,18 @@ import (
 // DefaultPort is where nodetool looks for a node.
 const DefaultPort = 7199
 
-// These constants are the server's limits. They bound the size of a request's header and body in bytes, and the number of concurrent
-// requests. They also bound the time to receive a request, and the time that a connection may stay idle.
+// These constants are the server's limits.
 const (
-	maxHead     = 16 << 10
-	maxBody     = 1 << 20
+	// maxHead is the maximum size of a request's header, in bytes.
+	maxHead = 16 << 10
+	// maxBody is the maximum size of a request's body, in bytes.
+	maxBody = 1 << 20
+	// maxRequests is the maximum number of concurrent requests.
 	maxRequests = 32
-	arriveTime  = 10 * time.Second
-	idleTime    = time.Minute
+	// arriveTime is how long the server waits for a request to arrive completely.
+	arriveTime = 10 * time.Second
+	// idleTime is how long a connection may stay idle.
+	idleTime = time.Minute
 )
 
 // verbTime is the longest time that an admin operation (a verb) may run. The limit does not apply to long-running verbs, which are
@@ -117,17 +121,17 @@ type Server struct {
 	stop     context.CancelFunc
 	base     context.Context
 	requests chan struct{}
-	// desk is a Unix socket that hands out a secret to root and to the user that runs the node. The secret replaces a login (see pass.go).
-	// The field is set before the first request, and is nil if the endpoint offers no such secret.
+	// The field "desk" is a Unix socket that hands out a secret to root and to the user that runs the node. The secret replaces a login
+	// (see pass.go). The field is set before the first request, and is nil if the endpoint offers no such secret.
 	desk *desk
-	// closing is a context that is cancelled when Close begins.
+	// This context is cancelled when Close begins.
 	closing   context.Context
 	consumers atomic.Int32
 }
 
-// New returns a server for the given node. The server is not serving yet. The node must be safe for concurrent use, and must implement the
-// interface of each group of verbs, such as Repairer. Alternatively, the node may be a value of type Parts, whose elements implement those
-// interfaces.
+// New returns a server for the given node. The server is not serving yet. The node must be safe for concurrent use. Each group of verbs
+// has an interface, such as Repairer, and the node must implement all these interfaces. Alternatively, the node may be a value of type
+// Parts, whose elements implement the interfaces.
 func New(node any, o Options) *Server {
 	s := &Server{node: node, opts: o, requests: make(chan struct{}, maxRequests), verbs: map[string]Handler{}}
 	for _, v := range Specs {

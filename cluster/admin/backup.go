@@ -60,8 +60,8 @@ type Layout struct {
 	LateExpiry bool `json:"late_expiry,omitempty"`
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
-	// Switched says that the migration has switched over, so this cluster is authoritative for the keyspaces in Migrating. Before the
-	// switch, this cluster may lack rows that clients can see.
+	// Switched says that the migration has made this cluster authoritative for the keyspaces in Migrating. Until then, clients may see
+	// rows that this cluster still lacks.
 	Switched bool `json:"switched,omitempty"`
 }
 
@@ -164,8 +164,8 @@ type RestoreStep struct {
 	Step string `json:"step"`
 	// Now is the current time for the step RestoreTally, in Unix seconds. The step uses it to decide which cells have expired.
 	Now int64 `json:"now,omitempty"`
-	// Latest caps the expiry times in the checksum of the step RestoreTally. All expiry times at or after the cap count as equal. 0 puts
-	// the cap at the last expiry time in 2038.
+	// Latest is an upper limit for the expiry times that go into the checksum of the step RestoreTally. A later expiry time counts as
+	// equal to Latest. If Latest is 0, the limit is the last expiry time in 2038.
 	Latest int64 `json:"latest,omitempty"`
 }
 
@@ -264,7 +264,8 @@ func receiveStagedFile(s *Server, w http.ResponseWriter, r *http.Request) error 
 // stallTime is how long the transfer of a file may make no progress.
 const stallTime = 10 * time.Minute
 
-// patient is a reader that extends a deadline of the connection by stallTime before each read, so a transfer times out only if it stalls.
+// A patient is a reader that makes a transfer time out only if the transfer stalls. Before each read, it moves the connection's deadline
+// to stallTime from now.
 type patient struct {
 	io.Reader
 	setDeadline func(time.Time) error

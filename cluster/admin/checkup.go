@@ -62,8 +62,8 @@ type NodeVitals struct {
 	HostID  string  `json:"host_id"`
 	Self    bool    `json:"self,omitempty"`
 	Silence Silence `json:"silence,omitempty"`
-	// ClockAheadMS says that this member's clock is at least this many milliseconds ahead. The reference is the clock of the node that has
-	// collected the vitals. The field is nil if the offset is unknown.
+	// ClockAheadMS is a lower bound, in milliseconds, on how far this member's clock is ahead of the clock of the node that collected the
+	// vitals. It is nil if the offset is unknown.
 	ClockAheadMS *int64  `json:"clock_ahead_ms,omitempty"`
 	Vitals       *Vitals `json:"vitals,omitempty"`
 }
@@ -97,8 +97,8 @@ type Vitals struct {
 	Compactions CompactionStats `json:"compactions"`
 }
 
-// Requests holds the number of requests of one kind, and their latency percentiles over the last minutes in milliseconds. A latency is 0
-// if none was measured.
+// Requests holds the number of requests of one kind, and two percentiles of their latency. The percentiles cover the last few minutes and
+// are in milliseconds. They are 0 if no latency was measured.
 type Requests struct {
 	Count int64   `json:"count"`
 	P50   float64 `json:"p50"`

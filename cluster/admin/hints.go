@@ -9,7 +9,8 @@ type HintKeeper interface {
 	PauseHints(on bool) error
 	// KeepHintsFor turns the storing of hints for the nodes of a data center on or off.
 	KeepHintsFor(dc string, on bool) error
-	// SetHintWindow sets max_hint_window, in milliseconds. No more hints are stored for a node once its oldest hint has this age.
+	// SetHintWindow sets max_hint_window, in milliseconds. Once the oldest hint for a node has reached this age, no more hints are stored
+	// for that node.
 	SetHintWindow(ms int64) error
 	// ThrottleHints limits hint delivery to a node, in KiB per second. 0 means no limit.
 	ThrottleHints(kib int64) error

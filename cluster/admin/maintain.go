@@ -144,10 +144,10 @@ type Verify struct {
 	Quick        bool `json:"quick,omitempty"`
 	CheckVersion bool `json:"check_version,omitempty"`
 	CheckTokens  bool `json:"check_tokens,omitempty"`
-	// MarkUnrepaired and FailurePolicy say what happens to an SSTable that turns out to be damaged. The first marks the SSTable as
-	// unrepaired, and the second applies the disk failure policy.
+	// MarkUnrepaired says that an SSTable is marked as unrepaired if it turns out to be damaged.
 	MarkUnrepaired bool `json:"mark_unrepaired,omitempty"`
-	FailurePolicy  bool `json:"failure_policy,omitempty"`
+	// FailurePolicy says that the disk failure policy is applied if an SSTable turns out to be damaged.
+	FailurePolicy bool `json:"failure_policy,omitempty"`
 }
 
 // VerifyArguments are the arguments of nodetool verify.
@@ -195,7 +195,7 @@ type Import struct {
 // ImportResult is the result of an import.
 type ImportResult struct {
 	Imported int `json:"imported"` // SSTables
-	// Failed maps each directory that was not imported to the reason.
+	// Failed lists the directories that were not imported. The key is the directory, and the value is the reason.
 	Failed map[string]string `json:"failed,omitempty"`
 	// Warning describes work that the node still has to do after the import.
 	Warning string `json:"warning,omitempty"`

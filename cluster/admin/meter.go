@@ -54,7 +54,8 @@ type Pool struct {
 	BlockedAllTime int64  `json:"all_time_blocked"`
 }
 
-// VerbWait reports how many messages of one type were dropped, and how long messages of that type waited in the queue, in microseconds.
+// VerbWait describes the internode messages of one type: how many were dropped, and how long they waited in the queue. The waiting times
+// are in microseconds.
 type VerbWait struct {
 	Verb    string      `json:"verb"`
 	Dropped int64       `json:"dropped"`

@@ -26,18 +26,19 @@ type MigrationStep struct {
 	// Ignore lists clients, by address or role, that may stay connected to the old Cassandra cluster. The list adds to the clients that
 	// are already ignored. The entry "all" stands for every client.
 	Ignore []string `json:"ignore,omitempty"`
-	// IgnoreConditional is the operator's assurance that no other client makes conditional writes to the keyspaces.
+	// IgnoreConditional is the operator's assurance that only Helenus sends conditional writes for the migrated keyspaces to the Cassandra
+	// cluster.
 	IgnoreConditional bool `json:"ignore_conditional,omitempty"`
-	// Keep is "helenus" or "origin". After the switch, a list or a counter may differ between the two clusters. The value in the named
-	// cluster then wins.
+	// Keep names the cluster whose value wins if a list or a counter differs between the two clusters after the switchover. It is
+	// "helenus" or "origin".
 	Keep string `json:"keep,omitempty"`
 	// Force lets helenus migrate finish go ahead even if the origin cluster cannot be reached.
 	Force bool `json:"force,omitempty"`
 	// FromSnapshots makes helenus migrate copy wait for SSTables from the origin's snapshots, instead of reading the origin's rows through
 	// CQL.
 	FromSnapshots bool `json:"from_snapshots,omitempty"`
-	// AcceptInexact lets the migration switch clients over although some rows may not be exact copies. CQL does not show all of a row's
-	// state, such as its row marker, so the migration had to guess that state for these rows.
+	// AcceptInexact allows the switchover to this cluster even if some rows may not be exact copies. Such rows arise because CQL hides
+	// part of a row's state, such as the row marker. The migration then has to guess that part.
 	AcceptInexact bool `json:"accept_inexact,omitempty"`
 	// Sender is the host ID or the address of the Cassandra node that sends its SSTables. It may be empty if the Cassandra cluster has
 	// only one node.
@@ -49,9 +50,9 @@ type MigrationStep struct {
 // Shipment describes the SSTables that one Cassandra node has to send to this cluster in a migration.
 type Shipment struct {
 	Host schema.UUID `json:"host_id"`
-	// Tag is the name of the snapshot on the Cassandra node. Job is the name of the restore that receives the snapshot's SSTables in this
-	// cluster.
-	Tag    string        `json:"tag"`
+	// Tag is the name of the snapshot on the Cassandra node.
+	Tag string `json:"tag"`
+	// Job is the name of the restore that receives the snapshot's SSTables in this cluster.
 	Job    string        `json:"job"`
 	Tables []schema.UUID `json:"tables"`
 	// Spans maps each keyspace to the token ranges that the sending node replicates. The sender may still have leftover rows outside these
@@ -91,7 +92,7 @@ type MigrationProgress struct {
 	Rows        int64 `json:"rows"`
 	// OpenKeys counts the rows and partitions that may differ between the two clusters.
 	OpenKeys int64 `json:"open_keys"`
-	// Reconciled counts the rows that the node has reconciled between the two clusters since it started.
+	// Reconciled counts the rows that the node has reconciled between the two clusters. The count begins when the node starts.
 	Reconciled int64 `json:"mended"`
 }
 
@@ -120,7 +121,7 @@ type MigrationStatus struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Unsent lists the Cassandra nodes that have not sent their snapshot yet.
 	Unsent []string `json:"unsent,omitempty"`
-	// Inexact counts the rows that may not be exact copies, by keyspace.table. CQL does not show all of a row's state, such as its row
-	// marker, so the migration had to guess that state for these rows.
+	// Inexact counts the rows that may not be exact copies, by keyspace.table. Such rows arise because CQL hides part of a row's state,
+	// such as the row marker. The migration then has to guess that part.
 	Inexact map[string]int64 `json:"inexact,omitempty"`
 }

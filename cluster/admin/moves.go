@@ -24,8 +24,8 @@ type Mover interface {
 	// CancelMove cancels the move or the removal of the node with the given host ID. An empty id means this node.
 	CancelMove(ctx context.Context, id string) error
 	Rebuild(ctx context.Context, o RebuildOptions) error
-	// StreamThroughput returns the selected streaming limit in bytes per second. If the argument's field BytesPerSecond is not nil, the
-	// limit is first set to that value.
+	// StreamThroughput returns the streaming limit that t selects, in bytes per second. If t.BytesPerSecond is not nil, the method first
+	// sets the limit to that value.
 	StreamThroughput(t StreamThroughput) int64
 }
 

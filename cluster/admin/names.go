@@ -21,8 +21,8 @@ type Names struct {
 // unknownTable is the format of the error message for a table that does not exist.
 const unknownTable = "Unknown keyspace/cf pair (%s.%s)"
 
-// find returns the selected tables, without virtual tables. If the tables were listed by name, they keep that order. Otherwise they are
-// sorted by keyspace and name. The callback builds the error for a table that does not exist.
+// This method returns the tables that n selects, without virtual tables. If the tables were listed by name, they keep that order.
+// Otherwise they are sorted by keyspace and name. The callback "missing" builds the error for a table that does not exist.
 func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any) error) ([]*schema.Table, error) {
 	if n.Keyspace == "" {
 		var out []*schema.Table
@@ -51,7 +51,7 @@ func (n *Names) find(s *schema.Snapshot, missing func(format string, args ...any
 	return out, nil
 }
 
-// stored returns a keyspace's tables, sorted by name. It leaves out virtual tables, which store no data.
+// This function returns a keyspace's tables, sorted by name. It leaves out virtual tables, which store no data.
 func stored(ks *schema.Keyspace) []*schema.Table {
 	var out []*schema.Table
 	for _, name := range slices.Sorted(ks.Tables.Keys()) {
@@ -68,7 +68,7 @@ type TableArguments struct {
 	Table    string `json:"table"`
 }
 
-// one returns the table that the arguments name, or an error if the table does not exist or is virtual.
+// This method returns the table that the arguments name, or an error if the table does not exist or is virtual.
 func (a *TableArguments) one(s *schema.Snapshot) (*schema.Table, error) {
 	tables, err := (&Names{Keyspace: a.Keyspace, Tables: []string{a.Table}}).find(s, Failed)
 	if err != nil {

@@ -1,11 +1,11 @@
 package admin
 
-// Parts is a node that consists of several parts. Each group of admin operations declares an interface, such as Repairer. The first part
-// that implements the interface carries out the operations of that group.
+// Parts lets several values together act as the node of a Server. Each group of admin operations declares an interface, such as Repairer.
+// The first element that implements a group's interface carries out the operations of that group.
 type Parts []any
 
-// partOf returns the part of a node that implements the interface N. If the node has the type Parts, its elements are searched. Otherwise
-// the function checks whether the node itself implements N.
+// partOf returns a value that implements the interface N. If the parameter "node" has the type Parts, the function searches its elements.
+// Otherwise the function checks whether "node" itself implements N.
 func partOf[N any](node any) (part N, ok bool) {
 	parts, several := node.(Parts)
 	if !several {
@@ -20,8 +20,7 @@ func partOf[N any](node any) (part N, ok bool) {
 	return part, ok
 }
 
-// mustPart returns the part of a node that implements the interface N. The caller relies on the node having such a part: otherwise the
-// result is nil.
+// mustPart is like partOf, for callers that are sure that the node implements the interface N. If they are wrong, the result is nil.
 func mustPart[N any](node any) N {
 	part, _ := partOf[N](node)
 	return part

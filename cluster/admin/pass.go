@@ -15,9 +15,9 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// Root and the user that runs the node need no login, so the server has to recognize these two users. It cannot go by the owner of a TCP
-// connection, because root may run a port forwarder for other users. On a Unix socket, however, the kernel identifies the caller. So the
-// two users fetch a secret, called the pass, from a Unix socket, and send the pass with each HTTP request.
+// Root and the user that runs the node need no login, so the server has to recognize these two users. The owner of a TCP connection proves
+// nothing, because a port forwarder that runs as root may carry other users' requests. On a Unix socket, however, the kernel identifies
+// the caller. So the two users fetch a secret, called the pass, from a Unix socket, and send the pass with each HTTP request.
 const (
 	// DeskHeader is an HTTP header in each answer. It names an abstract Unix socket. From that socket, root and the user that runs the
 	// node can fetch a secret that replaces a login.
@@ -32,8 +32,8 @@ const (
 	maxPass = 256
 )
 
-// desk is the Unix socket that gives root and the node's user a secret, the pass, which replaces a login. Each start of the endpoint
-// creates a new pass.
+// A desk is a Unix socket that gives out the pass, a secret that replaces a login. Only root and the user that runs the node get the pass.
+// Each start of the endpoint creates a new pass.
 type desk struct {
 	net.Listener
 	name, pass string
@@ -53,8 +53,8 @@ func openDesk() (*desk, error) {
 	return d, nil
 }
 
-// serve answers callers on the Unix socket until ctx ends. If a caller is root or the user that runs the node, it gets the endpoint's
-// address and the secret that replaces a login.
+// This method answers callers on the Unix socket until ctx ends. Only root and the user that runs the node get an answer. It consists of
+// the endpoint's address and the secret that replaces a login.
 func (d *desk) serve(ctx context.Context, endpoint net.Addr) {
 	defer context.AfterFunc(ctx, func() { _ = d.Close() })()
 	for ctx.Err() == nil {
@@ -75,11 +75,11 @@ func (d *desk) isPass(given string) bool {
 	return d != nil && subtle.ConstantTimeCompare([]byte(given), []byte(d.pass)) == 1
 }
 
-// FetchPass fetches the pass, a secret that lets root and the node's user call an endpoint without a login. The first parameter is the
+// FetchPass fetches the pass, a secret that lets root and the node's user call an endpoint without a login. The parameter "socket" is the
 // socket name that the endpoint has sent in DeskHeader. The result is empty if the caller may not have the pass.
 //
-// The result is also empty if the socket belongs to another endpoint. Otherwise a stranger's server could name a real node's socket, and
-// the client would send that node's pass to the stranger.
+// The result is also empty if the socket belongs to another endpoint. Without this check, a stranger's server could name a real node's
+// socket, and the client would send that node's pass to the stranger.
 func FetchPass(socket string, endpoint netip.AddrPort) string {
 	if !strings.HasPrefix(socket, deskPrefix) {
 		return ""

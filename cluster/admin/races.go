@@ -22,7 +22,7 @@ type Changer interface {
 	SchemaAfterChange() *schema.Snapshot
 }
 
-// call carries out an admin operation (a verb), unless the node's state forbids the operation.
+// This method carries out an admin operation (a verb), unless the node's state forbids the operation.
 func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) {
 	if v.traits&detached != 0 {
 		ctx = s.base //nolint:contextcheck // such a verb outlives its caller
@@ -30,9 +30,10 @@ func (s *Server) call(ctx context.Context, v Handler, body []byte) (any, error) 
 	return whileAble(ctx, s.node, v.Name, v.traits, func(ctx context.Context) (any, error) { return v.inTime(ctx, body) })
 }
 
-// whileAble carries out an admin operation (a verb) by running the callback, but only if the node's state allows that. A verb with the
-// flag "undrained" requires that the node is not drained. A verb with the flag "reachable" also requires that the node's peers can see the
-// node. In both cases, the callback is cancelled if a drain begins meanwhile. A verb with neither flag always runs.
+// whileAble runs the callback "call", which carries out an admin operation, if the node's state allows that. The parameter "needs" holds
+// the operation's flags. The flag "undrained" requires that the node is not drained. The flag "reachable" also requires that the node's
+// peers can see the node. With either flag, the callback is cancelled if a drain begins meanwhile. With neither flag, the callback always
+// runs.
 func whileAble[R any](ctx context.Context, node any, name string, needs traits, call func(context.Context) (R, error)) (none R, _ error) {
 	n, ok := partOf[Changer](node)
 	if !ok || needs&(undrained|reachable) == 0 {
@@ -54,16 +55,16 @@ func whileAble[R any](ctx context.Context, node any, name string, needs traits, 
 	return result, err
 }
 
-// naming is an interface for the argument types that name tables.
+// The interface "naming" is implemented by the argument types that hold table names.
 type naming interface{ names() Names }
 
 func (n Names) names() Names { return n }
 
 func (a TableArguments) names() Names { return Names{a.Keyspace, []string{a.Table}} }
 
-// pastDrops carries out an admin operation by running the callback. The callback may fail because a table in the arguments, or one of its
-// indexes, was dropped or replaced meanwhile. In that case pastDrops runs the callback once more, so that the caller gets the answer that
-// fits the new schema.
+// pastDrops runs the callback "call", which carries out an admin operation on the tables that "arguments" names. The callback may fail
+// because one of these tables or their indexes was dropped or replaced meanwhile. In that case pastDrops runs the callback once more, so
+// that the caller gets the answer that fits the new schema.
 func pastDrops[R any](node, arguments any, call func() (R, error)) (R, error) {
 	n, changes := partOf[Changer](node)
 	a, names := arguments.(naming)

@@ -11,16 +11,16 @@ type Repairer interface {
 	Schemer
 	// Repair starts a repair and returns its number. The repair continues even if nobody polls it.
 	Repair(o RepairOptions, tables []*schema.Table) (int, error)
-	// RepairProgress takes the number of output lines that the caller already has, and waits until the repair has written more. It returns
-	// the new lines, and whether the repair has ended.
+	// RepairProgress waits until the given repair has written new output. The parameter "lines" is the number of output lines that the
+	// caller already has. The result holds the new lines, and says whether the repair has ended.
 	RepairProgress(ctx context.Context, id, lines int) (RepairProgress, error)
 	Repairs() []RepairSession
 	RepairSummary(tables []*schema.Table) ([]RepairSummary, error)
 	// CancelRepair cancels the repair that the given session belongs to.
 	CancelRepair(session string) error
-	// RepairSchedule returns the node's scheduled repairs. PauseRepairs pauses or resumes them; the choice survives a
-	// restart.
+	// RepairSchedule returns the node's scheduled repairs.
 	RepairSchedule(ctx context.Context) (RepairSchedule, error)
+	// PauseRepairs pauses or resumes the scheduled repairs. The choice survives a restart.
 	PauseRepairs(on bool) error
 }
 
@@ -72,8 +72,8 @@ type RepairOptions struct {
 	JobThreads  int    `json:"job_threads,omitempty"` // 0 means one thread
 	Preview     bool   `json:"preview,omitempty"`
 	Force       bool   `json:"force,omitempty"`
-	// Full compares all data. Validate only checks that the data marked as repaired agree. If neither is set, the repair is incremental
-	// and compares the unrepaired data.
+	// Full makes the repair compare all data. Validate makes it only check that the replicas agree on the data that are marked as
+	// repaired. If neither field is set, the repair is incremental and compares the unrepaired data.
 	Full     bool `json:"full,omitempty"`
 	Validate bool `json:"validate,omitempty"`
 	// Pull streams differences only to this node, and leaves the other replicas unchanged.
@@ -100,7 +100,7 @@ type RepairProgress struct {
 	Lines []RepairLine `json:"lines"`
 	Ended bool         `json:"ended"`
 	Error string       `json:"error,omitempty"`
-	// Done and Total measure the progress in tables. A table that is partly repaired counts as a fraction.
+	// Done is the number of tables that are repaired so far, out of Total. A table that is partly repaired counts as a fraction.
 	Done  float64 `json:"done,omitempty"`
 	Total float64 `json:"total,omitempty"`
 }
@@ -118,7 +118,8 @@ type RepairSession struct {
 	LastActivity int64    `json:"last_activity"` // seconds ago
 	Coordinator  string   `json:"coordinator"`
 	Participants []string `json:"participants"`
-	// Done and Total measure the progress of the whole repair in tables. A table that is partly repaired counts as a fraction.
+	// Done is the number of tables that the whole repair has finished so far, out of Total. A table that is partly repaired counts as a
+	// fraction.
 	Done  float64 `json:"done,omitempty"`
 	Total float64 `json:"total,omitempty"`
 }
@@ -166,8 +167,8 @@ func pauseRepairs(on bool) func(context.Context, Repairer, Nothing) error {
 type RepairSummary struct {
 	Keyspace string `json:"keyspace"`
 	Table    string `json:"table"`
-	// Oldest and Newest are the earliest and the latest time of the last repair, among all token ranges of the table. They are in Unix
-	// milliseconds, and 0 means never.
+	// Each token range of the table has a time at which it was last repaired. Oldest is the earliest of these times, and Newest is the
+	// latest. They are in Unix milliseconds, and 0 means never.
 	Oldest int64 `json:"min_repaired"`
 	Newest int64 `json:"max_repaired"`
 	// Sessions is the number of running incremental repairs. PendingSSTables and PendingBytes give the number and the size of the SSTables

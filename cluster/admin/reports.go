@@ -226,10 +226,12 @@ type TableStats struct {
 	PartitionMax        int64   `json:"compacted_partition_maximum_bytes"`
 	PartitionMean       int64   `json:"compacted_partition_mean_bytes"`
 	DroppableTombstones float64 `json:"droppable_tombstone_ratio"`
-	// The next four fields describe the reads of the last minutes. They give the mean and the maximum number of live rows per read, and
-	// the same two figures for tombstones. A mean is -1 if there were no reads.
-	LiveMean      float64 `json:"average_live_cells_per_slice_last_five_minutes"`
-	LiveMax       int64   `json:"maximum_live_cells_per_slice_last_five_minutes"`
+	// LiveMean and LiveMax are the mean and the maximum number of live rows per read, over the last few minutes. LiveMean is -1 if there
+	// were no reads.
+	LiveMean float64 `json:"average_live_cells_per_slice_last_five_minutes"`
+	LiveMax  int64   `json:"maximum_live_cells_per_slice_last_five_minutes"`
+	// TombstoneMean and TombstoneMax are the mean and the maximum number of tombstones per read, over the last few minutes. TombstoneMean
+	// is -1 if there were no reads.
 	TombstoneMean float64 `json:"average_tombstones_per_slice_last_five_minutes"`
 	TombstoneMax  int64   `json:"maximum_tombstones_per_slice_last_five_minutes"`
 }

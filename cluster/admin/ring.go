@@ -19,13 +19,13 @@ type Ringer interface {
 	DescribeCluster() Cluster
 	// SchemaVersion returns the version that clients and other nodes see for the given schema.
 	SchemaVersion(*schema.Snapshot) schema.UUID
-	// Gossip returns the gossip state of each node. Phi returns the failure detector's suspicion level for each node. Both results are
-	// ordered by address.
+	// Gossip returns the gossip state of each node, ordered by address.
 	Gossip() []GossipEndpoint
+	// Phi returns the failure detector's suspicion level for each node, ordered by address.
 	Phi() []Phi
 	// Replicas returns the replicas of a partition key given as text.
 	Replicas(t *schema.Table, key string) ([]Endpoint, error)
-	// KeyFiles returns the SSTables that hold the key, which is given as text, or in hexadecimal.
+	// KeyFiles returns the SSTables that hold the given partition key. The key is in hexadecimal if "hex" is true, and is text otherwise.
 	KeyFiles(t *schema.Table, key string, hex bool) ([]KeyFile, error)
 }
 

@@ -23,7 +23,7 @@ var routes = map[string]func(*Server, http.ResponseWriter, *http.Request) error{
 	"GET /debug/pprof/goroutine": sendProfile,
 }
 
-// route answers a request if it has a route, and reports whether it did.
+// This method answers a request if the map "routes" has a handler for it, and reports whether there was one.
 func (s *Server) route(w http.ResponseWriter, r *http.Request) bool {
 	f := routes[r.Method+" "+r.URL.Path]
 	if f == nil {

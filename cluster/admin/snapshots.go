@@ -34,7 +34,7 @@ type Snapshot struct {
 	Table    string `json:"table"`
 	// True is the snapshot's true size, which is the space that deleting the snapshot would free.
 	True int64 `json:"true_size"`
-	// Tables is how many bytes of the snapshot's true size belong to SSTables.
+	// Tables is the part of the snapshot's true size that SSTables take up, in bytes.
 	Tables  int64 `json:"true_tables_size"`
 	Size    int64 `json:"size_on_disk"`
 	Created int64 `json:"creation_time"`

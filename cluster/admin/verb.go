@@ -7,36 +7,35 @@ import (
 	"reflect"
 )
 
-// Each verb is declared once, in the file of its group, with its name and the types of its arguments and its answer.
-// The server and nodetool both use that declaration.
+// Each verb is declared once, together with its name, its argument type and its answer type. The declaration is in the file for the verb's
+// group, such as repair.go. The server and nodetool both use that declaration.
 
 // traits are flags that say how the server treats an admin operation (a verb).
 type traits uint8
 
 const (
-	// harmless is the flag for a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires
-	// logins, only such verbs can be called without a login.
+	// This flag marks a verb that only reports on the node, shows no rows or keys, and changes nothing. If the node requires logins, only
+	// such verbs can be called without a login.
 	harmless traits = 1 << iota
-	// logged is the flag for a verb whose calls are logged, because they change something.
+	// This flag marks a verb whose calls are logged, because they change something.
 	logged
-	// detached is the flag for a verb that keeps running after its caller has disconnected.
+	// This flag marks a verb that keeps running after its caller has disconnected.
 	detached
-	// lasting is the flag for a verb that may run for as long as its caller waits. A verb that has neither this flag nor the flag
-	// "detached" is cancelled after verbTime.
+	// This flag marks a verb that may run for as long as its caller waits. A verb that has neither this flag nor the flag "detached" is
+	// cancelled after verbTime.
 	lasting
-	// undrained is the flag for a verb that runs only on a node that is not drained. The verb is cancelled when a drain begins.
+	// This flag marks a verb that runs only on a node that is not drained. The verb is cancelled when a drain begins.
 	undrained
-	// reachable is the flag for a verb that runs only while other nodes can see this node. Such a verb is refused while gossip is off.
-	// This flag implies the flag "undrained".
+	// This flag marks a verb that runs only while other nodes can see this node. Such a verb is refused while gossip is off. This flag
+	// implies the flag "undrained".
 	reachable
 )
 
 // Spec is the part of a Verb that does not depend on the Verb's type parameters.
 type Spec struct {
 	Name string
-	// Summary is the verb's line in nodetool's help. If it is set, nodetool offers the verb as a command. nodetool derives the command's
-	// parameters and flags from the verb's argument struct. It looks for an embedded Names, and for the struct tags "param", "flag" and
-	// "help".
+	// Summary is the verb's line in nodetool's help. If it is set, nodetool offers the verb as a command. The command's parameters and
+	// flags then come from the verb's argument struct: from an embedded Names, and from the struct tags "param", "flag" and "help".
 	Summary   string
 	Arguments reflect.Type
 	traits    traits
@@ -62,8 +61,8 @@ func declare[A, R any](name string, t traits) Verb[A, R] {
 	return Verb[A, R]{s}
 }
 
-// query declares an admin operation (a verb) that the node carries out. The callback receives the part of the node that implements the
-// interface N.
+// This function declares an admin operation (a verb) that is carried out by the callback f. The callback receives the node as a value of
+// the interface N. If the node has the type Parts, the callback receives the element that implements N.
 func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R, error)) Verb[A, R] {
 	v := declare[A, R](name, t)
 	v.onNode = func(node any) Handler {
@@ -77,17 +76,17 @@ func query[N, A, R any](name string, t traits, f func(context.Context, N, A) (R,
 	return v
 }
 
-// command declares a verb that changes something on the node and returns no answer. Each call of such a verb is logged.
+// This function declares a verb that changes something on the node and returns no answer. Each call of such a verb is logged.
 func command[N, A any](name string, t traits, f func(context.Context, N, A) error) Verb[A, Nothing] {
 	return query(name, t|logged, func(ctx context.Context, n N, a A) (Nothing, error) { return Nothing{}, f(ctx, n, a) })
 }
 
-// reading wraps a getter so that it can be passed to the function "query". The getter takes only the node, and returns no error.
+// This function wraps the getter f so that it can be passed to the function "query". The getter takes only the node, and returns no error.
 func reading[N, R any](f func(N) R) func(context.Context, N, Nothing) (R, error) {
 	return func(_ context.Context, n N, _ Nothing) (R, error) { return f(n), nil }
 }
 
-// offered makes the verb a command of nodetool, with the given help text.
+// This method makes the verb a command of nodetool, with the given help text.
 func (v Verb[A, R]) offered(summary string) Verb[A, R] {
 	v.Summary = summary
 	return v

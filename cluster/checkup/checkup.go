@@ -32,8 +32,7 @@ type Cluster struct {
 // Node is a member of the cluster.
 type Node struct {
 	Address, HostID string
-	// ClockAhead says that this member's clock is ahead by at least this much. The reference is the clock of the node that runs the
-	// checkup.
+	// ClockAhead is a lower bound on how far this member's clock is ahead of the clock of the node that runs the checkup.
 	ClockAhead time.Duration
 	// Facts is nil if the node has not answered. The field Silence then gives the reason.
 	Facts   *Facts
@@ -67,12 +66,13 @@ type Facts struct {
 
 	// MemoryLacking is the size in bytes of the SSTable metadata that do not fit into memory. These metadata are Bloom filters, index
 	// summaries and chunk offsets. They count as not fitting if recent reads did not find them in memory, or if they exceed the memory
-	// budget for SSTables. MemoryRaise is how many bytes the operator must add to memory_limit to make them fit. Both fields are 0 on a
-	// node with enough memory.
+	// budget for SSTables. The field is 0 on a node with enough memory.
 	MemoryLacking int64 `json:"memory_lacking,omitempty"`
-	MemoryRaise   int64 `json:"memory_raise,omitempty"`
+	// MemoryRaise is how many bytes the operator must add to memory_limit so that the SSTable metadata fit into memory. It is 0 on a node
+	// with enough memory.
+	MemoryRaise int64 `json:"memory_raise,omitempty"`
 
-	// Stuck lists the writes that the node has to apply, because their outcome is already decided, but that it cannot complete.
+	// Stuck lists the writes that the node cannot complete. The node may not give up on them, because their outcome is already decided.
 	Stuck []stuck.Write `json:"stuck,omitempty"`
 
 	// Settings holds the current value of each setting that SharedSettings names. Values are normalized, so that equal values have the
@@ -87,8 +87,8 @@ type Disk struct {
 	Total int64  `json:"total"`
 }
 
-// checks lists all checks. If the field ofNodes is true, the check needs the Facts of every node. Such a check is incomplete if a node has
-// not answered.
+// This table lists all checks. If the field ofNodes is true, the check needs the Facts of every node. Such a check is incomplete if a node
+// has not answered.
 var checks = []struct {
 	name, goal string
 	ofNodes    bool
@@ -109,7 +109,8 @@ var checks = []struct {
 	{"settings", "The nodes have the same version and settings.", true, settings},
 }
 
-// A check lists about maxFindings findings and only counts the rest. A finding names at most maxNames nodes or keyspaces.
+// If a check has too many findings, it lists the first maxFindings and only counts the rest. A finding names at most maxNames nodes or
+// keyspaces.
 const (
 	maxFindings = 10
 	maxNames    = 6
@@ -157,8 +158,8 @@ func (c *Cluster) answered() []Node {
 	return lists.Filter(c.Nodes, func(n Node) bool { return n.Facts != nil })
 }
 
-// onNodes returns a single finding that covers all nodes for which the predicate is true, or nil if there are no such nodes. The text of
-// the problem is a format string, with one %s for the addresses of the nodes.
+// onNodes returns a single finding that covers all nodes for which isUnsafe returns true, or nil if there are no such nodes. The parameter
+// "problem" is a format string, with one %s for the addresses of the nodes.
 func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, fix, command string) []admin.Finding {
 	nodes := lists.Filter(c.answered(), func(n Node) bool { return isUnsafe(n.Facts) })
 	if len(nodes) == 0 {

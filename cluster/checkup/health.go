@@ -13,8 +13,7 @@ import (
 const (
 	// clockTolerance is the largest acceptable offset between two clocks. It equals the tolerance in cluster/internal/clock.
 	clockTolerance = time.Second
-	// A disk is reported as nearly full if two conditions hold. Its free space is less than its size divided by lowShare, and is also less
-	// than lowBytes.
+	// A disk is reported as nearly full if its free space is less than both 1/lowShare of its size and lowBytes.
 	lowShare = 10
 	lowBytes = 50 << 30
 )
@@ -37,8 +36,8 @@ func silentNodes(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// clocks reports the nodes that have found their own clock to be wrong. If there are none, it reports the nodes whose clocks differ from
-// this node's clock. In that case it cannot say which of the two clocks is right.
+// This check reports the nodes that have found their own clock to be wrong. If there are none, it reports the nodes whose clocks differ
+// from this node's clock. In that case it cannot say which of the two clocks is right.
 func clocks(c *Cluster) (found []admin.Finding) {
 	const fix = "Keep all clocks right with NTP."
 	for _, n := range c.answered() {

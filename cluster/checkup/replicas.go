@@ -15,7 +15,7 @@ import (
 // RolesKeyspace holds the roles and their permissions.
 const RolesKeyspace = "system_auth"
 
-// enough is the smallest replication factor at which a quorum survives the loss of one replica.
+// This is the smallest replication factor at which a quorum survives the loss of one replica.
 const enough = 3
 
 // roleReplicas checks the replication of system_auth. Every data center needs enough replicas, because clients must be able to log in at
@@ -66,8 +66,8 @@ func replicaProblem(p *ring.Placement) string {
 	return ""
 }
 
-// racks checks that replicas and nodes are spread evenly over the racks. It skips a data center with a single rack, because its operator
-// has not said which nodes can fail together.
+// This check tests that replicas and nodes are spread evenly over the racks. It skips a data center with a single rack, because the
+// operator has then not declared which nodes can fail together.
 func racks(c *Cluster) (found []admin.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(c.Keyspaces)) {
 		p := c.Keyspaces[name]
@@ -97,8 +97,9 @@ func racks(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// crowdedRack finds a rack whose failure would leave some range without a local quorum. It returns the rack's name and two counts of that
-// range's replicas: the count in the rack, and the count in the whole data center. The name is empty if there is no such rack.
+// crowdedRack finds a rack whose failure would leave some token range without a local quorum. It returns the rack's name, or "" if there
+// is no such rack. The result "held" is the number of that range's replicas in the rack. The result "of" is their number in the whole data
+// center.
 func crowdedRack(p *ring.Placement, dc string) (rack string, held, of int) {
 	for _, set := range p.Sets() {
 		local := ring.InDC(set, dc)
@@ -127,8 +128,8 @@ func byRack(nodes []*ring.Node) map[string]int {
 
 const changeReplication = "Change the replication. The nodes then copy the rows by themselves."
 
-// alter returns the ALTER KEYSPACE statement that gives a keyspace enough replicas. The statement lowers a replication factor only where
-// the factor exceeds the number of nodes. A user keyspace stays in its current data centers if they have enough nodes. Otherwise the
+// This function returns the ALTER KEYSPACE statement that gives a keyspace enough replicas. The statement lowers a replication factor only
+// where the factor exceeds the number of nodes. A user keyspace stays in its current data centers if they have enough nodes. Otherwise the
 // statement lists all data centers.
 func alter(keyspace string, p *ring.Placement) string {
 	s, t := p.Strategy, p.Topology

@@ -44,8 +44,8 @@ func settings(c *Cluster) (found []admin.Finding) {
 	return found
 }
 
-// differing compares one value across all nodes. It returns a text that says which nodes have which value, or "" if all nodes agree. It
-// ignores nodes that do not report the value.
+// This method compares one value across all nodes; the callback valueOf extracts the value from a node's facts. The result is a text that
+// says which nodes have which value, or "" if all nodes agree. Nodes that do not report the value are ignored.
 func (c *Cluster) differing(valueOf func(*Facts) (value string, known bool)) string {
 	var values []string
 	nodes := map[string][]string{}

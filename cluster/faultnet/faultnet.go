@@ -16,16 +16,16 @@ import (
 // Network carries the connections between one node and all others. Its methods may be called from any goroutine.
 type Network struct {
 	mu sync.Mutex // guards the rest
-	// in is a channel that works as a gate for readers and writers, who receive from it before they go on. So traffic passes while the
-	// channel is closed. Pull stops traffic by replacing the channel with a new, open one.
+	// This channel is a gate: before each read or write, a connection receives from the channel. So traffic passes while the channel is
+	// closed. Pull stops traffic by replacing the channel with a new, open one.
 	in chan struct{}
-	// cut is true once the method Cut has ended all traffic permanently.
+	// This flag is true once the method Cut has ended all traffic permanently.
 	cut bool
 	// conns holds the open connections.
 	conns map[*conn]struct{}
-	// slow is the delay of incoming data. Whenever the delay changes, the channel "turned" is closed and replaced, which ends the delays
-	// in progress.
-	slow   time.Duration
+	// This is the time by which incoming data are delayed.
+	slow time.Duration
+	// This channel is closed and replaced whenever the delay changes. That ends the delays in progress.
 	turned chan struct{}
 }
 
@@ -113,7 +113,8 @@ func (c *Network) Dial(ctx context.Context, network, address string) (net.Conn, 
 // Listener wraps l, so that the faults of this Network apply to the connections that l accepts.
 func (c *Network) Listener(l net.Listener) net.Listener { return &listener{l, c} }
 
-// wait blocks while traffic is stopped. It returns false if the given channel is closed first, or if the Network was cut.
+// This method blocks while traffic is stopped. It returns false if the channel "end" is closed before traffic resumes, or if Cut was
+// called.
 func (c *Network) wait(end <-chan struct{}) bool {
 	c.mu.Lock()
 	in := c.in
@@ -128,8 +129,8 @@ func (c *Network) wait(end <-chan struct{}) bool {
 	return !c.cut
 }
 
-// delay waits for the time that the method Slow has set, or until Slow is called again. It returns false if the given channel is closed
-// first.
+// This method waits for the time that the method Slow has set, or until Slow is called again. It returns false if the channel "end" is
+// closed before the wait is over.
 func (c *Network) delay(end <-chan struct{}) bool {
 	c.mu.Lock()
 	d, turned := c.slow, c.turned
@@ -149,7 +150,8 @@ func (c *Network) delay(end <-chan struct{}) bool {
 	}
 }
 
-// wrap makes the faults of this Network apply to a connection. If the Network was cut, wrap closes the connection and returns an error.
+// This method makes the faults of this Network apply to the connection nc. If Cut was called, it closes the connection and returns an
+// error.
 func (c *Network) wrap(nc net.Conn) (net.Conn, error) {
 	x := &conn{Conn: nc, faultnet: c, closed: make(chan struct{})}
 	c.mu.Lock()

@@ -55,7 +55,8 @@ func (l *Pipes) Close() error {
 // Addr implements net.Listener.
 func (l *Pipes) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
 
-// relayed is the server's end of a pipe. It reports the address of a remote client, on whose behalf the pipe was opened.
+// This type is the server's end of a pipe that was opened on behalf of a remote client. It reports that client's address as the remote
+// address.
 type relayed struct {
 	net.Conn
 	from netip.AddrPort

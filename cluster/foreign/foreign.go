@@ -49,8 +49,8 @@ type Data struct {
 	Views []string
 	// Functions are the statements that create the user functions and aggregates. The caller must run them too.
 	Functions []schema.FunctionStatement
-	// Left describes the objects and files that the import skips because they are unsupported, one in each entry. Notes gives the reasons
-	// for skipping other SSTables, which are supported.
+	// Left has one entry for each object or file that the import skips because it is unsupported. Notes explains why the import skips
+	// SSTables that are supported.
 	Left, Notes []string
 	// The maps "tables" and "views" hold all tables and views of the Cassandra schema, whether supported or not. The key is the keyspace
 	// and the name.
@@ -159,8 +159,8 @@ func noSchema(fsys vfs.FS, dirs []string) error {
 	return fmt.Errorf("%s: there is no system_schema: it is not a data directory of Cassandra 3.0 or later", strings.Join(dirs, ", "))
 }
 
-// readSchema reads the schema by merging the system_schema tables in f.Tables. The given data directories hold those tables, and are
-// needed only for an error message.
+// readSchema reads the schema by merging the system_schema tables in f.Tables. The parameter "dirs" lists the data directories, and is
+// used only for an error message.
 func (f *Data) readSchema(ctx context.Context, fsys vfs.FS, dirs []string) error {
 	records := schema.Records{}
 	keys := schema.RecordKeys()
@@ -213,7 +213,7 @@ func (f *Data) takeSchema(records schema.Records) error {
 	return err
 }
 
-// readRecords returns the rows of a system table that are live at the given time, which is in Unix seconds. The parameter "keys" lists the
+// readRecords returns the rows of a system table that are live at the time "now", which is in Unix seconds. The parameter "keys" lists the
 // table's partition key columns, followed by its clustering columns.
 func readRecords(ctx context.Context, fsys vfs.FS, folders, keys []string, now int64) (records []schema.Record, err error) {
 	err = offline.ReadFolders(ctx, fsys, folders, keys, now, func(values map[string][]byte) error {

@@ -17,24 +17,24 @@ import (
 // that deep.
 const maxForeignDepth = 8
 
-// inventory checks that no Data.db file in a node's data directories is overlooked. Each file must be imported, be left out for a stated
-// reason, or cause an error. The inventory walks the directories itself, so that it also finds the files that the import's own listing
-// would miss.
+// An inventory checks that no Data.db file in a node's data directories is overlooked. Each file must be imported, be left out for a
+// stated reason, or cause an error. The inventory walks the directories itself, so that it also finds the files that the import's own
+// listing would miss.
 type inventory struct {
 	*Data
 	fs vfs.FS
-	// tag is the name of the snapshot that is imported, or "" if the live files are imported.
+	// This is the name of the snapshot that is imported, or "" if the live files are imported.
 	tag string
-	// left maps each reason for leaving out a file to the number of such files.
+	// This map counts the files that are left out of the import, by reason.
 	left map[string]int
-	// void caches the SSTables that Cassandra's transaction logs mark as unfinished or replaced. It covers only one folder at a time,
-	// whose path is in voidIn.
+	// This map caches the SSTables that Cassandra's transaction logs mark as unfinished or replaced. It covers only one folder at a time.
+	// The field voidIn holds that folder's path.
 	void   map[sstable.Descriptor]bool
 	voidIn string
 }
 
-// account checks every SSTable below the data directories, and adds the files that will not be imported to f.Left and f.Notes. It also
-// fills in the table id of each folder whose name has none.
+// This method checks every SSTable below the data directories, and adds the files that will not be imported to f.Left and f.Notes. It also
+// fills in the table id of each folder that has no id in its name.
 func (f *Data) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag string) error {
 	c := &inventory{Data: f, fs: fsys, tag: tag, left: map[string]int{}}
 	if err := c.identify(folders); err != nil {
@@ -51,7 +51,7 @@ func (f *Data) account(fsys vfs.FS, dirs []string, folders []folder.Listed, tag 
 	return nil
 }
 
-// identify finds the table id for each folder that has no id in its name. Cassandra created such folders before version 2.1, and later
+// This method finds the table id for each folder that has no id in its name. Cassandra created such folders before version 2.1, and later
 // versions still use them if they exist. Source: org.apache.cassandra.db.Directories.
 func (c *inventory) identify(folders []folder.Listed) error {
 	for i, f := range folders {
@@ -83,8 +83,8 @@ func isDataFile(name string) bool {
 	return strings.HasSuffix(name, "-"+sstable.CompData) && !vfs.IsClutter(name)
 }
 
-// walk classifies the SSTables in a folder and in its subfolders. The second parameter is the folder's path relative to the data
-// directory.
+// This method classifies the SSTables in the folder "dir" and in its subfolders. The parameter "within" holds the elements of the folder's
+// path, relative to the data directory.
 func (c *inventory) walk(dir string, within []string, folders []folder.Listed) error {
 	names, err := c.fs.List(dir)
 	if err != nil {

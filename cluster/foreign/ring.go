@@ -23,12 +23,13 @@ type Node struct {
 	// Dir is the node's first data directory.
 	Dir     string
 	Folders []folder.Listed
-	// Self describes the node itself. It is nil if the folders do not say which tokens the node has. Peers lists the other nodes that this
-	// node knew.
-	Self  *ring.Node
+	// Self describes the node itself. It is nil if the folders do not say which tokens the node has.
+	Self *ring.Node
+	// Peers lists the other nodes that this node knew.
 	Peers []*ring.Node
-	// Cluster is the name of the node's cluster. Partitioner is the cluster's partitioner, and is nil if Self is nil.
-	Cluster     string
+	// Cluster is the name of the node's cluster.
+	Cluster string
+	// Partitioner is the cluster's partitioner. It is nil if Self is nil.
 	Partitioner token.Partitioner
 }
 

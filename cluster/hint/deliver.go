@@ -44,7 +44,7 @@ func (k *Keeper) Deliver() {
 	}
 }
 
-// send delivers a node's hints page by page, oldest file first, until all are sent or one fails.
+// This method delivers the hints for one node page by page, oldest file first. It stops when all hints are sent, or when one hint fails.
 func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	i := slices.IndexFunc(k.files, func(f *file) bool { return f.host == id })
 	if i < 0 || k.paused.Load() {
@@ -97,7 +97,7 @@ func (k *Keeper) send(id schema.UUID, addr netip.AddrPort) {
 	}
 }
 
-// end finishes a delivery of hints to a node. The boolean parameter is true if the node has received every hint.
+// This method finishes a delivery of hints to a node. The parameter "all" is true if the node has received every hint.
 func (k *Keeper) end(id schema.UUID, all bool) {
 	delete(k.sending, id)
 	if !all {
@@ -155,8 +155,8 @@ func (k *Keeper) Enable(on bool) { k.enabled.Store(on) }
 // Enabled reports whether new hints are stored.
 func (k *Keeper) Enabled() bool { return k.enabled.Load() }
 
-// SetThrottle limits delivery to a node in bytes per second; a negative value means no limit. Call it on the Env's
-// goroutine.
+// SetThrottle limits the rate at which hints are delivered to a node, in bytes per second. A negative value means no limit. Call
+// SetThrottle on the Env's goroutine.
 func (k *Keeper) SetThrottle(bytes int64) { k.opts.Throttle = bytes }
 
 // Pending describes the hints stored for a node.

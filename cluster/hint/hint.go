@@ -35,18 +35,18 @@ import (
 const (
 	magic      = "HELENUSH"
 	recordHead = 8
-	// versionBody is the body size, in bytes, of the record that states a file's format version. The body of a hint is always longer, so
-	// the size identifies that record.
+	// versionBody is the size in bytes of the body of a version record, which states a file's format version. The body of a hint is always
+	// longer, so this size identifies a version record.
 	versionBody = 4
 	suffix      = ".hints"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Body is one hint as it is sent to its node: the time at which the hint was made, followed by the mutations.
+// Body is one hint as it is sent to the target node. It consists of the time at which the hint was made, followed by the mutations.
 type Body []byte
 
-// Created decodes a hint. It returns the hint's creation time in milliseconds since 1970, and its mutations. The last result is false if
+// Created decodes a hint. It returns the hint's creation time in milliseconds since 1970, and its mutations. The result "ok" is false if
 // the body is malformed.
 func (b Body) Created() (ms int64, mutations []byte, ok bool) {
 	if len(b) < 8 {
@@ -99,16 +99,17 @@ func versionOf(fsys vfs.FS, name string) (format.Version, error) {
 // Pattern matches the names of hint files.
 const Pattern = "*" + suffix
 
-// file is a file of hints for one node. Its name is the node's id and a number.
+// This struct describes a file of hints for one target node. The file's name consists of that node's id and a number.
 type file struct {
 	host schema.UUID
 	seq  uint64
 	size int64
 	// version is the format version of its records.
 	version format.Version
-	// found is true if the file already existed when the node started. The end of such a file may be torn, so nothing is appended to it.
+	// This flag is true if the file already existed when this node started. The end of such a file may be torn, so nothing is appended to
+	// it.
 	found bool
-	// read is an offset in the file. All hints before this offset have been delivered.
+	// All hints before this offset in the file have been delivered.
 	read int64
 	// failedReads counts the consecutive deliveries that could not read the file.
 	failedReads int
@@ -128,7 +129,7 @@ func parseName(name string) (f file, ok bool) {
 	return f, err == nil
 }
 
-// list returns the hint files in a folder, sorted by node and then oldest first.
+// This function returns the hint files in a folder, sorted by node and then oldest first.
 func list(fsys vfs.FS, dir string) ([]file, error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -156,8 +157,8 @@ func list(fsys vfs.FS, dir string) ([]file, error) {
 	return out, err
 }
 
-// page reads the next undelivered hints of a file, up to about the given number of bytes. It also returns the offset after those hints. A
-// damaged record is treated as the end of the file, because the following record cannot be located.
+// This function reads the next undelivered hints of a file, up to about the given number of bytes. The result "next" is the offset after
+// those hints. A damaged record is treated as the end of the file, because the following record cannot be located.
 func page(fsys vfs.FS, dir string, f *file, bytes int) (hints []Body, next int64, err error) {
 	h, err := fsys.Open(path.Join(dir, f.name()))
 	if err != nil {

@@ -78,10 +78,10 @@ type Keeper struct {
 	// mu guards the fields below, down to and including the map named "bytes".
 	mu      sync.Mutex
 	buffers map[schema.UUID][]byte
-	// buffered is the total size in bytes of the hints that are waiting in memory, including the hints that a flush is writing.
+	// This is the total size in bytes of the hints that are waiting in memory, including the hints that a flush is writing.
 	buffered int64
 	hurried  bool // an early flush is due, or the last flush has failed
-	// dropped is the number of hints that were dropped because the buffers were full. It is reset at each periodic flush.
+	// This counts the hints that were dropped because the buffers were full. It is reset at each periodic flush.
 	dropped int
 	oldest  map[schema.UUID]time.Time // the time of each node's oldest hint
 	bytes   map[schema.UUID]int64     // the size of each node's hints, flushed or not
@@ -154,8 +154,8 @@ func (k *Keeper) Keep(id schema.UUID, mutations []byte) bool {
 	return k.KeepSince(id, mutations, k.env.Now())
 }
 
-// KeepSince stores a hint for a write that was made at the given earlier time, and reports whether the hint was stored. The hint's age is
-// counted from that earlier time, and not from this call. The age later decides whether the hint is too old to be applied.
+// KeepSince stores a hint for a write that was made earlier, at the time "made". It reports whether the hint was stored. The hint's age is
+// counted from the time of the write, and not from this call. The age later decides whether the hint is too old to be applied.
 func (k *Keeper) KeepSince(id schema.UUID, mutations []byte, made time.Time) bool {
 	now := k.env.Now()
 	k.mu.Lock()
@@ -203,7 +203,7 @@ func (k *Keeper) flushLater() {
 	k.env.AfterFunc(wait, k.flushLater)
 }
 
-// Save schedules a flush, and passes the result to the callback. It is safe on any goroutine.
+// Save schedules a flush, and passes the result to the callback "done". Save may be called from any goroutine.
 func (k *Keeper) Save(done func(ok bool)) { k.env.AfterFunc(0, func() { done(k.Flush()) }) }
 
 // Flush writes the buffered hints and reports success. After a failure they stay buffered.
@@ -239,7 +239,7 @@ func sortedIDs[V any](m map[schema.UUID]V) []schema.UUID {
 	return slices.SortedFunc(maps.Keys(m), func(a, b schema.UUID) int { return slices.Compare(a[:], b[:]) })
 }
 
-// write appends records to the newest file of a node, or to a new one.
+// This method appends records to the newest hint file for the given node, or to a new file.
 func (k *Keeper) write(id schema.UUID, records []byte) (err error) {
 	var f *file
 	files := 0

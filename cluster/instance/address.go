@@ -49,8 +49,8 @@ func Outward() string {
 	return "127.0.0.1"
 }
 
-// listen opens a TCP port. The last two parameters are the names of the flags that set the port and the address. The error messages
-// mention these flags, so that the operator knows what to change.
+// This method opens a TCP port. The parameters portFlag and addressFlag are the names of the flags that set the port and the address. The
+// error messages mention these flags, so that the operator knows what to change.
 func (f *Options) listen(at, portFlag, addressFlag string) (net.Listener, error) {
 	if f.Listen != nil {
 		return f.Listen(at)

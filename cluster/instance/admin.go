@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 )
 
-// adminEndpoint is the node's admin endpoint. If the endpoint is off, address is empty and server is nil.
+// adminEndpoint is the node's admin endpoint. If the endpoint is off, the field "address" is empty and the field "server" is nil.
 type adminEndpoint struct {
 	address string
 	server  *admin.Server

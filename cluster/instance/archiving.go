@@ -17,11 +17,11 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// maxOutput is how many bytes of a command's output an error shows.
+// maxOutput limits how many bytes of a failed command's output go into the error message.
 const maxOutput = 1 << 10
 
-// runCommand runs a program after substituting placeholders in its arguments. The variadic parameter holds pairs of a placeholder and its
-// value. If the program fails, the error includes the start of its output.
+// runCommand runs a program after substituting placeholders in its arguments. The parameter "names" holds pairs of a placeholder and its
+// value. If the program fails, the error includes the start of the program's output.
 func runCommand(ctx context.Context, command []string, names ...string) error {
 	args := make([]string, len(command))
 	r := strings.NewReplacer(names...)
@@ -70,7 +70,7 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 }
 
 // archivedFiles yields the path of each file in restore_directories. If a restore_command is set, that command first copies each file into
-// the given folder. The path of the copy is then yielded instead.
+// the folder "to". The path of the copy is then yielded instead.
 func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for _, dir := range a.RestoreDirs {
@@ -91,8 +91,8 @@ func archivedFiles(ctx context.Context, a *config.Archiving, to string) iter.Seq
 	}
 }
 
-// fetched yields the path of one archived file, and reports whether the iteration should continue. If a restore_command is set, that
-// command first copies the file. The function then yields the path of the copy, and removes the copy afterwards.
+// This function yields the path of one archived file, and reports whether the iteration should continue. If a restore_command is set, that
+// command first copies the file into the folder "to". The function then yields the path of the copy, and removes the copy afterwards.
 func fetched(ctx context.Context, a *config.Archiving, name, to string, yield func(string, error) bool) bool {
 	if len(a.Restore) == 0 {
 		return yield(name, nil)

@@ -6,7 +6,8 @@ import (
 	"sync"
 )
 
-// twoListeners accepts the connections of two listeners, for listen_on_broadcast_address. Addr returns the address of the first listener.
+// twoListeners accepts the connections of two listeners, for listen_on_broadcast_address. Addr returns the address of the embedded
+// listener.
 type twoListeners struct {
 	net.Listener
 	accepted chan accepted
@@ -34,8 +35,8 @@ func listenOnBoth(first, second net.Listener) net.Listener {
 	return l
 }
 
-// forward passes the connections and errors of one listener to Accept until Close is called. It waits until each result is taken, so the
-// caller of Accept decides how soon to retry after an error.
+// This method passes the connections and errors of the listener "from" to Accept, until Close is called. It waits until Accept has taken
+// each result. So after an error, the caller of Accept decides how soon to retry.
 func (l *twoListeners) forward(from net.Listener) {
 	for {
 		conn, err := from.Accept()

@@ -17,7 +17,7 @@ import (
 type Budget struct {
 	// limit is the limit on the node's resident memory.
 	limit int64
-	// heap is the Go runtime's memory limit. It is lower than the limit on resident memory, because the binary itself takes resident
+	// This is the Go runtime's memory limit. It is lower than the limit on resident memory, because the binary itself takes resident
 	// memory too. Large requests also need room to allocate while a garbage collection is still running.
 	heap      int64
 	memtables int64
@@ -26,11 +26,11 @@ type Budget struct {
 	// sstables is the memory for Bloom filters, index summaries and everything else that open SSTables keep in memory. The cache of
 	// SSTable pages shrinks to make room for these data.
 	sstables int64
-	// requests is the memory for the messages of client requests in flight.
+	// This is the memory for the messages of client requests in flight.
 	requests int64
-	// work is the memory for the data that client requests compute, read and return.
+	// This is the memory for the data that client requests compute, read and return.
 	work int64
-	// large is the memory for large messages while they are being received.
+	// This is the memory for large messages while they are being received.
 	large    int64
 	prepared int64
 	// compactors is how many tables are compacted at once, and flushWriters is how many memtables are flushed at once.
@@ -39,8 +39,8 @@ type Budget struct {
 	compactionBytes int64
 }
 
-// These constants are divisors. Dividing the memory limit by one of them gives the size of one part of a Budget. The size of the part for
-// open SSTables comes from sstable.ShareOf instead.
+// Each constant whose name ends in "Part" is a divisor. Dividing the memory limit by it gives the size of one part of a Budget. The part
+// for open SSTables has no such constant; sstable.ShareOf computes its size.
 //
 // The parts are rarely all full at once, and the remaining memory is left for buffers and garbage. Larger parts would leave less room for
 // garbage, and so cause more collections.
@@ -65,12 +65,12 @@ const (
 const (
 	scaleCores = 8
 	maxScale   = 8
-	// backgroundStep is how much memory a node needs for each step by which the defaults of flushes and compactions are scaled up. To
-	// multiply these defaults by n, the memory limit must be at least n times backgroundStep.
+	// backgroundStep caps the scale factor for the default settings of flushes and compactions. A factor of n requires a memory limit of
+	// at least n times backgroundStep.
 	backgroundStep = 1 << 30
-	// boundsStep is how much memory a node needs for each step by which the maximum sizes of memtables, cache and requests are scaled up.
-	// To multiply these sizes by n, the memory limit must be at least n times boundsStep. The larger sizes take memory that is otherwise
-	// left for garbage. The value is chosen so that over a tenth of the limit still remains for garbage.
+	// boundsStep caps the scale factor for the maximum sizes of memtables, cache and requests. A factor of n requires a memory limit of at
+	// least n times boundsStep. The larger sizes take memory that would otherwise be left for garbage. The value is chosen so that over a
+	// tenth of the limit still remains for garbage.
 	boundsStep = 16 << 30
 )
 
@@ -81,8 +81,8 @@ type machine struct {
 	cores         int
 }
 
-// scale returns the factor that multiplies some defaults on a large machine. The factor grows with the number of cores. It is at least 1,
-// and otherwise does not exceed limit/step.
+// This method returns the factor by which some defaults are multiplied on a large machine. The factor grows with the number of cores. It
+// is capped at limit/step, but is never less than 1.
 func (m machine) scale(limit, step int64) int64 {
 	return min(max(min(int64(m.cores/scaleCores), limit/step), 1), maxScale)
 }
@@ -178,7 +178,8 @@ func divide(cfg *config.Config, m machine) (Budget, error) {
 	return b, nil
 }
 
-// sizeBackground sizes flushes and compactions for a machine. A setting that is given explicitly is kept.
+// sizeBackground chooses the number of compactors, the number of flush writers and the compaction throughput for the machine m. A setting
+// that is given explicitly is kept.
 func (b *Budget) sizeBackground(cfg *config.Config, m machine) {
 	scale := int(m.scale(b.limit, backgroundStep))
 	b.compactors, b.flushWriters, b.compactionBytes = cfg.ConcurrentCompactors, cfg.MemtableFlushWriters, cfg.CompactionBytes

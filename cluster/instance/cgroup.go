@@ -11,12 +11,12 @@ import (
 // unknown.
 func cgroupLimit() int64 { return readCgroupLimit("/proc/self/cgroup", "/sys/fs/cgroup") }
 
-// readCgroupLimit returns the lowest memory limit among the process's cgroups and their ancestors. The first argument names a file in the
-// format of /proc/self/cgroup, and the second is the root of the cgroup file system. For cgroup version 1, the hierarchy of the memory
-// controller is used.
+// readCgroupLimit returns the lowest memory limit among the process's cgroups and their ancestors. The parameter "file" names a file in
+// the format of /proc/self/cgroup. The parameter "mount" is the root of the cgroup file system. For cgroup version 1, the hierarchy of the
+// memory controller is used.
 //
-// Inside a container, the file may give the group's path on the host, which does not exist in the container. The limit is then found at
-// the root of the cgroup file system, which is the last ancestor.
+// Inside a container, the file may give a cgroup path that exists only on the host. The limit is then found at the root of the cgroup file
+// system, which is the last ancestor.
 func readCgroupLimit(file, mount string) int64 {
 	groups, err := os.ReadFile(file)
 	if err != nil {

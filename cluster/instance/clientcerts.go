@@ -18,7 +18,7 @@ type clientCerts struct {
 	log      *slog.Logger
 
 	mu sync.Mutex // guards seen
-	// seen is the time of the last check for changes in the certificate files.
+	// This is the time of the last check for changes in the certificate files.
 	seen time.Time
 }
 
@@ -36,7 +36,7 @@ func newClientCerts(block string, e *config.Encryption, log *slog.Logger) (*clie
 	return &clientCerts{Store: s, optional: e.Optional, log: log, seen: time.Now()}, nil
 }
 
-// policy returns a text for the log that says whether the connections on a port are encrypted. Source:
+// This method returns a text for the log that says whether the connections on a port are encrypted. Source:
 // org.apache.cassandra.config.EncryptionOptions.TlsEncryptionPolicy.
 func (c *clientCerts) policy(optional bool) string {
 	switch {

@@ -8,15 +8,15 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
-// control is a part of the server whose settings nodetool can change.
+// A control is a part of the server whose settings nodetool can change.
 type control interface {
-	// settings returns the current values of the part's settings, keyed by their names in system_views.settings.
+	// This method returns the current values of the control's settings, keyed by their names in system_views.settings.
 	settings() map[string]string
 	verbs() []admin.Handler
 }
 
-// controls holds the parts of the server that nodetool can change and that are not part of the cluster.Node. All parts are added before
-// clients are served.
+// This struct holds the parts of the server that nodetool can change, except those that belong to the cluster.Node. All parts are added
+// before clients are served.
 type controls struct {
 	rails *guardrail.Rails
 	// self is the address at which other nodes reach this node.

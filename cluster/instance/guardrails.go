@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/guardrail"
 )
 
-// guardrails connects the guardrails with the node's disks and with nodetool.
+// This struct connects the guardrails with the node's disks and with nodetool.
 type guardrails struct {
 	*guardrail.Rails
 	node *cluster.Node
@@ -71,7 +71,7 @@ func (g *guardrails) verbs() []admin.Handler {
 	}
 }
 
-// set changes the given guardrail settings. If any of them is invalid, it changes none.
+// This method changes the given guardrail settings. If any of them is invalid, it changes none.
 func (g *guardrails) set(_ context.Context, a admin.Guardrails) error {
 	err := g.Change(func(c *guardrail.Config) error {
 		// The settings are applied in reverse alphabetical order, so that each warn threshold is set before the matching fail threshold.

@@ -42,7 +42,7 @@ func (c *Insider) Close() {
 	<-c.served
 }
 
-// superuser is an authenticator that accepts every login. Its string value is the name of the role that each client gets.
+// This authenticator accepts every login. Its string value is the name of the role that each client gets.
 type superuser string
 
 // Class implements server.Authenticator.

@@ -13,7 +13,7 @@ import (
 type inspection struct{ *cluster.Inspector }
 
 // newInspection makes the node answer its peers' requests for nodetool checkup and vitals. From then on, peers can ask for the node's
-// settings. So the caller must first register every part of the server that has settings (see the type controls).
+// settings. So the caller must first register every part of the server that has settings (see the type "controls").
 func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node, listens bool, native *nativeTransport) inspection {
 	l, _ := native.options.Auth.(*logins)
 	node.Inspector.Open(cluster.Inspected{

@@ -24,8 +24,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// These constants limit the two phases of a shutdown after SIGTERM: finishing the requests in flight, and flushing the memtables. Many
-// supervisors kill a process after 10 seconds.
+// A shutdown after SIGTERM has two phases. shutdownTime limits the wait for the requests in flight, and flushTime limits the flush of the
+// memtables. Many supervisors kill a process after 10 seconds.
 const (
 	shutdownTime = 10 * time.Second
 	flushTime    = 8 * time.Second
@@ -37,7 +37,7 @@ type Options struct {
 	Version string
 	// Memory makes the node keep all data in memory, and write nothing to disk.
 	Memory bool
-	// Insecure allows listening beyond loopback without authentication, or with the default password.
+	// Insecure lets the node listen on a non-loopback address even if authentication is off, or the default password is still in use.
 	Insecure bool
 	// NewCluster promises that this node's address does not belong to a member of an existing cluster. A seed then creates a new cluster
 	// at once, instead of first waiting for members to contact it.
@@ -47,13 +47,13 @@ type Options struct {
 	Listen func(address string) (net.Listener, error)
 	// Dial connects to another node; nil means the default dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// FS, if set, holds the files of an in-memory node, so that it keeps its data across restarts.
+	// FS, if set, holds the files of a node that runs with the option Memory. Such a node then keeps its data across restarts.
 	FS vfs.FS
 	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests use both to inject faults.
 	Wall func() time.Time
 	Disk func(vfs.FS) vfs.FS
-	// Name is used in error messages. It translates a command-line flag into the name that the caller uses for the same option. If Name is
-	// nil, the messages show the flag.
+	// Name translates a command-line flag into the name that the caller uses for the same option. Error messages show that name. If Name
+	// is nil, they show the flag.
 	Name func(flag string) string
 
 	// NoDefaultRole prevents a new cluster from creating the role cassandra, unless superuser_password is set.
@@ -67,10 +67,10 @@ type Options struct {
 
 	// NoAdmin turns the admin endpoint off.
 	NoAdmin bool
-	// AdminAddress and AdminPort are the address of the admin endpoint, which nodetool uses. Port 0 picks a free port. AdminTokenFile
-	// names the file with the token that callers must send.
-	AdminAddress   string
-	AdminPort      int
+	// AdminAddress and AdminPort are the address of the admin endpoint, which nodetool uses. Port 0 picks a free port.
+	AdminAddress string
+	AdminPort    int
+	// AdminTokenFile names the file with the token that callers of the admin endpoint must send.
 	AdminTokenFile string
 	// AdminGiven says that AdminPort was set explicitly. If that port is in use, the start then fails instead of continuing without the
 	// endpoint.
@@ -79,10 +79,10 @@ type Options struct {
 	// MetricsAddress is the host:port of an extra listener that serves metrics and health probes without a token. If it is empty, there is
 	// no such listener. MetricsNames selects the names of the metrics: "exporter", which is the default, or "jmx".
 	MetricsAddress, MetricsNames string
-	// Reconfigure reads the configuration again, for nodetool reloadseeds. Stop asks the process to stop the node, for nodetool
-	// stopdaemon. Both may be nil.
+	// Reconfigure reads the configuration again, for nodetool reloadseeds. It may be nil.
 	Reconfigure func() (*config.Config, error)
-	Stop        func()
+	// Stop asks the process to stop the node, for nodetool stopdaemon. It may be nil.
+	Stop func()
 }
 
 // name returns the user-facing name of a flag. See Options.Name.
@@ -158,8 +158,8 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	log = t.recent.tap(log)
 	t.log = log
 	if t.open == nil {
-		// The port is bound before the node is opened, for two reasons. If the port is in use, the start fails before it has half
-		// initialized a data folder. The node also needs the actual port number for system.local.
+		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,
+		// without leaving a half-initialized data folder. Second, the node needs the actual port number for system.local.
 		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
 			return nil, err
@@ -206,8 +206,8 @@ func (r *Instance) Failed() <-chan error { return r.native.failed }
 // Inside begins to serve clients that are in this process.
 func (r *Instance) Inside() *Insider { return r.native.inside() }
 
-// open starts the parts of the instance, from the storage up to the admin endpoint. Close stops them in reverse order, and must be called
-// even if open has failed.
+// This method starts the parts of the instance, from the storage up to the admin endpoint. Close stops them in reverse order, and must be
+// called even if this method has failed.
 func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *Budget) error {
 	if err := r.monitor.start(f, r.native); err != nil {
 		return err
@@ -328,7 +328,8 @@ func flushAll(node *cluster.Node, log *slog.Logger) {
 	log.Info("Flushed all memtables", slog.Int64("took_ms", time.Since(began).Milliseconds()))
 }
 
-// Kill stops the node like a killed process, without notifying anybody. The caller has already cut its network.
+// Kill stops the node as if its process were killed, without notifying anybody. The caller must already have cut the node's network
+// connections.
 func (r *Instance) Kill() error {
 	return errors.Join(r.native.kill(), r.Close())
 }

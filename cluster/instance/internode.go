@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/certs"
 )
 
-// connections copies the settings for connections between nodes into the given PeerOptions.
+// This function copies the settings for connections between nodes into the given PeerOptions.
 func connections(c *config.Internode, p *cluster.PeerOptions, log *slog.Logger) (err error) {
 	p.Limits = messaging.Limits{
 		Send: c.SendBytes, SendPeer: c.SendPeerBytes, SendAll: c.SendAllBytes,
@@ -70,7 +70,7 @@ func warnIfOpen(cfg *config.Config, at netip.Addr, log *slog.Logger) {
 	}
 }
 
-// certificates extracts the certificate options from an encryption block.
+// This function extracts the certificate options from an encryption block.
 func certificates(e *config.Encryption, log *slog.Logger) certs.Options {
 	if _, dropped := certs.Suites(e.CipherSuites); len(dropped) > 0 {
 		log.Warn("Dropping cipher_suites that are unknown or insecure: " + strings.Join(dropped, ", "))
@@ -82,7 +82,7 @@ func certificates(e *config.Encryption, log *slog.Logger) certs.Options {
 	}
 }
 
-// scope parses a setting that selects internode connections: none, rack, dc or all. An empty text means none.
+// This function parses a setting that selects internode connections: none, rack, dc or all. An empty text means none.
 func scope(text string) (messaging.Scope, error) {
 	if text == "" {
 		return messaging.ScopeNone, nil

@@ -41,7 +41,7 @@ func (l *LogFile) Write(line []byte) (int, error) {
 	if l.file != nil && l.size >= l.limit {
 		// The error can be ignored, because writes are not buffered.
 		_ = l.Close()
-		// If the rename fails, the file keeps growing, and the next line tries again.
+		// If the rename fails, the file keeps growing, and the next call of Write tries again.
 		_ = os.Rename(l.path, l.path+".1")
 	}
 	if l.file == nil {

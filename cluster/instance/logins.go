@@ -14,12 +14,12 @@ import (
 	"github.com/helenusdb/helenus/planner/session"
 )
 
-// logins authenticates clients by password, by certificate, or by either.
+// This struct authenticates clients by password, by certificate, or by either.
 type logins struct {
 	class    string
 	roles    *access.Manager
 	sessions *session.Handler
-	// password checks passwords. It is nil if clients can log in only with certificates.
+	// This field checks passwords. It is nil if clients can log in only with certificates.
 	password     *auth.Password
 	certificates bool
 }
@@ -70,8 +70,8 @@ func (l *logins) Login(c *server.Conn, token []byte) (user string, err error) {
 	return user, err
 }
 
-// superuser checks a login at the admin endpoint. It returns an error unless the password is correct, and the role is a superuser that may
-// connect from this address.
+// This method checks a login at the admin endpoint. It returns an error unless the password is correct, and the role is a superuser that
+// may connect from the given address.
 func (l *logins) superuser(ctx context.Context, role, password string, from netip.Addr) error {
 	switch {
 	case l.password == nil:

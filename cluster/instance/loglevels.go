@@ -45,7 +45,7 @@ func (l *logLevels) reset() {
 	l.least.Store(int64(slog.LevelInfo))
 }
 
-// all returns the level of each logger that has one, keyed by the logger's name.
+// This method returns the level of each logger for which a level is set, keyed by the logger's name.
 func (l *logLevels) all() map[string]string {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -55,7 +55,7 @@ func (l *logLevels) all() map[string]string {
 // maxLoggers is the maximum number of loggers for which a level can be set.
 const maxLoggers = 1000
 
-// set sets the level of a logger. An empty logger name resets all loggers to the default level.
+// This method sets the level of a logger. An empty logger name resets all loggers to the default level.
 func (l *logLevels) set(logger, level string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,7 +93,8 @@ const (
 	cassandraPackage = "org.apache.cassandra"
 )
 
-// allows reports whether to log a record that was created at pc.
+// This method reports whether a record with the given level should be logged. The program counter pc identifies the code that created the
+// record.
 func (l *logLevels) allows(level slog.Level, pc uintptr) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

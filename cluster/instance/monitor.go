@@ -17,15 +17,16 @@ import (
 	"github.com/helenusdb/helenus/cluster/metrics"
 )
 
-// These limits protect the server that answers metrics requests and health probes. They are needed because that server's own port requires
-// no token.
+// These limits protect the server that answers metrics requests and health probes. They are needed because that server can have a port of
+// its own, which requires no token.
 const (
 	maxScrapes      = 4
 	maxMonitorConns = 128
 	monitorTimeout  = 30 * time.Second
 )
 
-// monitor answers /metrics, /health and /ready. If it has a port of its own, it already answers there while the node is still starting.
+// A monitor answers /metrics, /health and /ready. If it has a separate port, it answers on that port even while the node is still
+// starting.
 type monitor struct {
 	http.ServeMux
 	names   string
@@ -89,8 +90,7 @@ func (m *monitor) stop() {
 	}
 }
 
-// use calls the callback with the node. While the node is starting or stopping, the callback is skipped and the given fallback error is
-// returned.
+// This method calls f with the node. While the node is starting or stopping, f is not called, and the error "fallback" is returned.
 func (m *monitor) use(f func(*cluster.Node) error, fallback error) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -21,7 +21,7 @@ import (
 
 // nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
-	// memory is the pool that accounts for the memory of client requests.
+	// This pool accounts for the memory of client requests.
 	memory    *ram.Pool
 	address   netip.AddrPort
 	tlsPort   uint16 // a second port, which requires TLS; 0 means none
@@ -43,12 +43,12 @@ type nativeTransport struct {
 	failed     chan error // receives the error of an unexpected stop
 
 	mu sync.Mutex // held while the CQL server is turned on or off; guards the next four fields
-	// listener keeps the client port bound between Launch and the first call of Start. During that time it refuses all connections. The
-	// field is nil afterwards.
+	// This listener keeps the client port bound between Launch and the first call of Start. During that time it refuses all connections.
+	// The field is nil afterwards.
 	listener     net.Listener
 	stopRefusing func()
 	serving      sync.WaitGroup
-	// pipes accepts the console's in-memory connections to the running server. It is nil until the console first connects.
+	// This listener accepts the console's in-memory connections to the running server. It is nil until the console first connects.
 	pipes  *faultnet.Pipes
 	server atomic.Pointer[server.Server] // nil while the CQL server is off
 }
@@ -99,8 +99,8 @@ func (t *nativeTransport) Start() error {
 	return nil
 }
 
-// connect opens an in-memory connection to the running CQL server, on behalf of a user of the web console. The parameter is that user's
-// address.
+// This method opens an in-memory connection to the running CQL server, on behalf of a user of the web console. The parameter "from" is
+// that user's address.
 func (t *nativeTransport) connect(ctx context.Context, from netip.AddrPort) (net.Conn, error) {
 	t.mu.Lock()
 	srv := t.server.Load()
@@ -130,7 +130,7 @@ func (t *nativeTransport) Quiesce(on bool) {
 	}
 }
 
-// relieve is called when the disk stalls. It lets other requests proceed while some requests wait for the disk.
+// This method is called when the disk stalls. It lets other requests proceed while some requests wait for the disk.
 func (t *nativeTransport) relieve() {
 	t.sessions.DiskStalled()
 	if s := t.server.Load(); s != nil {
@@ -156,7 +156,7 @@ func (t *nativeTransport) end(how func(*server.Server) error) error {
 	return err
 }
 
-// close releases the client port if the CQL server was never started.
+// This method releases the client port if the CQL server was never started.
 func (t *nativeTransport) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -180,8 +180,8 @@ func (t *nativeTransport) clients() []server.Client {
 	return nil
 }
 
-// requests returns two counts: the requests that are running on their own goroutines, and the requests completed since the transport
-// started.
+// This method counts client requests. The result "active" counts the requests that are running on their own goroutines. The result
+// "completed" counts the requests that have finished since the transport started.
 func (t *nativeTransport) requests() (active, completed int64) {
 	if s := t.server.Load(); s != nil {
 		st := s.Stats()

@@ -20,7 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 )
 
-// process handles the admin verbs about the server process, its clients and its seeds.
+// This struct handles the admin operations that concern the server process, its clients and its seeds.
 type process struct {
 	options *Options
 	native  *nativeTransport
@@ -93,7 +93,7 @@ func (t *nativeTransport) queries() (out []system.Query) {
 	return out
 }
 
-// remote returns the addresses of the seeds. It leaves out this node, and any seed whose name does not resolve.
+// This method returns the addresses of the seeds. It leaves out this node, and any seed whose name does not resolve.
 func (p *process) remote(ctx context.Context, _ admin.Nothing) (out admin.Seeds, _ error) {
 	if p.source == nil {
 		return out, nil

@@ -18,14 +18,14 @@ const (
 
 // recentLog keeps the last warnings and errors.
 type recentLog struct {
-	// errors is the number of errors that were logged since the node started.
+	// This counts the errors that were logged since the node started.
 	errors atomic.Int64
 
 	mu    sync.Mutex // guards lines
 	lines []system.LogLine
 }
 
-// tap returns a logger that writes to the given logger, and also stores warnings and errors in this recentLog.
+// This method returns a logger that writes to the given logger, and also stores warnings and errors in this recentLog.
 func (l *recentLog) tap(log *slog.Logger) *slog.Logger {
 	return slog.New(slog.NewMultiHandler(log.Handler(), AtLeast(slog.LevelWarn, &logHandler{levels: newLogLevels(), recent: l})))
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/helenusdb/helenus/planner/session"
 )
 
-// recorders turns the audit log, the full query log and sampled tracing on and off.
+// This struct turns the audit log, the full query log and sampled tracing on and off.
 type recorders struct {
 	sessions *session.Handler
 
@@ -32,10 +32,12 @@ type requestLog struct {
 	disableVerb admin.Verb[admin.Nothing, admin.Nothing]
 	getVerb     admin.Verb[admin.Nothing, audit.Options]
 	block       string
-	// standard holds the log's options as cassandra.yaml gives them. The field "options" holds the values that are currently in force.
+	// The field "standard" holds the log's options as cassandra.yaml gives them. The field "options" holds the values that are currently
+	// in force.
 	standard, options audit.Options
-	// open is a function that opens the log and attaches it to a Recording. The function "remove" detaches the log from a Recording.
-	open   func(audit.Options, *session.Recording) (io.Closer, error)
+	// This function opens the log and attaches it to a Recording.
+	open func(audit.Options, *session.Recording) (io.Closer, error)
+	// This function detaches the log from a Recording.
 	remove func(*session.Recording)
 	files  io.Closer // nil while the log is off
 }
@@ -80,11 +82,11 @@ func startRecorders(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Conf
 	return nil
 }
 
-// handover is how long a log stays open after it was replaced, so that requests which still refer to it can finish writing.
+// A log stays open for this long after it was replaced, so that requests which still refer to the old log can finish writing.
 const handover = 200 * time.Millisecond
 
-// apply restarts or stops a log according to the given options. If the log cannot be opened with the new options, it keeps running with
-// the old ones.
+// This method restarts or stops a log according to the given options. If the log cannot be opened with the new options, the log keeps
+// running with the old ones.
 func (r *recorders) apply(l *requestLog, o audit.Options) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -117,7 +119,7 @@ func (r *recorders) current(l *requestLog) audit.Options {
 	return maps.Clone(l.options)
 }
 
-// enable starts a log. The given options override the options from cassandra.yaml.
+// This method starts a log. The given options override the options from cassandra.yaml.
 func (r *recorders) enable(l *requestLog, given map[string]string) (err error) {
 	o := maps.Clone(l.standard)
 	for name, value := range given {

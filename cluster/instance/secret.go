@@ -15,7 +15,7 @@ import (
 type secretKind struct {
 	name     string
 	minBytes int
-	// text is true for a secret that people type. The file is then decoded as text, so that the same secret results from any file
+	// This flag is true for a secret that people type. The file is then decoded as text, so that the same secret results from any file
 	// encoding.
 	text bool
 }

@@ -137,8 +137,8 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 }
 
 // lookOut keeps a node from creating a second cluster by accident. A node that has no seeds and an empty data folder may be a former
-// member that has lost its folder. The other members would then be trying to reach it, so lookOut briefly listens for them. A node at the
-// default address 127.0.0.1 skips this wait.
+// member that has lost its folder. The other members would then be trying to reach this node, so lookOut briefly listens for them. A node
+// at the default address 127.0.0.1 skips this wait.
 func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	if f.NewCluster || o.Dir == "" || o.Internode.Addr() == netip.AddrFrom4([4]byte{127, 0, 0, 1}) || o.Internode.Addr().IsUnspecified() {
 		return nil
@@ -154,8 +154,8 @@ func (f *Options) lookOut(cfg *config.Config, o *cluster.Options) error {
 	return nil
 }
 
-// isMember is called for a node without seeds. It reports whether the node's data folder belongs to a member of a cluster. If the other
-// members could not reach the node at its current address, it logs a warning and returns false.
+// isMember is called for a node without seeds. It reports whether the node's data folder belongs to a member of a cluster. If the node's
+// current address is one that the other members cannot reach, isMember logs a warning and returns false.
 func isMember(o *cluster.Options) bool {
 	if o.Dir == "" {
 		return false
@@ -169,8 +169,8 @@ func isMember(o *cluster.Options) bool {
 	return member
 }
 
-// listenForPeers opens the port for other nodes, and returns the options for talking to them. The given address is the one by which other
-// nodes know this node.
+// listenForPeers opens the port for other nodes, and returns the options for talking to them. The parameter "own" is the address by which
+// other nodes know this node.
 func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *slog.Logger) (*cluster.PeerOptions, error) {
 	p := &cluster.PeerOptions{
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// TurnAway resets each incoming connection, until the caller calls the returned function. The node binds its client port before it can
-// answer. Without the reset, a driver would wait on its connection instead of trying another node. Cassandra refuses drivers at that stage
-// too, because it does not listen yet.
+// TurnAway resets each incoming connection, until the caller calls the returned function. It is needed because the node binds its client
+// port before it is ready to answer. Without the reset, a driver would wait on its connection instead of trying another node. A starting
+// Cassandra node refuses drivers too, because it does not listen yet.
 func TurnAway(l *net.TCPListener) (end func()) {
 	done := make(chan struct{})
 	go func() {

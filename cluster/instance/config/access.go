@@ -33,7 +33,7 @@ func (c *Config) Logins() (password, certificate bool) {
 // Superuser is the first role of a cluster with logins.
 type Superuser struct{ Name, Password, PasswordFile string }
 
-// secret marks a setting as secret. The returned copy shows a redacted value in system_views.settings.
+// This function marks a setting as secret. The returned copy shows a redacted value in system_views.settings.
 func secret(s setting) setting {
 	value := s.value
 	s.value, s.shown = nil, func(c *Config) string {
@@ -110,11 +110,11 @@ func accessSettings() []setting {
 	return list
 }
 
-// class returns a setting whose value is one of the supported Java classes. The first class is the default. An unsupported class is an
-// error, because ignoring it would be insecure.
+// This function returns a setting whose value is one of the Java classes in "supported". The first class in that list is the default. An
+// unsupported class is an error, because ignoring it would be insecure.
 //
-// The callback applies the chosen class to the Config, and may be nil. It must delete each parameter that it handles from the map. The
-// parameters that remain are reported as having no effect.
+// The callback "use" applies the chosen class to the Config, and may be nil. The callback must delete the entries that it handles from the
+// map "parameters". The remaining entries are reported as having no effect.
 func class(name string, use func(c *Config, class string, parameters map[string]string) error, supported ...string) setting {
 	s := block(name, func(c *Config, v *yaml.Node) error {
 		class, parameters, err := c.parameterized(name, v)

@@ -13,9 +13,9 @@ import (
 
 var errUnknownOption = errors.New("unknown option")
 
-// block returns a setting whose value is a YAML block of options. In an environment variable, the block is written as YAML text. The
-// callback applies the block to the Config. It must also add the options that system_views.settings may show to Config.Given, with keys of
-// the form "block.option".
+// This function returns a setting whose value is a YAML block of options. In an environment variable, the block is written as YAML text.
+// The callback "set" applies the block to the Config. If system_views.settings may show an option, the callback must also add that option
+// to Config.Given, under a key of the form "block.option".
 func block(name string, set func(*Config, *yaml.Node) error) setting {
 	return setting{name: name, nested: true, set: func(c *Config, v *yaml.Node, _ bool) error {
 		if v.Kind == yaml.ScalarNode {
@@ -47,7 +47,7 @@ func eachOption(v *yaml.Node, f func(name string, value *yaml.Node) error) error
 	return nil
 }
 
-// parameterized parses a value that selects a class. The value is either just the class name, or a block of the form {class_name: ...,
+// This method parses a value that selects a class. The value is either just the class name, or a block of the form {class_name: ...,
 // parameters: ...}.
 func (c *Config) parameterized(name string, v *yaml.Node) (class string, parameters map[string]string, err error) {
 	v, parameters = only(v), map[string]string{}

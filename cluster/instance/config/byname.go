@@ -10,9 +10,9 @@ import (
 )
 
 // SetByName applies the settings of a program that embeds a node. Names and values are written as in cassandra.yaml. A setting that
-// Helenus does not support is an error. It is accepted, however, if it only tunes Cassandra, or if its value is Cassandra's default.
+// Helenus does not support is an error, unless the setting only tunes Cassandra or has Cassandra's default value.
 //
-// The second map lists the settings that the program must not set. For each of them it holds an error message, which says how to choose
+// The map "fixed" lists the settings that the program must not set. For each of them it holds an error message, which says how to choose
 // that setting instead.
 func (c *Config) SetByName(settings, fixed map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(settings)) {

@@ -129,20 +129,20 @@ type Config struct {
 	// Given holds the original text of each supported setting that was set. The key is the setting's current name, even if an old name was
 	// used.
 	Given map[string]string
-	// from records where each supported setting was set: in which file and line, in which environment variable, or with which flag. The
-	// map is keyed by the setting's current name.
+	// This map records where each supported setting was set: in which file and line, in which environment variable, or with which flag.
+	// The key is the setting's current name.
 	from map[string]string
 	// The method Notices reports these two lists. The list "notices" holds informational messages. The list "unused" holds the names of
 	// settings that were given but have no effect.
 	notices, unused []string
 	// rackDC is the path of the cassandra-rackdc.properties file that was read, or is empty.
 	rackDC string
-	// unnamed lists the keys that cassandra-rackdc.properties lacks. The possible entries are "dc" and "rack".
+	// This list holds the keys that are missing from cassandra-rackdc.properties. The possible entries are "dc" and "rack".
 	unnamed []string
 }
 
 // Default returns the settings of a node without configuration. They are the values in Cassandra's default cassandra.yaml, with loopback
-// addresses. Some defaults are declared in other packages, which can also be used without a Config. Default refers to those declarations.
+// addresses. Some packages can be used without a Config and so declare their own defaults. Default takes those values from there.
 func Default() *Config {
 	timeouts := cql.Timeouts{}.WithDefaults()
 	return &Config{
@@ -282,7 +282,8 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 	return warnings, nil
 }
 
-// known reports whether Cassandra 5.0 has a setting with the given name. Callers use it for settings that Helenus does not support.
+// This function reports whether Cassandra 5.0 has a setting with the given name. Callers use it for settings that Helenus does not
+// support.
 func known(name string) bool {
 	_, ok := knownDefaults[name]
 	return ok

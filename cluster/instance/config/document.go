@@ -76,7 +76,8 @@ const (
 	maxDepth  = 50
 )
 
-// expansion copies a YAML document, and replaces each alias by the value that it refers to. It also counts the values that it has copied.
+// An expansion copies a YAML document, and replaces each alias by the value that the alias refers to. The field "values" counts the values
+// copied so far.
 type expansion struct {
 	path   string
 	values int
@@ -103,8 +104,8 @@ func (x *expansion) expand(v *yaml.Node, depth int) (*yaml.Node, error) {
 	return &out, x.merge(&out)
 }
 
-// merge expands the merge keys (<<) in a block. Each merge key is replaced by the entries of the blocks that it refers to. An entry is
-// skipped if the block already has an entry with the same name.
+// This method expands the merge keys (<<) in a YAML block. Each merge key refers to other blocks, and is replaced by their entries. An
+// entry is skipped if the receiving block already has an entry with the same name.
 func (x *expansion) merge(block *yaml.Node) error {
 	var own, sources []*yaml.Node
 	has := map[string]bool{}
@@ -132,8 +133,8 @@ func (x *expansion) merge(block *yaml.Node) error {
 	return nil
 }
 
-// nest moves each setting with a dotted name, such as client_encryption_options.enabled, into its block. The dotted setting overrides an
-// option of the same name in the block.
+// This function moves each setting with a dotted name, such as client_encryption_options.enabled, into its block. The dotted setting
+// overrides an option of the same name in the block.
 func nest(path string, top *yaml.Node) error {
 	entries := top.Content
 	top.Content = nil
@@ -153,7 +154,8 @@ func nest(path string, top *yaml.Node) error {
 	return nil
 }
 
-// put stores a value inside nested blocks. The given names form the path to the value. Any missing block on that path is created.
+// This function stores a value inside nested blocks. The parameter "names" is the path to the value. Any missing block on that path is
+// created.
 func put(block *yaml.Node, names []string, value *yaml.Node, line int) error {
 	if len(names) > maxDepth {
 		return errors.New("the name has too many parts")

@@ -36,7 +36,7 @@ func encryption(name string, at func(*Config) *Encryption) setting {
 	})
 }
 
-// option sets an option of the block. Source: org.apache.cassandra.config.EncryptionOptions.
+// This method sets one option of the encryption block. Source: org.apache.cassandra.config.EncryptionOptions.
 func (e *Encryption) option(name string, v *yaml.Node) (err error) {
 	switch name {
 	case "internode_encryption":
@@ -105,8 +105,8 @@ func (e *Encryption) factory(v *yaml.Node) error {
 	return nil
 }
 
-// checkEncryption returns an error if the operator has tried to turn on encryption with the wrong option. The blocks for clients and for
-// nodes have different options for that, and the wrong one would encrypt nothing.
+// checkEncryption returns an error if the operator has tried to turn on encryption with the wrong option. Client encryption is turned on
+// by "enabled", and internode encryption by "internode_encryption". The wrong option would encrypt nothing.
 func (c *Config) checkEncryption() error {
 	if e := &c.Internode.Encryption; e.Enabled && e.InternodeEncryption == "" && c.Internode.SecretFile == "" {
 		return errors.New("server_encryption_options.enabled encrypts nothing: set internode_encryption to all, dc, rack or none")

@@ -34,9 +34,9 @@ func guardrailSettings() (list []setting) {
 	return list
 }
 
-// oldGuardrails maps the name of a guardrail to the older setting that it has replaced. The older limits on the numbers of keyspaces and
-// tables counted the system's own too, but the guardrails do not. For those two limits, the field "system" gives the number of system
-// keyspaces or system tables.
+// oldGuardrails maps the name of a guardrail to the older setting that the guardrail has replaced. The older limits on the numbers of
+// keyspaces and tables included the system keyspaces and system tables, but the guardrails do not count those. For these two limits, the
+// field "system" gives the number of system keyspaces or system tables.
 var oldGuardrails = map[string]struct {
 	name, unit string
 	system     int

@@ -12,15 +12,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ignoredText lists the settings of Cassandra that have no effect in Helenus. The first line of each paragraph begins with a character
-// that classifies the settings, and then says what Helenus does instead. The following lines of the paragraph list the names of the
-// settings.
+// ignoredText lists the settings of Cassandra that have no effect in Helenus. Each paragraph is a group of settings. Its first line holds
+// a character that classifies the group, and a text that says what Helenus does instead. The other lines list the names of the settings.
 //
 //go:embed ignored.txt
 var ignoredText string
 
-// Each paragraph of ignored.txt begins with a character that classifies its settings. The ordinary character is '-', and the two below
-// have special meanings.
+// Each paragraph of ignored.txt begins with a character that classifies the paragraph's settings. The ordinary character is '-'. The
+// characters markSafety and markTuning have special meanings.
 const (
 	// markSafety marks settings that have no effect, and that cause a warning even if they have Cassandra's default value.
 	markSafety = '!'
@@ -92,8 +91,8 @@ func asksForNothing(name string, v *yaml.Node) bool {
 	return len(v.Content) == 0 || name == "sstable" && (format == nil || format.Value == "big")
 }
 
-// ignore handles a setting in cassandra.yaml that has no effect, and returns a warning about it. If the value is harmless, ignore returns
-// "" instead and only records the name, so that the method Notices lists it.
+// This method handles a setting in cassandra.yaml that has no effect, and returns a warning about it. If the value is harmless, the result
+// is "" instead. The setting's name is then only recorded, so that the method Notices lists it.
 func (c *Config) ignore(name string, v *yaml.Node) string {
 	if !asksForNothing(name, v) || groupOf(name).mark == markSafety && v.Kind == yaml.ScalarNode {
 		return Ignored(name)

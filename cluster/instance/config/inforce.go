@@ -27,7 +27,8 @@ func (c *Config) InForce() map[string]string {
 	return all
 }
 
-// current returns the value of a setting as it would be written in cassandra.yaml, or "" if the node chooses the value itself.
+// This method returns the current value of a setting, as it would be written in cassandra.yaml. The result is "" if the node chooses the
+// value itself.
 func (s *setting) current(c *Config) string {
 	switch {
 	case s.value != nil:

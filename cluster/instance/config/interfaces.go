@@ -14,7 +14,7 @@ type netInterface struct {
 	PreferIPv6 bool
 }
 
-// addressSettings returns the settings that give an address, either directly or through a network interface. The first parameter is the
+// addressSettings returns the settings that give an address, either directly or through a network interface. The parameter "kind" is the
 // prefix of their names, "listen" or "rpc". If both an address and an interface are set, the one that was set last wins.
 func addressSettings(kind string, address func(*Config) *string, from func(*Config) *netInterface) []setting {
 	return []setting{
@@ -54,7 +54,7 @@ func (c *Config) resolveInterfaces() error {
 	return nil
 }
 
-// choose returns the first address of the preferred IP version, or else the first one.
+// This method returns the first address that has the preferred IP version. If there is none, it returns the first address of any version.
 func (i *netInterface) choose(addrs []net.Addr) (first netip.Addr, ok bool) {
 	for _, a := range addrs {
 		p, err := netip.ParsePrefix(a.String())

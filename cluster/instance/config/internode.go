@@ -95,8 +95,8 @@ var internodeSettings = []setting{
 	encryption("server_encryption_options", func(c *Config) *Encryption { return &c.Internode.Encryption }),
 }
 
-// inBytes returns a size setting that also has an old name. Under the old name, the value is a plain number of bytes. If no old name is
-// passed, the old name is the new name plus the suffix _in_bytes.
+// inBytes returns a size setting that also has an old name. Under the old name, the value is a plain number of bytes. If the parameter
+// "old" is empty, the old name is the new name plus the suffix _in_bytes.
 func inBytes(name, old string, at func(*Config) *int64) setting {
 	old = cmp.Or(old, name+"_in_bytes")
 	return size(name, old, "B", at)

@@ -42,8 +42,8 @@ func WritePage(w io.Writer) error {
 	return err
 }
 
-// formerly returns a sentence that gives the old name of a setting, or "" if there is none. The sentence also gives the unit, unless the
-// old name includes it.
+// This function returns a sentence that gives the old name of a setting, or "" if the setting has no old name. The sentence also gives the
+// unit, unless the old name includes the unit.
 func formerly(s *setting) string {
 	switch {
 	case s.old == "":

@@ -14,8 +14,8 @@ import (
 // propertyBlanks are white space in a .properties file.
 const propertyBlanks = " \t\f"
 
-// properties reads a Java .properties file, and passes each setting with its line number to the callback. A file that is not valid UTF-8
-// is read as Latin-1. White space around values is removed. If the file is missing, the error is os.ErrNotExist. Source:
+// This function reads a Java .properties file, and passes each setting with its line number to the callback "with". A file that is not
+// valid UTF-8 is read as Latin-1. White space around values is removed. If the file is missing, the error is os.ErrNotExist. Source:
 // java.util.Properties.load.
 func properties(path string, with func(line int, key, value string) error) error {
 	text, err := readFile(path)
@@ -50,7 +50,7 @@ func properties(path string, with func(line int, key, value string) error) error
 	return nil
 }
 
-// continues reports whether a line ends with a backslash that is not escaped.
+// This function reports whether a line ends with a backslash that is not escaped.
 func continues(line string) bool { return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 }
 
 // splitProperty cuts a line at the first =, : or blank that is not escaped.

@@ -1,6 +1,6 @@
 package config
 
-// removed lists the settings that Cassandra removed before 5.0, each with the value that it had in the default cassandra.yaml. A setting
+// This map lists the settings that Cassandra removed before 5.0, each with the value that it had in the default cassandra.yaml. A setting
 // that has this value, or no value, is ignored without a warning. Source: conf/cassandra.yaml of 2.1 to 4.0.
 var removed = map[string]string{
 	"start_rpc": "false", "rpc_port": "9160", "rpc_server_type": "sync", "rpc_min_threads": "", "rpc_max_threads": "",

@@ -11,7 +11,7 @@ import (
 
 // This file parses single values by the rules of YAML 1.1, which Cassandra uses.
 
-// truths maps lower-case words to booleans. Cassandra accepts all of these words except 1, 0, t and f.
+// This map converts lower-case words to booleans. Cassandra accepts all of these words except 1, 0, t and f.
 var truths = map[string]bool{
 	"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false, "1": true, "0": false, "t": true, "f": false,
 }
@@ -51,7 +51,7 @@ func scalar(v *yaml.Node) (string, error) {
 	return v.Value, nil
 }
 
-// words parses a list of values, or a text separated by commas or blanks.
+// This function parses a YAML list of values, or a text whose values are separated by commas or blanks.
 func words(v *yaml.Node) (list []string, err error) {
 	if v.Kind == yaml.ScalarNode {
 		return strings.FieldsFunc(v.Value, func(r rune) bool { return r == ',' || r == ' ' }), nil
@@ -69,8 +69,8 @@ func words(v *yaml.Node) (list []string, err error) {
 	return list, nil
 }
 
-// member returns the value of the entry with the given name in a block, or nil if there is none. If the name occurs several times, the
-// last entry counts.
+// This function looks up a name in the YAML block v, and returns the entry's value, or nil if there is no such entry. If the name occurs
+// several times, the last entry counts.
 func member(v *yaml.Node, name string) (found *yaml.Node) {
 	for i := 0; v != nil && v.Kind == yaml.MappingNode && i+1 < len(v.Content); i += 2 {
 		if v.Content[i].Value == name {

@@ -18,17 +18,16 @@ import (
 // setting is a supported setting.
 type setting struct {
 	name string
-	// old is the name that the setting had before Cassandra 4.1. Under that name, the value is a plain number. The field "unit" gives the
-	// unit of that number, such as "ms" or "KiB".
+	// The field "old" is the name that the setting had before Cassandra 4.1. Under that name, the value is a plain number. The field
+	// "unit" gives the unit of that number, such as "ms" or "KiB".
 	old, unit string
 	set       func(c *Config, v *yaml.Node, old bool) error
-	// shown is a function that formats the value as Cassandra shows it. If the function is nil, the original text is shown.
+	// This function formats the value as Cassandra shows it. If the function is nil, the original text is shown.
 	shown func(c *Config) string
-	// value is a function that formats the setting as it would be written in cassandra.yaml. It returns "" if the node chooses the value
-	// itself. The field is nil for a block of options. It is also nil if Cassandra displays the setting in the same form.
+	// This function formats the setting as it would be written in cassandra.yaml. It returns "" if the node chooses the value itself. The
+	// field is nil for a block of options. It is also nil if the function in the field "shown" already produces that form.
 	value func(c *Config) string
-	// nullable says that an empty value in cassandra.yaml is applied like any other value. If nullable is false, an empty value keeps the
-	// default.
+	// If this flag is true, an empty value in cassandra.yaml is applied like any other value. Otherwise an empty value keeps the default.
 	nullable bool
 	// nested says that the value is a block.
 	nested bool
@@ -158,15 +157,15 @@ var settings = slices.Concat([]setting{
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))
 
-// otherOldNames handles the settings that have two old names. The type "setting" has room for only one old name, so this map translates
-// the second old name into the first.
+// A few settings have two old names, but the type "setting" has room for only one. otherOldNames maps the extra old name to the name in
+// the field setting.old.
 var otherOldNames = map[string]string{
 	"compaction_large_partition_warning_threshold":  "compaction_large_partition_warning_threshold_mb",
 	"internode_socket_send_buffer_size_in_bytes":    "internode_send_buff_size_in_bytes",
 	"internode_socket_receive_buffer_size_in_bytes": "internode_recv_buff_size_in_bytes",
 }
 
-// find returns the setting with the given name, or nil. The second result is true if the name is the setting's old name.
+// This function returns the setting with the given name, or nil. The result "old" is true if the given name is the setting's old name.
 func find(name string) (s *setting, old bool) {
 	name = cmp.Or(otherOldNames[name], name)
 	for i := range settings {
@@ -186,8 +185,8 @@ func Honoured(name string) bool {
 	return s != nil
 }
 
-// Set sets a supported setting from text. A dotted name sets an option of a block. The first parameter names the environment variable or
-// flag that the value comes from, for error messages. ok is false if the setting is not supported.
+// Set sets a supported setting from text. A dotted name sets an option of a block. The parameter "from" names the environment variable or
+// flag that the value comes from, for error messages. The result "ok" is false if the setting is not supported.
 func (c *Config) Set(from, name, value string) (ok bool, err error) {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Value: value}
 	block, option, dotted := strings.Cut(name, ".")
@@ -236,7 +235,7 @@ func setSeeds(c *Config, v *yaml.Node, _ bool) (err error) {
 	return err
 }
 
-// only returns the last element if the value is a list. It returns any other value unchanged.
+// If v is a list, this function returns the list's last element. It returns any other value unchanged.
 func only(v *yaml.Node) *yaml.Node {
 	if v != nil && v.Kind == yaml.SequenceNode && len(v.Content) > 0 {
 		return v.Content[len(v.Content)-1]
@@ -277,12 +276,13 @@ func number(name string, at func(*Config) *int) setting {
 	}, shown: func(c *Config) string { return strconv.Itoa(*at(c)) }}
 }
 
-// choice returns a setting whose value must be one of the given words. The operator may write the value with or without the given prefix.
-// The value is always stored with the prefix.
+// This function returns a setting whose value must be one of the given words. The operator may write the value with or without the given
+// prefix. The value is always stored with the prefix.
 func choice(name string, at func(*Config) *string, prefix string, words ...string) setting {
 	return setting{name: name, set: func(c *Config, v *yaml.Node, _ bool) error {
 		w := strings.TrimPrefix(v.Value, prefix)
-		// A plain word is matched regardless of case. A class name, which is a word with a prefix, must match exactly.
+		// If there is no prefix, the words are matched regardless of case. With a prefix, the words are class names and must match
+		// exactly.
 		i := slices.IndexFunc(words, func(word string) bool { return word == w || prefix == "" && strings.EqualFold(word, w) })
 		if i < 0 {
 			return fmt.Errorf("expected one of %s, not %q", strings.Join(words, ", "), v.Value)
@@ -309,7 +309,7 @@ func duration(name, old string, at func(*Config) *time.Duration) setting {
 	}, value: func(c *Config) string { return withUnit(int64(*at(c)), timeUnits) }}
 }
 
-// seconds returns a duration setting that can also be a plain number of seconds.
+// This function returns a duration setting whose value can also be a plain number of seconds.
 func seconds(name string, at func(*Config) *time.Duration) setting {
 	return setting{name: name, unit: "s", set: func(c *Config, v *yaml.Node, _ bool) error {
 		text := v.Value
@@ -328,8 +328,8 @@ func size(name, old, unit string, at func(*Config) *int64) setting {
 	return quantity(name, old, unit, at, sizeUnits, parseSize)
 }
 
-// quantity returns a setting whose value is a number followed by one of the given units. Under the setting's old name, the value is a
-// plain number, and its unit is the parameter oldUnit.
+// This function returns a setting whose value is a number followed by one of the given units. Under the setting's old name, the value is a
+// plain number in the unit oldUnit.
 func quantity(name, old, oldUnit string, at func(*Config) *int64, units []unit, parse func(string) (int64, error)) setting {
 	return setting{name: name, old: old, unit: oldUnit, set: func(c *Config, v *yaml.Node, isOld bool) error {
 		text := v.Value
@@ -362,7 +362,7 @@ func looseSize(name string, at func(*Config) *int64) setting {
 	return s
 }
 
-// rate returns a setting in bytes per second. Source: org.apache.cassandra.config.DataRateSpec.
+// This function returns a setting whose value is a rate in bytes per second. Source: org.apache.cassandra.config.DataRateSpec.
 func rate(name, old, unit string, at func(*Config) *int64) setting {
 	return quantity(name, old, unit, at, rateUnits, func(text string) (int64, error) { return parseUnit(text, rateUnits, "a rate such as 64MiB/s") })
 }
@@ -389,7 +389,7 @@ func parseDuration(s string) (time.Duration, error) {
 
 func parseSize(s string) (int64, error) { return parseUnit(s, sizeUnits, "a size such as 32MiB") }
 
-// withUnit formats a number with the largest unit that divides it. 0 becomes "", because it means automatic or unlimited.
+// withUnit formats n with the largest unit that divides n without a remainder. 0 becomes "", because it means automatic or unlimited.
 func withUnit(n int64, units []unit) string {
 	if n == 0 {
 		return ""

@@ -14,8 +14,8 @@ import (
 )
 
 // Locate resolves the addresses that are given as network interfaces. It then determines the node's data center and rack. Depending on
-// endpoint_snitch, they come from a file or from the node's address. The parameter is the folder of cassandra.yaml, which also holds that
-// file, or "" if there is no cassandra.yaml. Call Locate after all settings are loaded.
+// endpoint_snitch, they come from the node's address, or from a properties file next to cassandra.yaml. The parameter "dir" is the folder
+// of cassandra.yaml, or "" if there is no cassandra.yaml. Call Locate after all settings are loaded.
 //
 // A node determines only its own location, and announces it to the other nodes.
 func (c *Config) Locate(dir string) error {
@@ -35,7 +35,7 @@ func (c *Config) Locate(dir string) error {
 	return nil
 }
 
-// broadcast returns the address that other nodes use for this node.
+// This method returns the address at which other nodes reach this node.
 func (c *Config) broadcast() string { return cmp.Or(c.BroadcastAddress, c.ListenAddress) }
 
 // inferRack derives the node's location from its IPv4 address. The second octet names the data center, and the third octet names the rack.
@@ -130,7 +130,7 @@ func (c *Config) loadRackDC(path string) error {
 	return err
 }
 
-// place returns a pointer to c.DC for the key "dc", and to c.Rack for any other key.
+// This method returns a pointer to c.DC for the key "dc", and to c.Rack for any other key.
 func (c *Config) place(key string) *string {
 	if key == "dc" {
 		return &c.DC

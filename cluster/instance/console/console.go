@@ -33,8 +33,8 @@ import (
 const (
 	maxCalls = 16
 	maxBody  = 16 << 20
-	// copies is how many copies of a statement or an answer the console holds at once. Each call is therefore charged this many times the
-	// size of its data.
+	// The console holds this many copies of a statement or an answer at once. So each call's memory account is charged this many times the
+	// size of the call's data.
 	copies = 5
 	// sendTime is how long a browser may take to read an answer.
 	sendTime = 30 * time.Second
@@ -44,12 +44,13 @@ const (
 type Options struct {
 	Node      Node
 	Inspector Inspector
-	// Repairs returns the repairs that this node coordinates. Sample finds the node's busiest partitions.
+	// Repairs returns the repairs that this node coordinates.
 	Repairs func() []admin.RepairSession
-	Sample  func(context.Context, admin.Sampling) (admin.Samples, error)
+	// Sample finds the node's busiest partitions.
+	Sample func(context.Context, admin.Sampling) (admin.Samples, error)
 	// Memory is the pool that accounts for the console's copies of statements and answers.
 	Memory *ram.Pool
-	// Reach returns an error if the visitor could not connect to the CQL port now.
+	// Reach returns an error if the CQL port would currently refuse a direct connection from the visitor.
 	Reach func(admin.Visitor) error
 	// Connect opens a connection to the CQL server for a client's address.
 	Connect func(ctx context.Context, from netip.AddrPort) (net.Conn, error)
@@ -84,7 +85,7 @@ type call struct {
 	account ram.Account
 }
 
-// answer runs the call with the given name and returns its result.
+// This method runs the call with the given name and returns the call's result.
 func (k *call) answer(ctx context.Context, name string) (any, error) {
 	switch name {
 	case "node":
@@ -116,7 +117,7 @@ func (k *call) answer(ctx context.Context, name string) (any, error) {
 	return nil, &refusal{http.StatusNotFound, admin.KindArgument, fmt.Sprintf("unknown call %q", name)}
 }
 
-// with decodes a JSON body into the argument of the given function, and calls the function.
+// This function decodes a JSON body into a value of type A, and calls f with that value.
 func with[A, R any](ctx context.Context, body []byte, f func(context.Context, A) (R, error)) (any, error) {
 	var a A
 	if err := json.Unmarshal(body, &a); err != nil {
@@ -157,7 +158,7 @@ func (c *Console) ServeCall(w http.ResponseWriter, r *http.Request, v admin.Visi
 	out.Encode(result)
 }
 
-// charged is a reader that charges all bytes it reads to a memory account.
+// This reader charges all bytes that it reads to a memory account.
 type charged struct {
 	io.Reader
 	account *ram.Account
@@ -172,8 +173,8 @@ func (c charged) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// refusal is the answer to a call that does not succeed. A failed CQL statement is a normal outcome. Its refusal therefore has the HTTP
-// status 200, so that browsers do not log an error.
+// A refusal is the answer to a call that does not succeed. If a CQL statement has failed, the refusal has the HTTP status 200. Such a
+// failure is a normal outcome, and browsers should not log it as an error.
 type refusal struct {
 	status  int
 	Kind    string `json:"kind"`

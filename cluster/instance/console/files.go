@@ -10,12 +10,13 @@ import (
 //go:embed dist
 var files embed.FS
 
-// policy is the Content-Security-Policy, which lets the page load only its own files. Style attributes are allowed, because the editor's
+// This is the Content-Security-Policy, which lets the page load only its own files. Style attributes are allowed, because the editor's
 // list of completions needs them.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; style-src-attr 'unsafe-inline'; img-src 'self'; " +
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// guard sets the security headers that keep other sites from reading or framing an answer, and keep foreign scripts out of the page.
+// This function sets the security headers. They keep other sites from reading or framing an answer, and keep foreign scripts out of the
+// page.
 func guard(h http.Header) {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")

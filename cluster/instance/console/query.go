@@ -38,12 +38,12 @@ type statement struct {
 	Consistency string // "" is ONE
 	// Rows is the number of rows per page.
 	Rows int32
-	// Page is the paging state, which the previous page has returned in its field Next. It is nil for the first page.
+	// Page is the paging state, copied from the field Next of the previous page. It is nil for the first page.
 	Page  []byte
 	Trace bool
 }
 
-// page is the answer to a statement. It has no columns if the statement returns no rows.
+// A page is the answer to a statement, and holds one page of the result. It has no columns if the statement returns no rows.
 type page struct {
 	Columns  []column `json:"columns"`
 	Rows     [][]any  `json:"rows"`
@@ -61,8 +61,8 @@ type column struct {
 	Type string `json:"type"`
 }
 
-// query executes a statement and returns one page of its result. If the page is too large, query reads it again with fewer rows. It
-// repeats only statements that change nothing.
+// This method executes a statement and returns one page of its result. If the page is too large, the statement is executed again with a
+// smaller page size. Only statements that change nothing are repeated.
 func (k *call) query(ctx context.Context, a statement) (page, error) {
 	for repeatable := onlyReads(a.Text); ; {
 		res, p, err := k.execute(ctx, a)
@@ -99,8 +99,8 @@ func lacksMemory(err error) bool {
 	return ok && strings.Contains(e.Message, "memory_limit leaves for requests")
 }
 
-// execute sends a statement to the CQL server once. It returns the server's result, and a page that has no columns or rows yet. The method
-// page.fill adds them from the result.
+// This method sends a statement to the CQL server once. It returns the server's result, and a page that has no columns or rows yet. The
+// method page.fill adds them from the result.
 func (k *call) execute(ctx context.Context, a statement) (res client.Result, p page, err error) {
 	level, ok := cql.ParseConsistency(cmp.Or(a.Consistency, "ONE"))
 	if !ok {
@@ -147,8 +147,9 @@ func (p *page) fill(res *client.Result, account ram.Account) error {
 	return nil
 }
 
-// cell converts a value for the page. It returns nil for null, and a string for text. For other types it returns two strings: the value as
-// people read it, and the value as SELECT JSON gives it. Numbers are sent as strings too, because JavaScript would round them.
+// This function converts a CQL value for the web page. It returns nil for null, and a string for text. For other types it returns two
+// strings: the value as people read it, and the value as SELECT JSON gives it. Numbers are sent as strings too, because JavaScript would
+// round them.
 func cell(t *types.Type, v []byte) any {
 	if v == nil {
 		return nil
@@ -166,7 +167,7 @@ func cell(t *types.Type, v []byte) any {
 	return [2]string{strings.Trim(json, `"`), json}
 }
 
-// cursor holds the text of a statement before and after the position for which completions are wanted.
+// A cursor marks the position in a statement for which completions are wanted. It holds the text before and after that position.
 type cursor struct{ Before, After string }
 
 func (k *call) complete(ctx context.Context, a cursor) (choices []string, err error) {

@@ -31,22 +31,22 @@ const (
 
 var errNoSession = &refusal{http.StatusOK, kindLogin, "The session has ended."}
 
-// login is a console session: a role that has logged in from one address. The page refers to the session by a secret key.
+// A login is a console session: a role that has logged in from one address. The web page refers to the session by a secret key.
 type login struct {
 	role string
 	from netip.Addr
-	// life is cancelled when the session ends, which also stops a running statement.
+	// This context is cancelled when the session ends, which also stops a running statement.
 	life context.Context
 	end  context.CancelFunc
 	used time.Time // guarded by sessions.mu
 	idle *time.Timer
 
-	// turn is a channel that serves as a lock for the fields below. It holds a value while a call of the console uses those fields.
+	// This channel serves as a lock for the fields below. The channel holds a value while a call of the console uses those fields.
 	turn chan struct{}
 	cql  remote.Session
 	// account is the memory account of the call that is using this session.
 	account ram.Account
-	// read is the number of bytes that the current call has read from the connection.
+	// This is the number of bytes that the current call has read from the connection.
 	read int
 }
 
@@ -112,7 +112,7 @@ func (s *sessions) endLocked(key string) {
 	}
 }
 
-// use waits until no other call is using the session's connection, and then passes the connection to the callback.
+// This method waits until no other call is using the session's connection, and then passes the connection to the callback f.
 func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Session) error) error {
 	select {
 	case l.turn <- struct{}{}:
@@ -133,7 +133,7 @@ func (l *login) use(ctx context.Context, account ram.Account, f func(*remote.Ses
 	return err
 }
 
-// metered is a session's connection. All bytes that it reads are charged to the memory account of the running call.
+// This type wraps a session's connection, and charges all bytes that it reads to the memory account of the running call.
 type metered struct {
 	net.Conn
 	login   *login
@@ -160,7 +160,7 @@ type loggedIn struct {
 	Superuser bool   `json:"superuser"`
 }
 
-// login begins a session. The credentials are ignored if the node does not require logins.
+// This method begins a session. The credentials are ignored if the node does not require logins.
 func (k *call) login(ctx context.Context, a credentials) (loggedIn, error) {
 	if err := k.reach(); err != nil {
 		return loggedIn{}, err
@@ -199,7 +199,7 @@ func (k *call) reach() error {
 	return nil
 }
 
-// session returns the caller's session. It returns an error if there is none, or if the caller would not be able to connect to the CQL
+// This method returns the caller's session. It returns an error if there is none, or if the caller would not be able to connect to the CQL
 // port directly.
 func (k *call) session() (*login, error) {
 	if err := k.reach(); err != nil {
@@ -225,8 +225,8 @@ func (k *call) isSuperuser(ctx context.Context, l *login) bool {
 	return k.opts.Superuser == nil || k.opts.Superuser(ctx, l.role, l.from)
 }
 
-// needSuperuser returns an error unless the caller's session belongs to a superuser. This check protects the checkup. It also protects the
-// calls that show keys and values of all tables, regardless of permissions and masks.
+// needSuperuser returns an error unless the caller's session belongs to a superuser. It guards the call "checkup". It also guards the
+// calls that bypass permissions and masks to show keys and values of all tables.
 func (k *call) needSuperuser(ctx context.Context) error {
 	l, err := k.session()
 	if err == nil && !k.isSuperuser(ctx, l) {

@@ -27,7 +27,7 @@ type Inspector interface {
 }
 
 const (
-	// listed is how many hot partitions, and how many large partitions, the console shows.
+	// The console shows this many hot partitions, and this many large partitions.
 	listed     = 8
 	sampleTime = 3 * time.Second
 )
@@ -59,8 +59,8 @@ func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterVie
 	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, k.opts.Repairs(), k.opts.Migration()}, err
 }
 
-// checkup runs the cluster's checkup. If the node requires logins, the caller must be a superuser, as with nodetool. Otherwise no session
-// is needed, so that merely opening the page sends no CQL statement.
+// This method runs the cluster's checkup. If the node requires logins, the caller must be a superuser, as with nodetool. Otherwise no
+// session is needed, so that merely opening the page sends no CQL statement.
 func (k *call) checkup(ctx context.Context) (admin.Checkup, error) {
 	if k.opts.Superuser != nil {
 		if err := k.needSuperuser(ctx); err != nil {
@@ -132,7 +132,7 @@ func (k *call) slow(ctx context.Context) ([]slowRead, error) {
 	return out, nil
 }
 
-// hot finds the busiest partitions. It samples the requests for sampleTime, as nodetool toppartitions does.
+// This method finds the busiest partitions. It samples the requests for sampleTime, as nodetool toppartitions does.
 func (k *call) hot(ctx context.Context) (admin.Samples, error) {
 	if err := k.needSuperuser(ctx); err != nil {
 		return nil, err

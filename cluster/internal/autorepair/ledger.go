@@ -20,9 +20,9 @@ type Ledger struct {
 	ByTime func(*schema.Table) bool
 
 	mu sync.Mutex // guards repairs and newest
-	// newest is an upper bound on the times of all recorded repairs.
+	// This time is an upper bound on the times of all recorded repairs.
 	newest time.Time
-	// repairs holds the last repairs of each table. The ranges of one table's entries do not overlap.
+	// This map holds the last repairs of each table. The token ranges of one table's entries do not overlap.
 	repairs map[schema.UUID][]Repaired
 	// limits maps a table id to its cached *limit.
 	limits sync.Map
@@ -35,7 +35,7 @@ type Repaired struct {
 	At     time.Time    `json:"at"`
 }
 
-// limit is a cached result of PurgeLimit. It is valid until the next repair or the next change of the metadata.
+// This struct caches a result of PurgeLimit. It is valid until the next repair or the next change of the metadata.
 type limit struct {
 	placement *ring.Placement
 	before    int64
@@ -62,7 +62,8 @@ func (l *Ledger) Record(table schema.UUID, r Repaired) {
 	l.limits.Delete(table)
 }
 
-// Lower caps the times of all recorded repairs at the given time. It returns the affected tables and the largest correction.
+// Lower sets the time of each recorded repair to "to", if the recorded time is later. It returns the affected tables and the largest
+// correction.
 //
 // A repair's time can seem to lie in the future if the clock that recorded it was ahead, or if some node's clock is now behind. New
 // tombstones would then seem older than the repair, and would wrongly count as repaired.
@@ -158,7 +159,7 @@ func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, sha
 	defer l.mu.Unlock()
 	before, ranges := int64(math.MaxInt64), l.Shared(p)
 	if l.copies(p) {
-		// No tombstone may be purged, because rows that it hides may still arrive from another node.
+		// No tombstone may be purged, because rows that a tombstone hides may still arrive from another node.
 		before = 0
 	} else if len(ranges) > 0 && !l.ByTime(t) {
 		oldest, _ := l.timesLocked(t.ID, ranges)
@@ -168,7 +169,8 @@ func (l *Ledger) PurgeLimit(t *schema.Table, p *ring.Placement) (from int64, sha
 	return before, len(ranges) > 0
 }
 
-// copies reports whether this node gains a range in a move that is under way, and so may receive data.
+// This method reports whether a move that is under way gives this node a new token range. If so, the node may receive data from other
+// nodes.
 func (l *Ledger) copies(p *ring.Placement) bool {
 	return p.Other() != nil &&
 		slices.ContainsFunc(ring.Shifts(l.Partitioner, p, p.Other()), func(x ring.Shift) bool { return ring.Has(x.Takers(), l.Self) })

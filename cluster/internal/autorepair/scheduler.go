@@ -27,21 +27,21 @@ type Env interface {
 	Rand() *rand.Rand
 }
 
-// Part is the unit of repair: one range of the tables in a keyspace that have the same gc_grace_seconds.
+// Part is the unit of repair. It covers one token range, for all tables of a keyspace that have the same gc_grace_seconds.
 type Part struct {
 	Keyspace string
 	Grace    int32
 	Range    token.Range
 }
 
-// Options connect a Scheduler to its node. All must be set. They are called on the Env's goroutine.
+// Options connect a Scheduler to its node. All fields must be set. The functions are called on the Env's goroutine.
 type Options struct {
 	// Parts returns the units of repair that this node is responsible for, each with its repair interval. The result is empty while token
 	// ranges are moving, and in a single-node cluster.
 	Parts func() map[Part]time.Duration
 	// Ready reports whether all replicas of a Part's token range are up.
 	Ready func(Part) bool
-	// Repair starts to repair a Part, and reports the result to the callback on the Env's goroutine. The repair slows down in favor of
+	// Repair starts to repair a Part. It later calls "done" with the result, on the Env's goroutine. The repair slows down in favor of
 	// client traffic, unless the parameter "late" is true.
 	Repair func(ctx context.Context, p Part, late bool, done func(error))
 	Log    *slog.Logger
@@ -68,10 +68,10 @@ type Scheduler struct {
 	paused bool
 	known  map[Part]time.Time // last repair times from before a restart, and of parts that this node no longer owns
 	parts  map[Part]*part
-	// begun has an entry for each repair interval that is in use. The entry says when the scheduler last started to repair a Part with
+	// This map has an entry for each repair interval that is in use. The entry says when the scheduler last started to repair a Part with
 	// that interval.
 	begun map[time.Duration]time.Time
-	// rested is the time at which the scheduler's current pause ends. The scheduler pauses after each frequent repair, which is a repair
+	// This is the time at which the scheduler's current pause ends. The scheduler pauses after each frequent repair, which is a repair
 	// whose interval is below shortInterval. The pause holds back only other frequent repairs.
 	rested  time.Time
 	running *part
@@ -91,7 +91,7 @@ const (
 	// handoverTime delays the first repair of a range that this node has just become responsible for, because the previous owner may not
 	// know of the change yet.
 	handoverTime = 5 * time.Minute
-	// lookEvery and leastLook are the longest and shortest intervals between two calls of Look.
+	// lookEvery is the longest interval between two calls of Look, and leastLook is the shortest.
 	lookEvery, leastLook = time.Minute, time.Second
 	// shortInterval and shortRest keep frequent repairs from using up the node's time and delaying the other repairs. A repair counts as
 	// frequent if its interval is below shortInterval. Such repairs can be overdue all the time. So a pause follows each of them before
@@ -99,7 +99,7 @@ const (
 	shortInterval, shortRest = time.Hour, 4
 )
 
-// New returns a scheduler. The given map holds the repair times that were persisted. The scheduler takes ownership of the map.
+// New returns a scheduler. The map "known" holds the saved time of each Part's last repair. The scheduler takes ownership of the map.
 func New(env Env, o Options, known map[Part]time.Time, paused bool) *Scheduler {
 	if known == nil {
 		known = map[Part]time.Time{}
@@ -127,8 +127,8 @@ func (s *Scheduler) States() []State {
 	return lists.Map(s.sorted(), func(p *part) State { return p.State })
 }
 
-// Look starts the next repair that is due. It cancels the running repair if this node no longer owns that part. Call Look after a metadata
-// change. It also runs periodically.
+// Look starts the next repair that is due. It cancels the running repair if this node is no longer responsible for the Part that is being
+// repaired. Call Look after a metadata change. Look also runs periodically.
 func (s *Scheduler) Look() {
 	now := s.env.Now()
 	least := s.take(s.opts.Parts(), now)
@@ -148,7 +148,7 @@ func (s *Scheduler) Look() {
 	s.stop = s.env.AfterFunc(again, s.Look)
 }
 
-// take replaces the set of Parts that this node must repair, and returns the shortest of their repair intervals.
+// This method replaces the set of Parts that this node must repair, and returns the shortest of their repair intervals.
 func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least time.Duration) {
 	for key, p := range s.parts {
 		if _, ours := parts[key]; !ours {
@@ -181,8 +181,8 @@ func (s *Scheduler) take(parts map[Part]time.Duration, now time.Time) (least tim
 	return least
 }
 
-// gap returns the time between the starts of two repairs. With this spacing, the node starts the repairs of all its ranges within a
-// quarter of the given repair interval.
+// This method returns the time between the starts of two repairs. With this spacing, the node starts the repairs of all its ranges within
+// a quarter of the repair interval "every".
 func (s *Scheduler) gap(every time.Duration) time.Duration {
 	return every / 4 / time.Duration(len(s.parts))
 }

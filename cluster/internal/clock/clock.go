@@ -21,12 +21,13 @@ import (
 
 // Times and durations in this package are in microseconds, unless their type says otherwise.
 const (
-	// tolerance is how far two clocks may differ and count as equal.
+	// Two clocks count as equal if they differ by at most this much.
 	tolerance = int64(time.Second / time.Microsecond)
-	// leastCount is the lowest value that the method Count returns. As a time, it lies in 1973. Earlier releases stored small version
-	// numbers where this release stores counter values, and the lower bound keeps the two apart.
+	// leastCount is the lowest value that the method Count returns. Read as a time, it lies in 1973. This release stores results of Count
+	// in places where earlier releases stored small version numbers. The lower bound ensures that the two kinds of value cannot be
+	// confused.
 	leastCount = int64(1e14)
-	// plausible is the start of 2025. A clock that shows an earlier time must be wrong, because this program was written later.
+	// This is the start of 2025. A clock that shows an earlier time must be wrong, because this program was written later.
 	plausible = int64(1735689600e6)
 )
 
@@ -47,41 +48,42 @@ type Clock struct {
 	state     atomic.Pointer[state]
 	// The fields "timestamp" and "count" hold the last values that the methods Timestamp and Count have returned.
 	timestamp, count atomic.Int64
-	// saveDue is the value of the node's counter at which the clock's saved state (see Past) becomes out of date. The first use of the
-	// clock after that point requests a new save, by a signal on the channel "unsaved".
+	// When the node's counter reaches saveDue, the clock's saved state (see Past) is out of date. The next use of the clock then requests
+	// a new save, by a signal on the channel "unsaved".
 	saveDue atomic.Int64
 	unsaved chan struct{} // capacity 1
 
 	mu    sync.Mutex // guards the rest, and orders the changes of state
 	peers map[schema.UUID]sample
-	// unreporting holds the peers that run an older version, which does not report its clocks.
+	// This set holds the peers that run an older version of Helenus, which does not report its clocks.
 	unreporting map[schema.UUID]bool
-	// unheard is true while this node has peers but has not heard from any of them. The trusted time is then capped at pastEnd plus the
-	// node's uptime. pastEnd is the time at which the previous run ended.
+	// This flag is true while this node has peers but has not heard from any of them. The trusted time is then capped at pastEnd plus the
+	// node's uptime.
 	unheard bool
+	// pastEnd is the time at which the node's previous run ended.
 	pastEnd int64
 	born    time.Time
-	// slept is the total time that the machine has spent suspended, as of the last check of the clock.
+	// This is the total time that the machine has spent suspended, as of the last check of the clock.
 	slept int64
-	// changed records when the wall clock last jumped, or last came back to the time that the node had expected. The value is the node's
-	// uptime at that moment.
+	// This is the node's uptime at the moment when the wall clock last jumped, or last came back to the expected time.
 	changed int64
 }
 
-// state is a reading of the clocks, together with the monotonic time at which it was taken. Later readings are derived from it by adding
-// the time that has elapsed.
+// A state is a reading of the clocks, together with the monotonic time at which the reading was taken. Later readings are derived from the
+// state by adding the time that has elapsed.
 type state struct {
 	reading
 	at time.Time
-	// lowest is how far the slowest clock in the cluster lags behind this node's clock. Both clocks are compared by their trusted times.
+	// This is how far the lowest trusted time among all nodes lags behind this node's trusted time.
 	lowest int64
 }
 
-// reading holds the values of all clocks at one moment. The field named "own" is the node's own estimate of the time, which follows the
-// wall clock except when the wall clock jumps.
+// A reading holds the values of all clocks at one moment. The field "own" is the node's own estimate of the time, which follows the wall
+// clock except when the wall clock jumps.
 type reading struct{ wall, own, trusted, count int64 }
 
-// step returns how far the wall clock has jumped away from the node's own estimate of the time. The result is positive for a jump ahead.
+// This method returns how far the wall clock has jumped away from the node's own estimate of the time. The result is positive for a jump
+// ahead.
 func (r reading) step() int64 { return r.wall - r.own }
 
 func (r reading) latest() int64 { return max(r.wall, r.trusted) }
@@ -103,7 +105,7 @@ func New(o Options) *Clock {
 	return c
 }
 
-// read returns the current reading, and the time of the monotonic clock at which it was taken.
+// This method returns the current reading of the clocks. The result "now" is the monotonic time at which the reading was taken.
 func (c *Clock) read() (r reading, now time.Time) {
 	s := c.state.Load()
 	now = c.now()
@@ -122,8 +124,8 @@ func (c *Clock) read() (r reading, now time.Time) {
 	if s.trusted == s.own {
 		r.trusted = r.own
 	}
-	// While the node's counter is ahead of the trusted time, it runs slower by 1/16. It thus gradually loses its lead, but remains
-	// accurate enough to measure how old something is.
+	// While the node's counter is ahead of the trusted time, the counter runs slower by 1/16. It thus gradually loses its lead, but
+	// remains accurate enough to measure how old something is.
 	r.count = max(s.count+elapsed-elapsed/16, r.trusted)
 	return r, now
 }
@@ -140,9 +142,9 @@ func (c *Clock) wallAt(now time.Time) time.Time {
 // Wall returns what the machine's clock says.
 func (c *Clock) Wall() time.Time { return c.wallAt(c.now()).Round(0) }
 
-// Request returns two times for a client's request that has just arrived. The first is the wall time. The second is the earliest deletion
-// time that the request's tombstones may have, in Unix seconds. A tombstone with an earlier time could seem older than the last repair,
-// and so be purged before all replicas have it.
+// Request returns two times for a client's request that has just arrived. The result "wall" is the wall time. The result deletedAt is the
+// earliest deletion time that the request's tombstones may have, in Unix seconds. A tombstone with an earlier time could seem older than
+// the last repair, and so be purged before all replicas have it.
 func (c *Clock) Request(arrived time.Time) (wall time.Time, deletedAt int64) {
 	s := c.state.Load()
 	c.use(s.count + arrived.Sub(s.at).Microseconds())
@@ -168,7 +170,7 @@ func (c *Clock) Latest() time.Time {
 	return time.UnixMicro(r.latest())
 }
 
-// Lowest returns the lowest deletion time that any node can give to a tombstone from now on. The second result is false while this node
+// Lowest returns the lowest deletion time that any node can give to a tombstone from now on. The result "known" is false while this node
 // has peers and has not heard from any of them.
 func (c *Clock) Lowest() (at time.Time, known bool) {
 	c.mu.Lock()
@@ -178,8 +180,8 @@ func (c *Clock) Lowest() (at time.Time, known bool) {
 }
 
 // Timestamp returns a write timestamp that is later than the previous one. There is one exception: timestamps go back when a clock that
-// was far ahead has been corrected. Otherwise this node's writes would win over all other writes until the real time had caught up.
-// Source: org.apache.cassandra.service.ClientState.getTimestamp.
+// was far ahead has been corrected. Without that exception, this node's writes would win over all other writes until the real time had
+// caught up. Source: org.apache.cassandra.service.ClientState.getTimestamp.
 func (c *Clock) Timestamp() int64 {
 	r, _ := c.read()
 	c.use(r.count)
@@ -213,8 +215,8 @@ func (c *Clock) Count() int64 {
 	return count
 }
 
-// Pass advances the counter so that all later results of Count are higher than the given value. Callers use it for values of the counter
-// that they find in stored data.
+// Pass advances the counter so that all later results of Count are higher than the given value. Callers use it when they find an earlier
+// result of Count in stored data.
 func (c *Clock) Pass(count int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -225,8 +227,8 @@ func (c *Clock) Pass(count int64) {
 	advance(&c.count, count)
 }
 
-// advance atomically increases a counter, and returns its new value. The counter grows by at least 1, and reaches at least the given
-// minimum.
+// This function atomically increases the counter "last", and returns the new value. The counter grows by at least 1, and its new value is
+// never below the parameter "least".
 func advance(last *atomic.Int64, least int64) int64 {
 	for {
 		old := last.Load()

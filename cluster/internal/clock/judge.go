@@ -15,22 +15,22 @@ const (
 	longestHold = int64(24 * time.Hour / time.Microsecond)
 )
 
-// report holds the readings of a node's clocks, as the node sends them to its peers.
+// A report holds the readings of a node's clocks, as the node sends them to its peers.
 type report struct {
 	wall, own, trusted int64
-	// steady is how long the node's wall clock has run without a jump. A jump shows as a difference from the node's own estimate of the
-	// time. The field is 0 while there is such a difference.
+	// This is how long the node's wall clock has run without a jump. It is 0 while the wall clock differs from the node's own estimate of
+	// the time, because that difference indicates a jump.
 	steady  int64
 	unheard bool
 }
 
-// sample is a peer's report of its clocks, as this node stores it. This node's uptime is subtracted from each of the report's three times.
-// Adding the current uptime later gives the current value of each time.
+// A sample is a peer's report of its clocks, as this node stores it. The report's times "wall", "own" and "trusted" are stored minus this
+// node's uptime. Adding the current uptime later gives the current value of each time.
 type sample struct {
 	report
-	// blur is the possible error of the times, which is half of the request's round trip.
+	// This is the possible error of the times. It is half the round trip of the request that fetched the report.
 	blur int64
-	// steadySince records since when the peer's wall clock has run without a jump. The value is this node's uptime at that moment.
+	// steadySince is the moment since which the peer's wall clock has run without a jump. The moment is expressed as this node's uptime.
 	steadySince int64
 }
 
@@ -49,7 +49,8 @@ func (c *Clock) tell() report {
 	return out
 }
 
-// note stores a peer's report of its clocks. The last parameter says when the request for that report was sent, on the monotonic clock.
+// This method stores a peer's report of its clocks. The parameter "asked" is the monotonic time at which the request for that report was
+// sent.
 func (c *Clock) note(peer schema.UUID, r report, asked time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,7 +78,7 @@ func (c *Clock) PeerLacksClockReports() bool {
 	return len(c.unreporting) > 0
 }
 
-// look brings the clock up to date, and forgets the nodes that are no longer members. The parameter "heard" is true if a peer has
+// This method brings the clock up to date, and forgets the nodes that are no longer members. The parameter "heard" is true if a peer has
 // answered, or if the node has no peers.
 func (c *Clock) look(members []schema.UUID, heard bool) {
 	c.mu.Lock()
@@ -130,9 +131,9 @@ func (c *Clock) confirmedLocked(r reading, uptime int64) bool {
 	return votes > 0 || ahead && uptime-c.changed > min(holdFactor*r.step(), longestHold)
 }
 
-// publishLocked stores a reading of the clocks, from which later readings are derived. It also computes the trusted time. This node and
-// each of its peers have their own estimate of the time, and the trusted time is the median of these estimates. With an even number of
-// nodes, the earlier of the two middle values is used.
+// publishLocked stores a reading of the clocks, from which later readings are derived. It also computes the trusted time. Every node has
+// its own estimate of the time, and the trusted time is the median of these estimates. With an even number of nodes, the earlier of the
+// two middle values is used.
 func (c *Clock) publishLocked(now time.Time, r reading) reading {
 	uptime := c.uptimeLocked(now)
 	var votes []int64
@@ -160,8 +161,8 @@ func (c *Clock) publishLocked(now time.Time, r reading) reading {
 	return r
 }
 
-// Accept treats the current wall clock as right, however it has jumped. It implements nodetool acceptclock. The peers' clocks still count
-// for the trusted time.
+// Accept treats the current wall clock as right, no matter how it has jumped. It implements nodetool acceptclock. The peers' clocks still
+// count for the trusted time.
 func (c *Clock) Accept() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

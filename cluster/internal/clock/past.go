@@ -17,11 +17,11 @@ import (
 const Name = "node.clock"
 
 const (
-	// saveEvery is how often the clock is saved while it is in use. After a crash, the node assumes that it had used the clock for a while
-	// after the last save. The constant "margin" is the length of that period.
+	// saveEvery is how often the clock is saved while it is in use.
 	saveEvery = int64(5 * time.Second / time.Microsecond)
-	margin    = 2 * saveEvery
-	maxPast   = 1 << 10 // bytes
+	// After a crash, the node assumes that it kept using the clock for this long after the last save.
+	margin  = 2 * saveEvery
+	maxPast = 1 << 10 // bytes
 )
 
 // Past is what a clock remembers across restarts, as JSON.
@@ -53,7 +53,7 @@ func ReadPast(fsys vfs.FS, dir string) (p Past, err error) {
 	return p, nil
 }
 
-// resume returns the first reading of the clocks in a new run. It combines the saved state with the given current wall time.
+// This method returns the first reading of the clocks in a new run. It combines the saved state with the given current wall time.
 func (p Past) resume(wall int64) reading {
 	r, unsaved := reading{wall: wall, own: wall, count: max(wall, leastCount)}, margin
 	if p.Stopped {
@@ -71,8 +71,8 @@ func (p Past) resume(wall int64) reading {
 	return r
 }
 
-// use records that the clock was used when the node's counter had the given value. It requests a save if the last save is older than
-// saveEvery.
+// This method is called whenever the clock is used, with the current value of the node's counter. It requests a save if the last save is
+// older than saveEvery.
 func (c *Clock) use(count int64) {
 	if due := c.saveDue.Load(); count >= due && c.saveDue.CompareAndSwap(due, count+saveEvery) {
 		c.expire()
@@ -96,7 +96,8 @@ func (c *Clock) past() Past {
 	return p
 }
 
-// Keep saves the clock in a folder while it is in use, until ctx ends. An idle node writes nothing.
+// Keep regularly saves the clock's state in the folder "dir", until ctx ends. It does so only while the clock is in use, so an idle node
+// writes nothing.
 func (c *Clock) Keep(ctx context.Context, fsys vfs.FS, dir string, log *slog.Logger) {
 	var again <-chan time.Time
 	for {

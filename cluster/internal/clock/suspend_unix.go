@@ -4,8 +4,8 @@ package clock
 
 import "golang.org/x/sys/unix"
 
-// suspended returns how long the machine has been suspended since it was booted, in microseconds. Go's monotonic clock does not advance
-// during a suspend.
+// This function returns how long the machine has been suspended since it was booted, in microseconds. Go's monotonic clock does not
+// advance during a suspend.
 func suspended() int64 {
 	var all, awake unix.Timespec
 	if unix.ClockGettime(withSuspends, &all) != nil || unix.ClockGettime(withoutSuspends, &awake) != nil {

@@ -8,16 +8,16 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// UUIDs generates version 1 UUIDs, each later than the previous one. Their time goes back only when a clock that was far ahead has been
-// corrected. It is safe for concurrent use. Source: org.apache.cassandra.utils.TimeUUID.
+// UUIDs generates version 1 UUIDs, each later than the previous one. The time in the UUIDs goes back only when a clock that was far ahead
+// has been corrected. The generator is safe for concurrent use. Source: org.apache.cassandra.utils.TimeUUID.
 type UUIDs struct {
 	clock *Clock
 	node  [8]byte
 
 	mu sync.Mutex // guards the rest
-	// read is the time that the clock showed when the last UUID was made.
+	// This is the time that the clock showed when the last UUID was made.
 	read int64
-	// last is the time in the last UUID, in steps of 100 ns since 1582.
+	// This is the time in the last UUID, in steps of 100 ns since 1582.
 	last uint64
 }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The offset is negative if the peer is behind. Its size is
-// reduced by the possible error of the measurement, so it never overstates the difference. The second result is false if the peer has not
-// reported its clock.
+// Offset returns how far a peer's wall clock is ahead of this node's wall clock. The offset is negative if the peer is behind. The
+// possible error of the measurement is deducted, so the offset never overstates the difference. The result "known" is false if the peer
+// has not reported its clock.
 func (c *Clock) Offset(peer schema.UUID) (ahead time.Duration, known bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -43,8 +43,8 @@ func (c *Clock) errorLocked(r reading) int64 {
 // Warning is a message about a wrong clock. Two warnings with the same Topic describe the same fault, perhaps with different numbers.
 type Warning struct{ Topic, Text string }
 
-// Warnings returns a warning if this node's clock is wrong, and one for each peer that is up and whose clock differs from this node's
-// clock.
+// Warnings returns a warning if this node's clock is wrong. It also returns a warning for each live peer whose clock differs from this
+// node's clock.
 func (c *Clock) Warnings(peers []Peer) (all []Warning) {
 	if w := c.ownWarning(); w.Text != "" {
 		all = append(all, w)

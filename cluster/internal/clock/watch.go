@@ -27,8 +27,8 @@ const (
 	// lookEvery is how often a Watch checks the clock and asks some peers for their time. It is also the timeout of those requests,
 	// because a slower answer would be too imprecise.
 	lookEvery = time.Second
-	// asked is the number of peers that a Watch queries for their time in each round. firstAsked is the number that it queries at the
-	// start.
+	// The constant "asked" is the number of peers that a Watch queries for their time in each round. firstAsked is the number of peers
+	// that it queries at the start.
 	asked, firstAsked = 3, 8
 )
 
@@ -43,8 +43,8 @@ type Watch struct {
 	next int // the position of the next peer to ask
 }
 
-// Start asks the first few peers for their time, whether or not they are up, and then begins the periodic checks. It runs the callback
-// when those peers have answered or timed out.
+// Start asks the first few peers for their time, whether or not they are up, and then begins the periodic checks. It calls "done" when
+// those peers have answered or timed out.
 func (w *Watch) Start(done func()) {
 	peers := w.Peers()
 	w.ask(peers[:min(len(peers), firstAsked)], func() {

@@ -24,12 +24,12 @@ type Acks struct {
 	Consistency cql.Consistency
 	// Need is the number of answers that the level requires. Errors report it to the client.
 	Need int
-	// quotas says how many answers the consistency level requires from each group of replicas. The level is met when all quotas are
+	// This slice says how many answers the consistency level requires from each group of replicas. The level is met when all quotas are
 	// reached. There are several quotas at EACH_QUORUM, and for a write to a range that is moving.
 	quotas []quota
-	// one is an array that backs the slice of quotas in the usual case, where there is a single quota. It saves an allocation.
+	// This array backs the slice "quotas" in the usual case, where there is a single quota. It saves an allocation.
 	one [1]quota
-	// received is the number of answers that have counted for at least one quota.
+	// This is the number of answers that have counted for at least one quota.
 	received int
 	failures []cql.Failure
 	status   Status
@@ -39,17 +39,17 @@ type Acks struct {
 type quota struct {
 	// dc is the data center whose replicas count. If it is empty, the replicas of all data centers count.
 	dc string
-	// need is the number of answers that are still missing. The request fails as soon as too few replicas are left to supply them.
+	// This is the number of answers that are still missing. The request fails as soon as too few replicas are left to supply them.
 	need int
-	// open is the number of contacted replicas that have neither answered nor failed.
+	// This is the number of contacted replicas that have neither answered nor failed.
 	open int
-	// limited is true if only the answers of certain nodes count. The field "among" lists those nodes.
+	// This flag is true if only the answers of certain nodes count. The field "among" lists those nodes.
 	limited bool
 	among   []*ring.Node
 }
 
-// newAcks returns an Acks that counts answers until the given consistency level is met. The parameters also give the coordinator's data
-// center, and the replicas that the request is sent to.
+// newAcks returns an Acks that counts answers until the consistency level c is met. The parameter "dc" is the coordinator's data center,
+// and "asked" lists the replicas that the request is sent to.
 func newAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring.Node) *Acks {
 	a := &Acks{Consistency: c, Need: p.BlockFor(c, dc)}
 	a.quotas = append(a.one[:0], quota{need: a.Need})
@@ -73,9 +73,9 @@ func newWriteAcks(p *ring.Placement, c cql.Consistency, dc string, asked []*ring
 	return newAcks(p, c, dc, asked).joint(p, dc, asked, tok)
 }
 
-// joint makes a write wait for both the old and the new replicas while its token moves to other nodes. The given placement names one of
-// these two sets of replicas. joint restricts the existing quotas to that set, and adds quotas for the other set. If the token is not
-// moving, nothing changes.
+// This method makes a write wait for both the old and the new replicas while the write's token moves to other nodes. The placement p names
+// one of these two sets of replicas. The method restricts the existing quotas to that set, and adds quotas for the other set. If the token
+// is not moving, nothing changes.
 func (a *Acks) joint(p *ring.Placement, dc string, asked []*ring.Node, tok ring.Token) *Acks {
 	others := p.OtherQuotas(a.Consistency, dc, tok)
 	if len(others) == 0 {
@@ -104,8 +104,8 @@ func (a *Acks) expect(asked []*ring.Node) {
 	}
 }
 
-// newCount returns an Acks that requires a fixed number of answers, regardless of the keyspace's replication. The two numbers are how many
-// answers are needed, and how many nodes are asked.
+// newCount returns an Acks that requires a fixed number of answers, regardless of the keyspace's replication. The parameter "need" is that
+// number, and "asked" is the number of nodes that the request is sent to.
 func newCount(c cql.Consistency, need, asked int) *Acks {
 	a := &Acks{Consistency: c, Need: need}
 	a.quotas = append(a.one[:0], quota{need: need, open: asked})
@@ -184,8 +184,8 @@ func (a *Acks) WriteFailure(t cql.WriteType) *cql.Error {
 	}
 }
 
-// ReadTimeout returns the client's error for a read that timed out. The parameter is true if any replica has sent rows rather than a
-// digest.
+// ReadTimeout returns the client's error for a read that timed out. The parameter "data" is true if any replica has sent rows rather than
+// a digest.
 func (a *Acks) ReadTimeout(data bool) *cql.Error {
 	return &cql.Error{
 		Code: cql.CodeReadTimeout, Message: a.timeoutText(),
@@ -201,8 +201,8 @@ func (a *Acks) ReadFailure(data bool) *cql.Error {
 	}
 }
 
-// counted returns the number of answers to report in an error. The result is always lower than the required number, because drivers would
-// otherwise take the error for a success.
+// This method returns the number of answers to report in an error. The result is always lower than the required number, because drivers
+// would otherwise take the error for a success.
 func (a *Acks) counted() int { return min(a.received, a.Need-1) }
 
 func (a *Acks) timeoutText() string {

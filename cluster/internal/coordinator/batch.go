@@ -76,11 +76,11 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 	}
 }
 
-// keepers returns the nodes that store a logged batch before it is applied, and the consistency level for storing it. In a data center of
-// one or two nodes, all nodes are chosen, whether they are up or down. In a larger data center the BatchlogStrategy chooses two other live
-// nodes.
+// This method chooses the keepers, which are the nodes that store a logged batch before it is applied. It also returns the consistency
+// level for storing the batch. In a data center of one or two nodes, all nodes are chosen, whether they are up or down. In a larger data
+// center the BatchlogStrategy chooses two other live nodes.
 //
-// The second result lists the nodes to ask if a chosen node refuses the batch: the remaining live nodes, followed by this node.
+// The result "spares" lists the nodes to ask if a keeper refuses the batch: the remaining live nodes, followed by this node.
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
@@ -130,12 +130,12 @@ const (
 	Dynamic       BatchlogStrategy = "dynamic"        // the fastest nodes; one of them may be in this rack
 )
 
-// evenMicros is the latency, in microseconds, below which nodes count as equally fast for storing logged batches. Equally fast nodes share
-// the batches.
+// When nodes are chosen to store a logged batch, all nodes with a latency below evenMicros count as equally fast. The batches are spread
+// over those nodes. The unit is microseconds.
 const evenMicros = 2000
 
-// rankKeepers orders the candidates for storing a logged batch, best first, according to the BatchlogStrategy. It takes two lists of live
-// nodes: the nodes in this node's rack, and the nodes in other racks.
+// rankKeepers orders the candidates for storing a logged batch, best first, according to the BatchlogStrategy. The list "near" holds the
+// live nodes in this node's rack, and the list "far" holds the live nodes in other racks.
 func (c *Coordinator) rankKeepers(near, far []*ring.Node) []*ring.Node {
 	slowness := func(n *ring.Node) int { return bucket(c.speeds.of(n.ID).micros.Load() / evenMicros) }
 	rank := func(list []*ring.Node) []*ring.Node {
@@ -169,7 +169,8 @@ func twoRacksFirst(nodes []*ring.Node) []*ring.Node {
 	return nodes
 }
 
-// batch is the coordinator's state for one logged batch. The keepers are the nodes that store the batch in their batch logs.
+// This struct is the coordinator's state for one logged batch. The field "keepers" lists the nodes that store the batch in their batch
+// logs.
 type batch struct {
 	c    *Coordinator
 	id   schema.UUID
@@ -177,16 +178,16 @@ type batch struct {
 
 	mu      sync.Mutex   // guards the rest
 	keepers []*ring.Node // the nodes that were asked
-	// spares are the nodes that will be asked to store the batch, in this order, when another node refuses to store it.
+	// If a node refuses to store the batch, the next node in this list is asked instead.
 	spares []*ring.Node
 	acks   *Acks
-	// left is the number of nodes that were asked to store the batch, and whose results are still missing.
+	// This counts the nodes that were asked to store the batch, and whose results are still missing.
 	left int
 	done func(error) // nil once it was called
 }
 
-// store sends the batch to the nodes that keep it in their batch logs. It runs the callback when enough of them have stored the batch, or
-// when that has failed.
+// This method sends the batch to the nodes that keep it in their batch logs. It calls "done" when enough of those nodes have stored the
+// batch, or when the attempt has failed.
 func (b *batch) store(record []byte, done func(error)) {
 	b.left, b.done, b.body = len(b.keepers), done, append(b.id[:], record...)
 	for _, n := range b.keepers {
@@ -208,7 +209,7 @@ func (b *batch) ask(n *ring.Node) {
 	})
 }
 
-// end records a node's answer to the request to store the batch. If the node has refused, a spare node is asked instead.
+// This method records a node's answer to the request to store the batch. If the node has refused, a spare node is asked instead.
 func (b *batch) end(n *ring.Node, err error) {
 	b.mu.Lock()
 	b.left--
@@ -243,8 +244,8 @@ func (b *batch) end(n *ring.Node, err error) {
 	}
 }
 
-// remove asks the nodes that store the batch to delete it, because it has been applied. It needs no lock, because b.keepers no longer
-// changes at this point.
+// This method asks the nodes that store the batch to delete it, because the batch has been applied. No lock is needed, because b.keepers
+// no longer changes at this point.
 func (b *batch) remove() {
 	for _, n := range b.keepers {
 		if b.c.isSelf(n) {
@@ -265,7 +266,7 @@ type KeptBatch struct {
 }
 
 // ReplayBatches applies the stored batches whose coordinators have not reported completion in time. Part of such a batch may already have
-// been applied. So the replicas must not refuse the rest, and they apply it with ApplyDecided.
+// been applied, so the replicas must not refuse the rest. They therefore use ApplyDecided instead of Apply.
 func (c *Coordinator) ReplayBatches() error {
 	replayer := *c
 	replayer.replaying = true
@@ -306,11 +307,11 @@ func (c *Coordinator) ReplayBatches() error {
 // ReplayEvery is how often ReplayBatches should be called.
 const ReplayEvery = 10 * time.Second
 
-// outlived reports whether a stored batch is too old to be replayed. Replaying an old batch could bring back deleted rows, because their
-// tombstones may have been purged.
+// This method reports whether a stored batch is too old to be replayed. Replaying an old batch could bring back deleted rows, because
+// their tombstones may have been purged.
 //
 // A batch is too old if its age exceeds both gc_grace_seconds and one hour. It is also too old if some node may have purged tombstones
-// that are newer than the batch. This second test is skipped if the table's gc_grace_seconds is 0.
+// that are newer than the batch. The test for purged tombstones is skipped if the table's gc_grace_seconds is 0.
 func (c *Coordinator) outlived(t *schema.Table, made time.Time) bool {
 	return c.trusted().Sub(made) > max(time.Duration(t.Options.GCGraceSeconds)*time.Second, time.Hour) ||
 		t.Options.GCGraceSeconds > 0 && made.Unix() < c.purged(t)

@@ -24,11 +24,11 @@ const (
 	AskDigest
 	// AskMatches asks for the live rows that match the read's filters and index, encoded as an answer.
 	AskMatches
-	// AskAsIs asks for the rows that the replica has, even if it knows that it has lost some.
+	// AskAsIs asks for the rows that the replica has, even if the replica knows that it has lost some rows.
 	AskAsIs
 )
 
-// block is one read request, either for a partition or for a token range that has one set of replicas. One replica sends data, and the
+// A block is one read request, either for a partition or for a token range that has one set of replicas. One replica sends data, and the
 // others send digests. If the digests do not match the data, read repair runs before the client sees the result.
 //
 // Source: org.apache.cassandra.service.reads.AbstractReadExecutor, DigestResolver.
@@ -36,14 +36,13 @@ type block struct {
 	c   *Coordinator
 	ctx context.Context
 	rd  *request.Read
-	// replicas lists the live replicas that count for the consistency level, nearest first. The field "need" says how many of them must
-	// answer.
+	// These are the live replicas that count for the consistency level, nearest first. The field "need" says how many of them must answer.
 	replicas []*ring.Node
 	need     int
-	// epoch is the epoch of the placement from which the list of replicas was taken.
+	// This is the metadata epoch of the placement from which the field "replicas" was filled.
 	epoch uint64
 	begun time.Time
-	// doubted is set if the replicas are known to differ. Then all of them are asked for data instead of digests.
+	// This flag is set if the replicas are known to differ. Then all of them are asked for data instead of digests.
 	doubted bool
 
 	mu    sync.Mutex // guards the rest
@@ -60,22 +59,22 @@ type block struct {
 
 // contact is the state of the request to one replica.
 type contact struct {
-	// data is true if the replica was asked for rows rather than a digest. The flag "ended" is set when the replica's reply or error has
-	// arrived.
+	// The flag "data" is true if the replica was asked for rows rather than a digest. The flag "ended" is set when the replica's reply or
+	// error has arrived.
 	data, ended bool
 	err         error
 	answer      []byte // nil when only the digest was sent
 	digest      answer.Digest
 }
 
-// startBlock reads one block of rows from the given replicas, and passes the merged answer to the callback. The read must not use filters
-// or an index.
+// startBlock reads one block of rows from the given replicas, and passes the merged answer to the callback "done". The read must not use
+// filters or an index.
 func (c *Coordinator) startBlock(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	(&block{c: c, ctx: ctx, rd: rd, done: done}).start(p, replicas, cl)
 }
 
-// startDoubted reads one block of rows from replicas that are known to differ, and passes the merged answer to the callback. It asks all
-// the replicas for data at once. That saves the round trip in which their digests would be compared.
+// startDoubted reads one block of rows from replicas that are known to differ, and passes the merged answer to the callback "done". It
+// asks all the replicas for data at once. That saves the round trip in which their digests would be compared.
 func (c *Coordinator) startDoubted(ctx context.Context, p *ring.Placement, rd *request.Read, replicas []*ring.Node, cl cql.Consistency, done func(*answer.Answer, error)) {
 	(&block{c: c, ctx: ctx, rd: rd, doubted: true, done: done}).start(p, replicas, cl)
 }
@@ -106,12 +105,12 @@ func (b *block) start(p *ring.Placement, replicas []*ring.Node, cl cql.Consisten
 	}
 }
 
-// candidates returns the live replicas whose answers count for the given consistency level, nearest first.
+// This method returns the live replicas whose answers count for the given consistency level, nearest first.
 func (c *Coordinator) candidates(replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
 	return c.appendCandidates(make([]*ring.Node, 0, len(replicas)), replicas, cl)
 }
 
-// appendCandidates selects the live replicas whose answers count for the given consistency level. It appends them to the first slice,
+// appendCandidates selects the live replicas whose answers count for the given consistency level. It appends them to the slice "out",
 // which must be empty, and sorts them nearest first.
 func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consistency) []*ring.Node {
 	for _, n := range replicas {
@@ -125,7 +124,8 @@ func (c *Coordinator) appendCandidates(out, replicas []*ring.Node, cl cql.Consis
 	return out
 }
 
-// ofEach picks replicas from each data center, as many as the consistency level needs there. It takes them in the given order.
+// ofEach picks as many replicas from each data center as that data center's quota requires. It prefers the replicas that come earlier in
+// the list.
 func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 	var out []*ring.Node
 	taken := map[string]int{}
@@ -141,8 +141,8 @@ func ofEach(replicas []*ring.Node, quotas []quota) []*ring.Node {
 }
 
 // nextLocked picks one more replica to ask. It returns a function that sends the request, and the caller must call that function after
-// releasing the lock. The request asks for a digest only if some replica has already sent data. Otherwise it asks for data, because the
-// replica that should have sent the data may have hung or failed.
+// releasing the lock. The request asks for a digest only if some replica has already sent data. Otherwise the request asks for data,
+// because the replica that should have sent the data may have hung or failed.
 func (b *block) nextLocked() func() {
 	i := len(b.asked)
 	data := !slices.ContainsFunc(b.asked, func(x contact) bool { return x.answer != nil })
@@ -150,7 +150,7 @@ func (b *block) nextLocked() func() {
 	return func() { b.send(i, data) }
 }
 
-// send sends the read to the i-th replica. The boolean parameter selects data rather than a digest.
+// This method sends the read to the i-th replica. If the parameter "data" is true, it asks for rows rather than a digest.
 func (b *block) send(i int, data bool) {
 	kind := AskDigest
 	if data {
@@ -159,8 +159,8 @@ func (b *block) send(i int, data bool) {
 	b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
 }
 
-// ask sends a read to one replica. A local read runs synchronously. The given epoch is the epoch of the placement from which the replica
-// was chosen.
+// This method sends a read to one replica. A local read runs synchronously. The parameter "epoch" is the metadata epoch of the placement
+// from which the replica was chosen.
 func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
 	if c.isSelf(n) {
 		var reply []byte
@@ -179,7 +179,7 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	if rd.HasParts() {
 		m.Verb = messaging.ReadParts
 	}
-	// The latency of a read of several partitions or ranges depends on its size, so it does not show how fast the node is.
+	// A read of several partitions or ranges takes longer the larger it is. So its latency does not show how fast the node is.
 	begun, large := c.clock.Now(), rd.HasParts() || len(rd.Keys) > 1
 	c.call(n, m, func(reply []byte, err error) {
 		if !large || isSilent(err) {
@@ -189,8 +189,8 @@ func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *r
 	})
 }
 
-// Reply runs a read on a replica and appends the reply to dst. The last parameter says what the reply contains, and is a constant such as
-// AskData or AskDigest.
+// Reply runs a read on a replica and appends the reply to dst. The parameter "kind" says what the reply contains, and is a constant such
+// as AskData or AskDigest.
 func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind byte) ([]byte, error) {
 	if rd.Within != nil && (kind != AskMatches || !rd.Searches()) {
 		return replyRanges(ctx, r, dst, rd, kind)

@@ -19,8 +19,8 @@ type Conditional struct {
 	Placement *ring.Placement
 	// Read selects the rows that the function Decide needs. It names exactly one partition key.
 	Read *request.Read
-	// Decide checks the condition. If the condition holds, it returns the mutations and true. The mutations must use the given ballot
-	// time, which is in microseconds, as their timestamp. Decide is called again for each Paxos retry.
+	// Decide checks the condition. If the condition holds, Decide returns the mutations and true. The mutations must use the parameter
+	// "ballot", a time in microseconds, as their timestamp. Decide is called again for each Paxos retry.
 	Decide func(it row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
 	// Serial is the consistency level of the Paxos rounds. Commit is the consistency level at which the decided write is applied.
 	Serial, Commit cql.Consistency
@@ -151,7 +151,7 @@ func (c *Coordinator) FinishRound(ctx context.Context, t *schema.Table, key []by
 	return waitUntil(ctx, func(done func(error)) { r.beginRead(func(_ *answer.Answer, err error) { done(err) }) })
 }
 
-// beginRead starts a Paxos round that only reads. It may finish the change of another proposer, but it has no change of its own.
+// beginRead starts a Paxos round that only reads. The round may finish the change of another proposer, but has no change of its own.
 func (r *round) beginRead(done func(*answer.Answer, error)) {
 	r.reading = true
 	r.decide = func(*answer.Answer, int64) ([]request.Mutation, bool, error) { return nil, false, nil }
@@ -159,7 +159,8 @@ func (r *round) beginRead(done func(*answer.Answer, error)) {
 	r.begin()
 }
 
-// finishRounds waits until a majority has applied all decided conditional writes in the partitions that the given read names.
+// finishRounds waits until a majority of the replicas has applied every decided conditional write. It covers the partitions that the read
+// rd names.
 func (c *Coordinator) finishRounds(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency) error {
 	for _, key := range rd.Keys {
 		one := &request.Read{Table: rd.Table, Keys: [][]byte{key}, Now: rd.Now, RowLimit: 1}

@@ -11,7 +11,8 @@ import (
 // messageOverhead is an upper bound on the bytes that a message needs besides its mutations and their keys.
 const messageOverhead = 4 << 10
 
-// checkWrite returns an error if the replicas would refuse one of the partitions, or if no message could carry it.
+// checkWrite returns an error if the replicas would refuse the mutations for one of the partitions, or if those mutations are too large
+// for a message.
 func (c *Coordinator) checkWrite(ms []request.Mutation) error {
 	limit := c.maxMessage - messageOverhead
 	if c.check(ms, limit) == nil {
@@ -32,7 +33,7 @@ func (c *Coordinator) CheckProposal(ms []request.Mutation) error {
 	return c.check(ms, (c.maxMessage-messageOverhead)/2)
 }
 
-// check returns an error if the local replica would refuse the mutations, or if their encoded size in bytes exceeds the given limit.
+// This method returns an error if the local replica would refuse the mutations, or if their encoded size in bytes exceeds the given limit.
 func (c *Coordinator) check(ms []request.Mutation, limit int) error {
 	if err := c.local.Check(ms); err != nil {
 		return err

@@ -14,10 +14,11 @@ import (
 // These are the steps in which a repair compares replicas. Each step looks at less data than the one before, but in more detail. So rows
 // that are equal on all replicas are never sent. An element is the hash of one item of data, such as a row (see answer.Element).
 //
-// The body of a Compare request is the step, a request.RepairState, a list of numbers with its length, and an encoded request.Read.
+// The body of a Compare request has four parts: the step, a request.RepairState, a length-prefixed list of numbers, and an encoded
+// request.Read.
 const (
-	// askOutline asks for a summary of the replica's answer: its digest, its number of row hashes (elements), and the position at which it
-	// ends.
+	// askOutline asks for a summary of the replica's answer. The summary holds the answer's digest, the number of row hashes (elements),
+	// and the position at which the answer ends.
 	askOutline byte = iota
 	// askSums divides the hashes of the replica's rows (the elements) into groups, and asks for one checksum for each group. The request
 	// carries a single number, which says how many groups to form.
@@ -32,12 +33,12 @@ const (
 	askAll
 )
 
-// asIs is a flag in the RepairState byte of a request. It encodes request.Read.AsIs, which asks a replica for its rows even if it has lost
-// some. The flag is sent only to a replica that has answered ErrLacking, because an older version does not know the flag.
+// asIs is a flag in the RepairState byte of a request. It encodes request.Read.AsIs, which asks a replica for its rows even if the replica
+// has lost some. An older version does not know the flag, so it is sent only to a replica that has answered ErrLacking.
 const asIs = 0x80
 
 // withSince is a flag in the step byte of a request. It says that request.Read.Since follows the RepairState, as a uvarint. A node that
-// runs an older version fails on such a step.
+// runs an older version rejects a request with this flag.
 const withSince = 0x80
 
 // Compare answers one step of a repair's comparison. The reply is empty if the data have grown since the first step, askOutline, and no
@@ -153,14 +154,15 @@ func appendWords(dst []byte, words []uint64) []byte {
 	return dst
 }
 
-// outline summarizes a replica's answer. If the answer stops before the end of the range, two fields say where it stops. The field "key"
-// is the answer's last partition key. The field "after" is the clustering of its last row, or nil if that partition is complete.
+// An outline summarizes a replica's answer. If the answer stops before the end of the range, two fields say where it stops. The field
+// "key" is the answer's last partition key. The field "after" is the clustering of the answer's last row, or nil if the last partition is
+// complete.
 type outline struct {
 	digest answer.Digest
 	count  int // upper bound on the number of elements
 	key    []byte
 	after  [][]byte
-	// before is true if the range was cut just before the answer's last partition. That partition has then not been compared yet.
+	// This flag is true if the range was cut just before the answer's last partition. That partition has then not been compared yet.
 	before bool
 }
 
@@ -178,11 +180,11 @@ func outlineOf(encoded []byte, a *answer.Answer) *outline {
 	return p
 }
 
-// restrict recomputes the digest and the count for a repair that compares only recent data. The given answer must hold only data whose
-// timestamps are at least Repair.Since.
+// This method recomputes the outline's digest and count for a repair that compares only recent data. The answer "part" must hold only data
+// whose timestamps are at least Repair.Since.
 //
-// The new digest covers only the hashes of the rows, and not the encoded answer. In such a repair, replicas with equal data can send
-// different encoded answers: they read different SSTables, and so stop at different positions.
+// The new digest covers only the hashes of the rows, and not the encoded answer. The reason is that replicas with equal data can send
+// different encoded answers in such a repair. They read different SSTables, and so stop at different positions.
 func (p *outline) restrict(part *answer.Answer) {
 	var names []byte
 	for _, e := range part.Elements() {
@@ -223,7 +225,7 @@ func decodeOutline(b []byte, t *schema.Table) (*outline, error) {
 	return p, nil
 }
 
-// reaches reports whether a replica's answer covers the whole range of the given read. The coordinator has chosen that range so that it
+// This function reports whether a replica's answer covers the whole range of the read rd. The coordinator has chosen a range whose rows
 // fitted into an earlier answer. So the new answer can fall short only if the data have grown since then.
 func reaches(a *answer.Answer, rd *request.Read) bool {
 	if len(a.Partitions) == 0 {

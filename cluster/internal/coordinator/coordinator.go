@@ -35,7 +35,8 @@ type Replica interface {
 	// mutations.
 	Apply(ms []request.Mutation) error
 	// ApplyDecided applies a write that other replicas have applied or will apply. Unlike Apply, it does not refuse the write because of
-	// its size or content. If the write fails anyway, the replica reports it to the operator under the given kind (see package stuck).
+	// the write's size or content. If the write fails anyway, the replica reports it to the operator as a stuck write of the given kind
+	// (see package stuck).
 	ApplyDecided(kind stuck.Kind, ms []request.Mutation) error
 	// Check tests the mutations without applying them. It returns the errors of Apply that do not depend on the stored data, such as the
 	// error for mutations that are too large.
@@ -43,17 +44,17 @@ type Replica interface {
 	// Lead makes this node the leader of a counter write. It turns the increments into counter contexts of this node, applies the
 	// contexts, and returns them for the other replicas.
 	Lead(ms []request.Mutation) ([]request.Mutation, error)
-	// Agree runs a conditional write in one step, for a partition with no other replica. The write is ordered with the Paxos rounds of
-	// other nodes. The callback receives the write timestamp, and returns the mutations, if there are any.
+	// Agree runs a conditional write in one step, for a partition with no other replica. The write takes its place in the same order as
+	// the Paxos rounds of other nodes. The callback "decide" receives the write timestamp, and returns the mutations, if there are any.
 	Agree(t *schema.Table, key []byte, decide func(ballot int64) ([]request.Mutation, error)) error
-	// Read returns the rows, deletions included. The iterator's own errors are failures of the replica.
+	// Read returns the rows, deletions included. An error from the iterator counts as a failure of the replica.
 	Read(ctx context.Context, rd *request.Read) (row.Iterator, error)
 	// Answer runs a read, and appends the result to dst in the encoding of package answer.
 	Answer(ctx context.Context, dst []byte, rd *request.Read) ([]byte, error)
-	// KeepBatch stores a logged batch until DropBatch is called with its id. The method Batches runs its callback for each stored batch
-	// that is older than the given age.
+	// KeepBatch stores a logged batch until DropBatch is called with the batch's id.
 	KeepBatch(id schema.UUID, record []byte) error
 	DropBatch(id schema.UUID) error
+	// Batches calls f for each stored batch that is older than the given age.
 	Batches(age time.Duration, f func(KeptBatch)) error
 	// Paxos runs one step of Paxos.
 	Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error)
@@ -61,14 +62,13 @@ type Replica interface {
 
 // Network reaches the other nodes.
 type Network interface {
-	// Call sends a request. It runs the callback exactly once, and never before Call returns.
+	// Call sends a request. It runs the callback "done" exactly once, and never before Call returns.
 	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
 	// Alive says whether n is believed to be up.
 	Alive(n *ring.Node) bool
 }
 
-// Clock supplies the monotonic time and timers. AfterFunc runs the callback after the given duration. It returns a function that cancels
-// the timer.
+// Clock supplies the monotonic time and timers. AfterFunc runs f after the duration d, and returns a function that cancels the timer.
 type Clock interface {
 	Now() time.Time
 	AfterFunc(d time.Duration, f func()) (stop func())
@@ -77,9 +77,9 @@ type Clock interface {
 // Hints stores writes for the nodes that have missed them.
 type Hints interface {
 	// Keep stores a hint for a node, and reports whether it did. The mutations belong to one partition, and are encoded by
-	// request.EncodeMutations. The last parameter is the time of the write, taken from Options.Count.
+	// request.EncodeMutations. The parameter "made" is the time of the write, taken from Options.Count.
 	Keep(n *ring.Node, mutations []byte, made time.Time) bool
-	// Save syncs all hints to disk, and passes the result to the callback.
+	// Save syncs all hints to disk, and passes the result to the callback "done".
 	Save(done func(ok bool))
 }
 
@@ -102,8 +102,9 @@ type Options struct {
 	Clock   Clock
 	// Token returns the token of a partition key.
 	Token func(key []byte) ring.Token
-	// Micros returns a unique write timestamp in microseconds. Random returns a number below n.
+	// Micros returns a unique write timestamp in microseconds.
 	Micros func() int64
+	// Random returns a random number below n.
 	Random func(n int64) int64
 	// Count returns the node's own counter, which never goes back. Trusted returns the node's best guess of the time. Package clock
 	// explains both. If either function is nil, the time comes from Options.Clock instead.
@@ -117,10 +118,11 @@ type Options struct {
 	// TruncatedAt returns when this node last truncated a table, or 0 if it never has. The time is in milliseconds, and is read from the
 	// node's counter (see Options.Count). The function may be nil.
 	TruncatedAt func(table schema.UUID) int64
-	// Purged returns a time in Unix seconds. If a tombstone of the table is older than this time, some node may already have purged it. A
-	// nil function stands for the time 0.
+	// Purged returns a time in Unix seconds. If a tombstone of the table is older than this time, some node may already have purged the
+	// tombstone. If Purged is nil, the time is 0.
 	Purged func(*schema.Table) int64
-	// Lacks reports whether the local replica would refuse a read with ErrLacking. If the function is nil, the replica never does.
+	// Lacks reports whether the local replica would refuse a read with ErrLacking. If Lacks is nil, the replica never refuses a read in
+	// this way.
 	Lacks func(*request.Read) bool
 	// Held estimates how many partitions and rows of a table the local replica holds. If Held is nil, every table counts as empty.
 	Held func(*schema.Table) request.Held
@@ -144,15 +146,15 @@ type Coordinator struct {
 	local    Replica
 	net      Network
 	timeouts *atomic.Pointer[Timeouts]
-	// traced is set if the request is traced. A traced write goes directly to each replica, even in another data center. It is not relayed
-	// through another node, because a replica sends its trace events to the node from which it got the request.
+	// This flag is set if the request is traced. A traced write goes directly to each replica, even in another data center. If the write
+	// were relayed, the replicas would send their trace events to the relaying node instead of the coordinator.
 	traced bool
-	// replaying is set if the writes come from a stored logged batch. Replicas must not refuse such writes, so they apply them with
+	// This flag is set if the writes come from a stored logged batch. Replicas must not refuse such writes, and so apply them with
 	// ApplyDecided.
 	replaying bool
 }
 
-// state holds the fields that all copies of a Coordinator share. The methods With and Within make such copies.
+// This struct holds the fields that all copies of a Coordinator share. The methods With and Within make such copies.
 type state struct {
 	self    *ring.Node
 	clock   Clock
@@ -165,7 +167,7 @@ type state struct {
 	turns   turns
 	table   func(id schema.UUID) *schema.Table
 	placed  func(t *schema.Table) *ring.Placement
-	// emptied returns when this node last truncated a table (see Options.TruncatedAt).
+	// This function returns when this node last truncated a table (see Options.TruncatedAt).
 	emptied            func(table schema.UUID) int64
 	fence              func() uint64
 	lacks              func(*request.Read) bool
@@ -174,11 +176,11 @@ type state struct {
 	held               func(*schema.Table) request.Held
 	peerLacksPaxosRead func() bool
 	yields             yields
-	// paces holds the recent read latencies, which determine the delay of speculative retries. It maps a paceKey to a *pace.
+	// This map holds the recent read latencies, which determine the delay of speculative retries. It maps a paceKey to a *pace.
 	paces   sync.Map
 	layouts [256]atomic.Pointer[row.Layout]
 	repairs atomic.Int64
-	// rounds is a counter that makes this node's Paxos ballots unique. It starts at a random number.
+	// This counter makes this node's Paxos ballots unique. It starts at a random number.
 	rounds atomic.Uint32
 
 	maxMessage  int
@@ -231,7 +233,8 @@ func New(o Options) *Coordinator {
 	return c
 }
 
-// With returns a copy of the coordinator whose replica and network are wrapped, for tracing.
+// With returns a copy of the coordinator for a traced request. The function "local" wraps the copy's replica, and the function "net" wraps
+// its network.
 func (c *Coordinator) With(local func(Replica) Replica, net func(Network) Network) *Coordinator {
 	return &Coordinator{state: c.state, local: local(c.local), net: net(c.net), timeouts: c.timeouts, traced: true}
 }
@@ -266,8 +269,8 @@ func (c *Coordinator) SetTimeouts(t Timeouts) {
 	c.timeouts.Store(&t)
 }
 
-// made returns the creation time for a write that is stored as a hint or in a batch log. The time comes from the node's counter, so it can
-// be compared with Options.TruncatedAt even if the wall clock jumps.
+// This method returns the creation time for a write that is stored as a hint or in a batch log. The time comes from the node's counter, so
+// it can be compared with Options.TruncatedAt even if the wall clock jumps.
 func (c *Coordinator) made() time.Time { return time.UnixMicro(c.counter()) }
 
 // isSelf reports whether n is this node. It compares ids too, because a ring change creates new Node values.
@@ -276,8 +279,8 @@ func (c *Coordinator) isSelf(n *ring.Node) bool { return n == c.self || n.ID == 
 // ErrOutdated means that a request used an outdated placement. The sender can retry once it has the new metadata.
 var ErrOutdated = &messaging.Failure{Reason: cql.ReasonTimeout, Text: "the replicas have changed since the request was made"}
 
-// current returns ErrOutdated if a request with this epoch is too old for the local replica (see Options.Fence). Epoch 0 is always
-// accepted.
+// This method returns ErrOutdated if a request with the given epoch is too old for the local replica (see Options.Fence). Epoch 0 is
+// always accepted.
 func (c *Coordinator) current(epoch uint64) error {
 	if epoch != 0 && epoch < c.fence() {
 		return ErrOutdated
@@ -285,7 +288,7 @@ func (c *Coordinator) current(epoch uint64) error {
 	return nil
 }
 
-// call sends a request to a node. It is not sent if another host has taken that node's address.
+// This method sends a request to a node. The request is not sent if another host has taken that node's address.
 func (c *Coordinator) call(n *ring.Node, m messaging.Message, done func([]byte, error)) {
 	m.To = n.ID
 	c.net.Call(n.Internode, m, done)
@@ -302,7 +305,7 @@ func answerOf(err error) error {
 	return nil
 }
 
-// failure converts a replica's error to its form in the protocol.
+// This function converts a replica's error to the form in which the native protocol reports it.
 func failure(n *ring.Node, err error) cql.Failure {
 	if IsLacking(err) {
 		return cql.Failure{Endpoint: n.Internode, Reason: cql.ReasonUnknown}
@@ -317,9 +320,9 @@ func wait(start func(done func(error))) error {
 	return <-ended
 }
 
-// fenced runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards, because the
-// ring may have changed during the operation. A new replica may then have copied the data without this operation's write, or a cleanup may
-// have removed rows.
+// This method runs an operation on the local replica, unless the request's epoch is outdated. It checks the epoch again afterwards,
+// because the ring may have changed during the operation. A new replica may then have copied the data before this operation's write
+// arrived. Or a cleanup may have removed rows.
 func (c *Coordinator) fenced(epoch uint64, operation func() error) error {
 	if err := c.current(epoch); err != nil {
 		return err

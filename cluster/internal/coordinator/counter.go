@@ -12,12 +12,12 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// WriteCounter applies increments. For each partition one replica is the leader: it adds the increments to its own
-// shard and replicates the shard. The leader is this node if it is a replica, otherwise the nearest one in its data
-// center. Increments are never retried, because one that timed out may have been counted.
+// WriteCounter applies increments. For each partition, one replica is the leader. The leader adds the increments to its own shard and
+// replicates the shard. If this node is a replica, it is the leader. Otherwise the leader is the nearest replica in this node's data
+// center. Increments are never retried, because an increment that timed out may have been counted.
 //
-// Source: org.apache.cassandra.service.StorageProxy.mutateCounter. Deviation: Cassandra picks the leader at random, and
-// its leader reports success even if the other replicas do not answer.
+// Source: org.apache.cassandra.service.StorageProxy.mutateCounter. Deviation: Cassandra picks the leader at random, and Cassandra's leader
+// reports success even if the other replicas do not answer.
 func (c *Coordinator) WriteCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency) error {
 	return wait(func(done func(error)) { c.StartCounter(p, ms, cl, done) })
 }
@@ -120,7 +120,7 @@ func (c *Coordinator) lead(p *ring.Placement, ms []request.Mutation, cl cql.Cons
 	c.startWrite(p, led, cl, cql.WriteCounter, timeout, true, c.made(), done)
 }
 
-// count adds increments to this node's shards and returns the new shards.
+// This method adds increments to this node's counter shards, and returns the new shards.
 func (c *Coordinator) count(p *ring.Placement, ms []request.Mutation) (led []request.Mutation, err error) {
 	err = c.fenced(p.Epoch, func() (err error) {
 		led, err = c.local.Lead(ms)
@@ -137,8 +137,8 @@ type Server interface {
 // errNoTable is returned for increments of a table that is not known here.
 var errNoTable = &messaging.Failure{Reason: cql.ReasonIncompatibleSchema, Text: "the table is not known here"}
 
-// Serve registers the handlers for the requests of other coordinators. The given function must run blocking work outside the network
-// goroutine.
+// Serve registers the handlers for the requests of other coordinators. The handlers pass blocking work to the function "spawn", which must
+// run that work outside the network goroutine.
 func (c *Coordinator) Serve(s Server, spawn func(func())) {
 	c.serveRelays(s)
 	s.Handle(messaging.CounterLead, func(q *messaging.Request, reply func([]byte, error)) {

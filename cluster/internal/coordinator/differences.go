@@ -11,12 +11,13 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// differences finds out which rows the replicas lack. It looks only at the given groups of rows, whose checksums differ. The first result
-// has, for each replica, the set of its row hashes in those groups. The second result holds the data that at least one replica lacks.
+// This method finds out which rows the replicas lack. It looks only at the groups of rows whose checksums differ, which the parameter
+// "differing" lists. The result "has" holds, for each replica, the set of its row hashes in those groups. The result "parts" holds the
+// data that at least one replica lacks.
 //
 // A client may write to a row between two steps of the comparison. That changes the row's hash, and could hide an older difference in the
-// same row. So each step is checked against the step before. If a replica's data have changed, the function falls back to a broader
-// request. It asks for the hashes of all groups, or for all rows.
+// same row. So each step is checked against the step before. If a replica's data have changed, the method falls back to asking for the
+// hashes of all groups, or for all rows.
 func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, sums, err := r.elements(rd, differing)
 	if err == nil && differing[0] > 1 && !slices.Equal(sums, r.sums) {
@@ -36,8 +37,8 @@ func (r *repair) differences(rd *request.Read, differing []uint64) (has []map[an
 	return has, parts, err
 }
 
-// elements asks each replica for the hashes of its rows in some groups. For each replica, it returns the set of these hashes and their
-// sum.
+// This method asks each replica for the hashes of its rows in the given groups. For each replica, it returns the set of these hashes and
+// their sum.
 func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.Element]bool, sums []uint64, err error) {
 	has, sums = make([]map[answer.Element]bool, len(r.nodes)), make([]uint64, len(r.nodes))
 	err = r.all(askElements, groups, rd, func(i int, b []byte) error {
@@ -55,8 +56,8 @@ func (r *repair) elements(rd *request.Read, groups []uint64) (has []map[answer.E
 	return has, sums, err
 }
 
-// whole finds out which rows the replicas lack, by asking each replica for all rows of the given read. That takes only one step, so no
-// write can come between two steps. The results mean the same as in the method "differences".
+// This method finds out which rows the replicas lack, by asking each replica for all rows of the given read. That takes only one step, so
+// no write can come between two steps. The results mean the same as in the method "differences".
 func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts []*answer.Answer, err error) {
 	has, all := make([]map[answer.Element]bool, len(r.nodes)), make([]*answer.Answer, len(r.nodes))
 	err = r.all(askAll, nil, rd, func(i int, b []byte) (err error) {
@@ -91,9 +92,9 @@ func (r *repair) whole(rd *request.Read) (has []map[answer.Element]bool, parts [
 	return has, parts, nil
 }
 
-// groups divides the hashes of the rows into groups, and compares the replicas' checksums of each group. The caller passes the approximate
-// number of hashes. The result begins with the total number of groups. It continues with the indexes of the groups in which the replicas
-// differ.
+// This method divides the hashes of the rows into groups, and compares the replicas' checksums of each group. The parameter "count" is the
+// approximate number of hashes. The result begins with the total number of groups. It continues with the indexes of the groups in which
+// the replicas differ.
 func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	n := uint64(min(max(count/groupElements, 1), maxGroups))
 	r.sums = make([]uint64, len(r.nodes))
@@ -124,8 +125,8 @@ func (r *repair) groups(rd *request.Read, count int) ([]uint64, error) {
 	return differing, nil
 }
 
-// sources decides where to fetch each row that some replica lacks. Among the replicas that have the row, it prefers this node, and then
-// the nodes in this node's data center.
+// This method decides from which replica to fetch each row that some replica lacks. Among the replicas that have the row, it prefers this
+// node, and then the nodes in this node's data center.
 func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	order := make([]int, len(has))
 	for i := range order {
@@ -147,8 +148,8 @@ func (r *repair) sources(has []map[answer.Element]bool) [][]uint64 {
 	return from
 }
 
-// fetch reads rows from the replicas by their hashes. The caller passes one list of hashes for each replica. The boolean result is true if
-// a replica no longer has some of these rows.
+// This method reads rows from the replicas by their hashes. The parameter "from" has one list of hashes for each replica. The result
+// "changed" is true if a replica no longer has some of these rows.
 func (r *repair) fetch(rd *request.Read, from [][]uint64) (out []*answer.Answer, changed bool, err error) {
 	var nodes []*ring.Node
 	var names [][]uint64

@@ -12,16 +12,17 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// serveRelays registers the handlers for writes that are relayed to another data center. One handler forwards the writes of remote
-// coordinators to the local replicas. The other receives the results of the writes that remote nodes have forwarded for this node.
+// serveRelays registers the handlers for writes that are relayed to another data center. The handler for Relay forwards the writes of
+// remote coordinators to the local replicas. The handler for Relayed receives the results of the writes that remote nodes have forwarded
+// for this node.
 func (c *Coordinator) serveRelays(s Server) {
 	s.Handle(messaging.Relay, c.forward)
 	s.Handle(messaging.Relayed, func(q *messaging.Request, _ func([]byte, error)) { c.takeReport(q.From, q.Body) })
 }
 
-// forward runs on the node that receives a write for its whole data center. It sends the write to the replicas there, as an ordinary
-// request with the coordinator's epoch and deadline. The first replica is this node, and its result is the reply to the Relay request. The
-// result of each other replica goes back to the coordinator in a Relayed message.
+// This method runs on the node that receives a write for its whole data center. It sends the write to the replicas there, as an ordinary
+// request with the coordinator's epoch and deadline. The first of those replicas is this node, whose result becomes the reply to the Relay
+// request. The result of each other replica goes back to the coordinator in a Relayed message.
 func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	if reply == nil {
 		return
@@ -57,7 +58,7 @@ func (c *Coordinator) forward(q *messaging.Request, reply func([]byte, error)) {
 	}
 }
 
-// route lists the replicas in a remote data center that must get a relayed write. One of them, the forwarder, sends the write to the
+// A route lists the replicas in a remote data center that must get a relayed write. One of them, the forwarder, sends the write to the
 // others. In the body of a Relay request the route comes after the write, so that it can be appended without copying the write:
 //
 //	verb (uvarint) | ticket (8 bytes) | for each replica: host id, address with its length | size of the route (4 bytes)
@@ -69,7 +70,7 @@ type route struct {
 	stops  []stop
 }
 
-// stop is one replica to which a relayed write must be delivered.
+// A stop is one replica to which a relayed write must be delivered.
 type stop struct {
 	host schema.UUID
 	addr netip.AddrPort
@@ -78,8 +79,8 @@ type stop struct {
 // maxStops is the largest number of replicas that one relayed write can name.
 const maxStops = 256
 
-// routeRoom returns an upper bound on the size of the route in a relayed write, in bytes. The route lists the given replicas for the node
-// that forwards the write. The result is 0 if all replicas are in the local data center.
+// routeRoom returns an upper bound on the size of the route in a relayed write, in bytes. The route tells the forwarding node which of the
+// given replicas must get the write. The result is 0 if all replicas are in the local data center.
 func (c *Coordinator) routeRoom(replicas []*ring.Node) (bytes int) {
 	const frameBytes, stopBytes = 3 + 8 + 4, 16 + 1 + 18
 	for _, n := range replicas {

@@ -9,12 +9,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// forwarder is the coordinator's state for a node in another data center. Such a node can forward writes to the other replicas in its data
-// center. It is used for that only after it has answered a probe, which is an empty Relay request. So a node that is silent, or that runs
-// an older version, gets no writes to forward.
+// A forwarder is the coordinator's state for a node in another data center. Such a node can forward writes to the other replicas in its
+// data center. The node is used for that only after it has answered a probe, which is an empty Relay request. So a node that is silent, or
+// that runs an older version, gets no writes to forward.
 type forwarder struct {
 	mu sync.Mutex // guards the rest
-	// trusted is set when the node has answered a probe. It is cleared when the node refuses a relayed write or falls silent.
+	// This flag is set when the node has answered a probe. It is cleared when the node refuses a relayed write or falls silent.
 	trusted bool
 	took    time.Duration // the moving average of its round trips
 	last    time.Time     // when the node last sent an answer or a report
@@ -25,17 +25,17 @@ const (
 	// probeEvery is the pause between two probes of a forwarder that is silent or slow. askOlderPeerEvery is the pause between two probes
 	// of a node that runs an older version.
 	probeEvery, askOlderPeerEvery = time.Second, 10 * time.Second
-	// evenTrip is a tolerance for comparing round trips. A node that forwards writes is compared with the fastest such node. It counts as
-	// slow if its round trip exceeds the fastest one by more than 25 % plus evenTrip.
+	// evenTrip is a tolerance for comparing the round trips of the nodes that forward writes. Such a node counts as slow if its round trip
+	// is longer than 1.25 times the shortest round trip, plus evenTrip.
 	evenTrip = 5 * time.Millisecond
-	// spareTime and byteTime set how long the coordinator waits for the results of a forwarded write to another data center. It waits for
-	// two round trips, plus spareTime, plus byteTime for each byte of the write.
+	// spareTime and byteTime set how long the coordinator waits for the results of a write that was forwarded in another data center. The
+	// wait is two round trips, plus spareTime, plus byteTime for each byte of the write.
 	spareTime, byteTime = 50 * time.Millisecond, time.Microsecond
 )
 
 // pickForwarder chooses a node to forward a write within another data center. It takes the first of the given nodes that has answered a
-// probe and is not slow. It returns that node's position and its state, or a nil state if no node qualifies. It probes the nodes that do
-// not qualify, so that they can qualify later.
+// probe and is not slow. The result "at" is that node's position in the list. The result "picked" is that node's state, or nil if no node
+// qualifies. The nodes that do not qualify are probed, so that they can qualify later.
 func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forwarder) {
 	var room [8]*forwarder // usually large enough, which saves an allocation
 	all, best := room[:0], time.Duration(math.MaxInt64/2)
@@ -60,7 +60,8 @@ func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forward
 	return at, picked
 }
 
-// probe asks a node whether it forwards writes, and measures the round trip. It does nothing if the node was asked a moment ago.
+// This method asks a node whether the node forwards writes, and measures the round trip. It does nothing if the node was asked a moment
+// ago.
 func (c *Coordinator) probe(n *ring.Node, f *forwarder) {
 	begun := c.clock.Now()
 	f.mu.Lock()
@@ -90,8 +91,8 @@ func (f *forwarder) state() (took time.Duration, trusted bool) {
 	return f.took, f.trusted
 }
 
-// patience returns how long the coordinator waits for the results of a relayed write of the given size. After that time the write counts
-// as overdue.
+// This method returns how long the coordinator waits for the results of a relayed write of the given size. After that time the write
+// counts as overdue.
 func (f *forwarder) patience(bytes int) time.Duration {
 	took, _ := f.state()
 	return 2*took + spareTime + time.Duration(bytes)*byteTime
@@ -104,7 +105,7 @@ func (f *forwarder) answered(now time.Time, took time.Duration) {
 	f.took, f.last = f.took+(took-f.took)/4, now
 }
 
-// heard records that the forwarder has just reported a replica's result.
+// This method records that the forwarder has just reported a replica's result.
 func (f *forwarder) heard(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,7 +119,7 @@ func (f *forwarder) silentSince(at time.Time) bool {
 	return !f.last.After(at)
 }
 
-// distrust stops the use of this forwarder until it has answered a probe. No probe is sent before the given time.
+// This method stops the use of this forwarder until the forwarder has answered a probe. No probe is sent before the given time.
 func (f *forwarder) distrust(until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// gather reads several partitions or token ranges in one round trip. Each partition or range is called a piece. Each chosen replica gets
+// A gather reads several partitions or token ranges in one round trip. Each partition or range is called a piece. Each chosen replica gets
 // one request with all its pieces. All replicas send data instead of digests. Digests could not be compared, because different replicas
 // are asked for different pieces.
 type gather struct {
@@ -22,7 +22,7 @@ type gather struct {
 	rd   *request.Read
 	cl   cql.Consistency
 	kind byte // AskData or AskMatches
-	// need is the number of replicas that must answer for each partition or token range, to meet the consistency level.
+	// This is the number of replicas that must answer for each partition or token range, to meet the consistency level.
 	need  int
 	spans []ring.Span
 	begun time.Time
@@ -32,21 +32,21 @@ type gather struct {
 	mu     sync.Mutex // guards the rest
 	pieces []piece
 	calls  []*call
-	// met is the position of the first partition or token range that still lacks answers. All earlier ones have enough answers. The read
-	// is over when this position reaches g.end.
+	// This is the position in g.pieces of the first partition or token range that still lacks answers. All earlier ones have enough
+	// answers. The read is over when this position reaches g.end.
 	met int
-	// end is the position of the first partition or token range that cannot get enough answers. g.err holds the error for that position.
-	// If all of them can get enough answers, the position is len(g.pieces).
+	// This is the position in g.pieces of the first partition or token range that cannot get enough answers. g.err holds the error for
+	// that position. If all of them can get enough answers, the position is len(g.pieces).
 	end  int
 	err  error
 	stop func() // stops the speculative retry timer; may be nil
 	done func(fetched)
 }
 
-// piece is one of several partitions or token ranges that are read in one round trip (see the type "gather").
+// A piece is one of several partitions or token ranges that are read in one round trip (see the type "gather").
 type piece struct {
-	// replicas lists the live replicas that count for the consistency level, nearest first. They are asked in this order, and the field
-	// named "next" says how many have been asked.
+	// These are the live replicas that count for the consistency level, nearest first. They are asked in this order, and the field "next"
+	// says how many have been asked.
 	replicas []*ring.Node
 	next     int
 	calls    []*call
@@ -56,30 +56,31 @@ type piece struct {
 // call is the request to one replica.
 type call struct {
 	to *ring.Node
-	// pieces lists the partitions or token ranges that the replica is asked for, as ascending positions in gather.pieces.
+	// This list says which partitions or token ranges the replica is asked for. It holds their positions in gather.pieces, in ascending
+	// order.
 	pieces []int
 	ended  bool
 	err    error
 	reply  []byte
 
-	// cursor is the current position in this reply, while the replies are merged. During that merge, the field "repairs" collects the
-	// mutations that the replica lacks.
-	cursor  answer.Cursor
+	// While the replies are merged, this cursor holds the current position in this replica's reply.
+	cursor answer.Cursor
+	// While the replies are merged, this list collects the mutations that the replica lacks.
 	repairs []request.Mutation
 }
 
 func (x *call) good() bool { return x.ended && x.err == nil }
 
-// These constants limit the answers when several replicas are read in one round trip. All answers together may have about waveBytes. But
-// each single answer may have at least leastBytes.
+// These constants limit the size of the answers when several replicas are read in one round trip. The answers share a total of about
+// waveBytes. However, the limit for a single answer is never below leastBytes.
 const (
 	waveBytes  = 4 * answer.MaxBytes
 	leastBytes = 64 << 10
 )
 
-// startGather reads several partitions or token ranges in one round trip, and passes the merged block of rows to the callback. If the
-// parameter "search" is true, the replicas send only the live rows that match the filters and the index. Otherwise they send all rows and
-// tombstones.
+// startGather reads several partitions or token ranges in one round trip, and passes the merged block of rows to the callback "done". If
+// the parameter "search" is true, the replicas send only the live rows that match the filters and the index. Otherwise they send all rows
+// and tombstones.
 func (c *Coordinator) startGather(ctx context.Context, p *ring.Placement, rd *request.Read, cl cql.Consistency, search bool, done func(fetched)) {
 	g := &gather{c: c, ctx: ctx, p: p, rd: rd, cl: cl, need: p.BlockFor(cl, c.self.DC), begun: c.clock.Now(), done: done}
 	if search {
@@ -135,8 +136,9 @@ func (g *gather) chooseLocked() {
 	}
 }
 
-// assignLocked chooses further replicas for each partition or token range that still lacks answers. The callback says how many are wanted,
-// and only replicas that were not asked yet are chosen. assignLocked returns the new requests, which the caller must send.
+// assignLocked chooses further replicas for each partition or token range that still lacks answers. The callback "more" says how many
+// further replicas are wanted. Only replicas that were not asked yet are chosen. assignLocked returns the new requests, which the caller
+// must send.
 func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 	of := map[*ring.Node]*call{}
 	for i := g.met; i < g.end; i++ {
@@ -223,8 +225,8 @@ func (g *gather) proceedAndUnlock(fresh []*call) {
 	g.finish(done)
 }
 
-// send sends the given requests to their replicas. This node is asked last, because a local read blocks, and the other replicas can work
-// meanwhile.
+// This method sends the given requests to their replicas. This node is asked last, because a local read blocks, and the other replicas can
+// work meanwhile.
 func (g *gather) send(calls []*call) {
 	for _, local := range [...]bool{false, true} {
 		for _, x := range calls {
@@ -235,7 +237,7 @@ func (g *gather) send(calls []*call) {
 	}
 }
 
-// readOf builds the read for one replica. The read covers all partitions or token ranges that were assigned to the given request.
+// readOf builds the read for one replica. The read covers all partitions or token ranges that were assigned to the request x.
 func (g *gather) readOf(x *call) *request.Read {
 	rd := *g.rd
 	if rd.MaxBytes = g.maxBytes; rd.Keys != nil {
@@ -286,7 +288,7 @@ func (g *gather) take(x *call, reply []byte, err error) {
 	g.proceedAndUnlock(fresh)
 }
 
-// lack returns how many more answers a partition or token range needs, assuming that all pending requests for it succeed.
+// This method returns how many more answers the partition or token range x needs, assuming that all pending requests for x succeed.
 func (g *gather) lack(x *piece) int {
 	n := g.need
 	for _, c := range x.calls {

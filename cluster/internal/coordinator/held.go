@@ -9,21 +9,22 @@ import (
 // to wait until another replica has applied the write.
 const heldAtMost = 500 * time.Millisecond
 
-// heldWrite is the coordinator's local write to a table with views, postponed until another replica has the write. A replica updates the
-// views as soon as it applies a write. Suppose the coordinator applied the write first, and was then lost before another replica had it.
-// The views would keep a write that the table has lost.
+// heldWrite is the coordinator's local write to a table with views, postponed until another replica has the write. The reason is that a
+// replica updates the views as soon as it applies a write. Suppose the coordinator applied the write first, and was then lost before
+// another replica had the write. The views would keep a write that the base table has lost.
 type heldWrite struct {
 	apply func() error
-	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted until it
-	// has ended.
+	// This field points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted
+	// until it has ended.
 	flying *atomic.Int64
 	// stop cancels the timer that releases the write.
 	stop     func()
 	released bool
 }
 
-// hold postpones the local write until another replica has applied the write. The local write also goes ahead when all other replicas have
-// failed, or after heldAtMost. The client gets no answer before the local write has ended. Call hold before any replica is asked.
+// This method postpones the local write until another replica has applied the write. The local write also goes ahead when all other
+// replicas have failed, or after heldAtMost. The client gets no answer before the local write has ended. Call this method before any
+// replica is asked.
 func (w *writing) hold(apply func() error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -35,8 +36,8 @@ func (w *writing) hold(apply func() error) {
 	})
 }
 
-// release starts the postponed local write. It uses a timer, so that the write does not block the network's goroutine. The caller holds
-// w.mu.
+// This method starts the postponed local write. It uses a timer, so that the write does not block the network's goroutine. The caller
+// holds w.mu.
 func (w *writing) release() {
 	h := w.held
 	if h == nil || h.released {

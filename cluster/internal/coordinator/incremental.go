@@ -8,13 +8,13 @@ import (
 )
 
 // fewGroups decides how an incremental repair goes on after it has found a difference in the unrepaired data. Rows are compared in groups,
-// with one checksum for each group. If up to about this many groups differ, the repair compares only the affected partitions in full. If
-// more groups differ, it compares its whole current range in full.
+// with one checksum for each group. If at most about fewGroups groups differ, the repair compares all data of the affected partitions
+// only. If more groups differ, the repair compares all data of its current token range.
 const fewGroups = 32
 
-// recheck handles a subrange in which the replicas' repaired data, or their unrepaired data, differ. That does not prove that a replica
-// lacks anything. The same row can be in a repaired SSTable on one replica, and in an unrepaired SSTable on another. So recheck compares
-// all data of the affected partitions.
+// This method handles a subrange in which the replicas differ in their repaired data, or in their unrepaired data. Such a difference does
+// not prove that a replica lacks anything. The same row can be in a repaired SSTable on one replica, and in an unrepaired SSTable on
+// another. So the method compares all data of the affected partitions.
 func (r *repair) recheck(rd *request.Read, count int) error {
 	keys := rd.Keys
 	if keys == nil {
@@ -55,8 +55,8 @@ func (r *repair) inFull(keys request.KeyRange) error {
 	all.Range, all.Only = keys, request.AllData
 	begun := r.c.clock.Now()
 	err := r.c.Repair(r.ctx, &all)
-	// A throttled repair pauses in proportion to its working time. The nested repair above has already paused for its own work. Its
-	// duration therefore counts as waiting time, which causes no second pause.
+	// A throttled repair pauses in proportion to its working time. The nested repair above has already paused for its own work. So the
+	// nested repair's duration counts as waiting time, which causes no second pause.
 	r.waited += r.c.clock.Now().Sub(begun)
 	return err
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// finish merges the replicas' replies into one block of rows, and passes the block to the callback. Read repair is blocking, as it is for
-// a single partition: the replicas get the rows that they lack before the client sees the result.
+// This method merges the replicas' replies into one block of rows, and passes the block to the callback "done". Read repair is blocking,
+// as it is for a single partition. So the replicas get the rows that they lack before the client sees the result.
 func (g *gather) finish(done func(fetched)) {
 	if g.end == 0 {
 		done(fetched{err: g.err})
@@ -32,8 +32,8 @@ func (g *gather) finish(done func(fetched)) {
 	})
 }
 
-// join merges the replicas' replies into one block of rows, one partition or token range after the other. It stops where a replica's reply
-// was cut short, or when the block has as many rows as the read asks for.
+// This method merges the replicas' replies into one block of rows, one partition or token range after the other. It stops where a
+// replica's reply was cut short, or when the block has as many rows as the read asks for.
 func (g *gather) join() (o fetched, err error) {
 	o.block = &answer.Answer{Paid: g.rd.Memory.Tab()}
 	answered := slices.DeleteFunc(g.calls, func(x *call) bool { return !x.good() })
@@ -104,9 +104,10 @@ func (g *gather) joinPiece(i int, o *fetched) (whole bool, err error) {
 	}
 }
 
-// joinPartition merges one partition from several replies, and stores the result in p. It takes the next partition of one reply, and looks
-// for the same partition in the other replies. If the replies have different versions of the partition, a read repair is recorded for each
-// stale replica. In a search by filters or an index, joinPartition sets p.Doubted instead, so that the partition is read again.
+// joinPartition merges one partition from several replies, and stores the result in p. It takes the next partition from the reply to the
+// call "first", and looks for the same partition in the other replies. If the replies have different versions of the partition, a read
+// repair is recorded for each stale replica. In a search by filters or an index, joinPartition sets p.Doubted instead, so that the
+// partition is read again.
 func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first *call, calls []*call) error {
 	encoded := first.cursor.Take(p)
 	if err := first.cursor.Err(); err != nil {
@@ -160,7 +161,8 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 // scan is down to a single one, the read repair can write to another replica instead.
 var errNotRepaired = errors.New("a replica has refused a read repair")
 
-// repair sends each replica the mutations that it lacks. It runs the callback when all replicas have applied them, or when one has failed.
+// This method sends each replica the mutations that the replica lacks. It calls "done" when all replicas have applied them, or when one
+// replica has failed.
 func (g *gather) repair(done func(error)) {
 	if !slices.ContainsFunc(g.calls, func(x *call) bool { return len(x.repairs) > 0 }) {
 		done(nil)

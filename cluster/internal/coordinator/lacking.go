@@ -30,27 +30,27 @@ func IsLacking(err error) bool {
 
 // Pruning says which rows Prune may remove.
 type Pruning struct {
-	// Before returns a timestamp limit for the partition with the given token. Every row with a lower timestamp is known to have reached
-	// the replicas against which Prune compares this node. The function returns 0 if no such limit is known.
+	// Before returns a timestamp limit for the partition with the given token, or 0 if no limit is known. Prune compares this node with
+	// certain other replicas. Every row with a timestamp below the limit is known to have reached those replicas.
 	Before func(token.Token) int64
 	// Timeless makes Prune also remove rows whose timestamps do not show their age (see merge.Timeless).
 	Timeless bool
 	// Begin is a callback that runs before each removal.
 	Begin func() error
 
-	// doubted holds the hashes of data that only this node has, and whose timestamps do not show their age. If Prune finds such data, it
-	// makes two passes. The first pass only records their hashes here, and the second pass may remove only the recorded data. The flag
-	// "second" is true during the second pass.
+	// This set holds the hashes of data that only this node has, but whose age cannot be derived from their timestamps. If Prune finds
+	// such data, it makes two passes. The first pass only records the hashes here, and the second pass may remove only the recorded data.
 	doubted map[answer.Element]bool
-	second  bool
+	// This flag is true during the second pass of Prune.
+	second bool
 }
 
 // Prune compares this node with other replicas, called witnesses, and removes old data that only this node has. The witnesses once had
 // these data too. So the data must have been deleted, and their tombstones purged.
 //
-// Some data have timestamps that do not show their age. Such data may instead be new writes that have not reached the witnesses yet. If
-// Prune finds any, it returns a function that the caller must call. That function waits until those writes have timed out, and removes the
-// data that the witnesses still lack.
+// The age of some data cannot be derived from their timestamps. Such data may be new writes that have not reached the witnesses yet. If
+// Prune finds such data, it returns the function "finish", which the caller must call. That function waits until those writes have timed
+// out, and removes the data that the witnesses still lack.
 func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyRange, witnesses []*ring.Node, p Pruning) (finish func() error, err error) {
 	nodes := append([]*ring.Node{c.self}, witnesses...)
 	pass := func() error {
@@ -70,8 +70,8 @@ func (c *Coordinator) Prune(ctx context.Context, t *schema.Table, r request.KeyR
 	}, nil
 }
 
-// dropSurplus removes the old data that only this node has, in the part of the range that Prune has just compared. The first parameter has
-// a set of row hashes for each replica, beginning with this node.
+// dropSurplus removes the old data that only this node has, in the part of the range that Prune has just compared. The parameter "has"
+// holds a set of row hashes for each replica, beginning with this node.
 func (r *repair) dropSurplus(has []map[answer.Element]bool, parts []*answer.Answer) error {
 	var sides [2]*answer.Answer
 	p, after, timeless := r.prune, int64(math.MaxInt64), merge.Timeless(r.layout.Table)-1

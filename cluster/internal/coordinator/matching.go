@@ -37,15 +37,15 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	var resumed []byte
 	if a := rd.After; !ofRows && a != nil && a.Clustering != nil && (rd.Keys == nil || slices.ContainsFunc(rd.Keys, func(k []byte) bool { return bytes.Equal(k, a.Key) })) {
 		// This page begins inside a partition. The rest of that partition is read directly, and the search continues with the next
-		// partition. A search might miss the partition this time, because the replica that has the matching static row may have no further
-		// rows in the partition.
+		// partition. The search itself could miss the rest: the replica that has the matching static row may have no further rows in the
+		// partition.
 		resumed, loose.After = a.Key, &request.Position{Key: a.Key}
 	}
 	again := *rd
 	again.Columns = rd.ColumnsWith(terms)
 	if loose.Columns = again.Columns; len(loose.Filter) < len(rd.Filter) && loose.RowLimit > 0 {
-		// The replicas apply only some of the filters. The coordinator applies the others, which will drop some rows. So it requests more
-		// rows.
+		// The replicas apply only some of the filters. The coordinator applies the other filters, which will drop some rows. So the
+		// coordinator requests more rows.
 		loose.RowLimit = max(loose.RowLimit, verifyRows)
 	}
 	found := c.newScan(ctx, p, loose, cl)
@@ -54,11 +54,11 @@ func (c *Coordinator) readMatching(ctx context.Context, p *ring.Placement, rd *r
 	return request.Matching(row.LiveFilter(request.Resuming(merge.Rows(ctx, layout, v), rd), rd.Table, rd.Now), rd, terms), nil
 }
 
-// candidates returns a looser form of the given read, which is sent to the replicas. The looser read misses no row. If the merged version
-// of a row matches the original read, at least one replica finds the row.
+// This function returns a looser form of the read rd, to be sent to the replicas. The looser read misses no row. If the merged version of
+// a row matches the original read, at least one replica finds the row.
 //
 // The looser read keeps the restrictions on the primary key, and on only one other column. It cannot keep two columns, because their
-// newest values may be on different replicas. The second result is true if the looser read selects single rows rather than whole
+// newest values may be on different replicas. The result ofRows is true if the looser read selects single rows rather than whole
 // partitions.
 func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	out := *rd
@@ -95,7 +95,8 @@ func candidates(rd *request.Read) (loose *request.Read, ofRows bool) {
 	return &out, ofRows || !one.OfPartition()
 }
 
-// merit rates a filter for use on the replicas. The rating is higher if the filter is likely to leave fewer candidates at less cost.
+// This function rates how well a filter is suited to run on the replicas. The rating is higher if the filter is likely to leave fewer
+// candidates at less cost.
 func merit(t *schema.Table, f *request.Filter) (n int) {
 	for _, good := range [...]bool{f.IndexOf(t) != nil, !f.OfPartition(), f.Op < request.OpLT || f.Op > request.OpNEQ} {
 		if n *= 2; good {

@@ -100,7 +100,7 @@ func (n *noting) Answer(ctx context.Context, dst []byte, rd *request.Read) ([]by
 	return dst, nil
 }
 
-// counting is an iterator that counts the live rows and tombstones that it reads, for a trace event.
+// This iterator counts the live rows and tombstones that it reads, for a trace event.
 type counting struct {
 	row.Iterator
 	n                *noting
@@ -109,7 +109,8 @@ type counting struct {
 	told             bool
 }
 
-// count counts a row as live or as a tombstone, and counts its dead cells. A nil row stands for the marker of a range deletion.
+// This method counts a row as live or as a tombstone, and counts the row's dead cells. A nil row stands for the marker of a range
+// deletion.
 func (c *counting) count(r *row.Row) {
 	if r == nil {
 		c.tombstones++

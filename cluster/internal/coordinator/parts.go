@@ -11,7 +11,7 @@ import (
 )
 
 // askParts sends a read to one replica. The read may have several token ranges (Read.Within) or a size limit (Read.MaxBytes). A node that
-// runs an older version supports neither, so it is asked again for each range separately.
+// runs an older version supports neither. Such a node is asked again without the size limit, and for each range separately.
 func (c *Coordinator) askParts(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func([]byte, error)) {
 	c.ask(ctx, epoch, n, rd, kind, func(reply []byte, err error) {
 		if !messaging.IsUnserved(err) || !rd.HasParts() {
@@ -35,7 +35,7 @@ const mostRanges = 16
 
 // askRanges reads several token ranges from a node that can answer only one range for each request. It requests the next n ranges in
 // parallel, and adds the replies to the answer.Chain. It repeats this with twice as many ranges, until the combined answer is full or no
-// range is left. Then it passes the combined answer to the last callback.
+// range is left. Then it passes the combined answer to the callback "done".
 func askRanges(chain *answer.Chain, n int, ask func(*request.Read, func([]byte, error)), done func([]byte, error)) {
 	if n = min(n, chain.Left(), mostRanges); n == 0 {
 		done(chain.Bytes(), nil)

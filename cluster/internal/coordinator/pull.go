@@ -19,13 +19,13 @@ func (c *Coordinator) PullFrom(sources []*ring.Node) func([]*ring.Node) ([]*ring
 	return func([]*ring.Node) ([]*ring.Node, error) { return sources, nil }
 }
 
-// PullAsIs repairs a range on this node only. It fetches all rows and deletions that one of the sources has and this node lacks. The last
-// parameter lists the sources that have answered ErrLacking. These sources are asked for the rows that they still have.
+// PullAsIs repairs a range on this node only. It fetches all rows and deletions that one of the sources has and this node lacks. The
+// parameter "lacking" lists the sources that have answered ErrLacking. These sources are asked for the rows that they still have.
 func (c *Coordinator) PullAsIs(ctx context.Context, t *schema.Table, r request.KeyRange, sources, lacking []*ring.Node) error {
 	return c.Repair(ctx, &Repair{Table: t, Range: r, Pull: true, lacking: lacking, Among: c.PullFrom(sources)})
 }
 
-// copy fetches all rows of the range from r.source in one round trip, and writes them to this node without comparing.
+// This method fetches all rows of the range from r.source in one round trip, and writes them to this node without comparing.
 func (r *repair) copy() error {
 	var all *answer.Answer
 	r.nodes = []*ring.Node{r.source}
@@ -53,8 +53,8 @@ func (r *repair) copy() error {
 	return r.send([][]request.Mutation{ms})
 }
 
-// ScanNode reads one node's partitions in the given ranges, and passes them to a callback. The ranges must be in order and must not
-// overlap. A wide partition is passed in several calls. The kind of read must be AskData or AskAsIs.
+// ScanNode reads one node's partitions in the given ranges, and passes the partitions to the callback "take". The ranges must be in order
+// and must not overlap. A wide partition is passed in several calls. The parameter "kind" must be AskData or AskAsIs.
 func (c *Coordinator) ScanNode(ctx context.Context, n *ring.Node, t *schema.Table, ranges []request.KeyRange, kind byte, take func(*answer.Partition) error) error {
 	rest := func() *request.Read {
 		rd := &request.Read{Table: t, Range: request.KeyRange{Start: ranges[0].Start, End: ranges[len(ranges)-1].End}}

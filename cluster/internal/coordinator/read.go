@@ -79,9 +79,9 @@ func (c *Coordinator) IsLocal(p *ring.Placement, rd *request.Read, cl cql.Consis
 	return local && err == nil
 }
 
-// Route describes how a read would be executed. The read consists of units, which are its partitions or token ranges. The first result is
-// the number of units. The second is the number of replicas that are asked for each unit. The third is the largest number of replicas that
-// any unit has. The last result is true if the local replica alone can answer.
+// Route describes how a read would be executed. The result "units" is the number of partitions or token ranges in the read. The result
+// "asked" is the number of replicas that are asked for each of them. The result "replicas" is the largest number of replicas that any of
+// them has. The result "local" is true if the local replica alone can answer.
 func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool) {
 	for _, group := range c.asked(p, rd) {
 		replicas = max(replicas, len(group))
@@ -94,7 +94,7 @@ func (c *Coordinator) Route(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	return units, p.BlockFor(cl, c.self.DC), replicas, local
 }
 
-// judge checks that enough replicas are up for a read, and reports whether the local replica alone can answer.
+// This method checks that enough replicas are up for a read, and reports whether the local replica alone can answer.
 func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consistency) (local bool, err error) {
 	serial := cl.IsSerial() && rd.Keys != nil
 	// A serial read needs a Paxos round even if there is only one replica. That replica may have accepted a proposal, and not have applied
@@ -114,7 +114,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 	return local && !c.lacks(rd), nil
 }
 
-// asked returns the replica sets of the partitions or token ranges that a read covers.
+// This method returns the replica sets of the partitions or token ranges that a read covers.
 func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ring.Node) {
 	if len(p.Sets()) == 1 || rd.Keys == nil && rd.Range.Start.Open && rd.Range.End.Open {
 		return p.Sets()
@@ -130,7 +130,7 @@ func (c *Coordinator) asked(p *ring.Placement, rd *request.Read) (groups [][]*ri
 	return groups
 }
 
-// holds reports whether this node is one of the given replicas.
+// This method reports whether this node is one of the given replicas.
 func (c *Coordinator) holds(replicas []*ring.Node) bool {
 	return slices.ContainsFunc(replicas, c.isSelf)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// readRepair is blocking read repair. It merges differing answers and sends each replica what it lacks before the client sees
-// the result, so reads are monotonic. Tables with read_repair = 'NONE' are not written to.
+// readRepair carries out a blocking read repair. It merges the differing answers, and sends each replica the data that the replica lacks.
+// The client sees the result only afterwards, so reads are monotonic. Tables with read_repair = 'NONE' are not written to.
 //
 // Source: org.apache.cassandra.service.reads.repair.BlockingReadRepair.
 type readRepair struct {
@@ -26,20 +26,20 @@ type readRepair struct {
 	done    func(*answer.Answer, error)
 
 	mu sync.Mutex // guards the rest
-	// left is the number of pending requests in the current phase. The first phase reads the missing answers, and the second writes the
-	// repairs.
+	// This is the number of pending requests in the current phase. A read repair has two phases: reading the missing answers, and writing
+	// the repairs.
 	left int
-	// spare is the number of further failures that the read can tolerate and still meet its consistency level.
+	// This is the number of further failures that the read can tolerate and still meet its consistency level.
 	spare  int
 	result *answer.Answer
-	// next is the callback that runs when the current phase has no pending request. The field is nil once the callback was called.
+	// This callback runs when the current phase has no pending request. The field is nil once the callback was called.
 	next func()
 	// standIns lists replicas that were not part of the read. Each of them was sent the whole result, in place of a replica that refused
 	// its read repair.
 	standIns []*ring.Node
 }
 
-// start begins the read repair. It asks for data from the replicas that have sent only a digest.
+// This method begins the read repair. It asks for data from the replicas that have sent only a digest.
 func (m *readRepair) start() {
 	m.c.repairs.Add(1)
 	m.spare = len(m.nodes) - m.need
@@ -60,8 +60,8 @@ func (m *readRepair) start() {
 	m.end(nil)
 }
 
-// await starts a phase of the read repair. The callback runs when all requests of the phase have ended, or when too many have failed.
-// After sending the requests, the caller must call the method "end" once.
+// This method starts a phase of the read repair. The callback "next" runs when all requests of the phase have ended, or when too many have
+// failed. After sending the requests, the caller must call the method "end" once.
 func (m *readRepair) await(next func()) { m.left, m.next = 1, next }
 
 func (m *readRepair) expect() {
@@ -91,8 +91,8 @@ func (m *readRepair) end(err error) {
 	}
 }
 
-// merged merges the replicas' answers into one. The result shares their bytes and is no larger than their sum. So the memory that the
-// request has reserved for the answers covers the result too.
+// This method merges the replicas' answers into one. The result shares the answers' bytes, and is no larger than all answers together. So
+// the memory that the request has reserved for the answers covers the result too.
 func (m *readRepair) merged(answers []*answer.Answer) (*answer.Answer, error) {
 	paid, sum := m.rd.Memory.Tab(), 0
 	for _, a := range answers {
@@ -109,7 +109,8 @@ func (m *readRepair) merged(answers []*answer.Answer) (*answer.Answer, error) {
 	return merged, err
 }
 
-// merge merges the answers and repairs stale replicas. The result must be on as many replicas as the level requires.
+// This method merges the answers and repairs stale replicas. The merged result must end up on as many replicas as the consistency level
+// requires.
 func (m *readRepair) merge() {
 	var answers []*answer.Answer
 	var from []*ring.Node
@@ -143,8 +144,8 @@ func (m *readRepair) merge() {
 	m.end(nil)
 }
 
-// write sends a read repair to a replica. If the replica refuses the repair, the whole result is written to another replica instead, one
-// that was not part of the read.
+// This method sends a read repair to a replica. If that replica refuses the repair, the whole result is written instead to a replica that
+// was not part of the read.
 func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
 	m.c.writeRepair(to, m.epoch, ms, func(err error) {
 		if !isRefusal(err) || !m.writeElsewhere() {
@@ -153,8 +154,8 @@ func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
 	})
 }
 
-// writeRepair sends a read repair to a replica, which may be this node. The repair counts as a running write until the callback has
-// returned.
+// writeRepair sends a read repair to a replica, which may be this node. Until the callback "done" has returned, the repair counts among
+// the running writes that a TRUNCATE waits for.
 func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Mutation, done func(error)) {
 	flying := c.Depart()
 	end := func(_ []byte, err error) {

@@ -12,9 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 )
 
-// relay is a write on its way to the replicas of another data center. The write crosses the link only once, to one replica there, the
-// forwarder. The forwarder passes the write on, and reports each replica's result as soon as it has it. The coordinator counts the results
-// and stores the hints. If the forwarder does not reach a replica in time, the coordinator sends the write to that replica directly.
+// A relay is a write on its way to the replicas of another data center. The write crosses the link only once, to one replica there, the
+// forwarder. The forwarder passes the write on, and reports each replica's result as soon as that result arrives. The coordinator counts
+// the results and stores the hints. If the forwarder does not reach a replica in time, the coordinator sends the write to that replica
+// directly.
 //
 // Source: org.apache.cassandra.service.StorageProxy.sendMessagesToNonlocalDC. Deviation: the results come back through the forwarder, and
 // a silent forwarder is bypassed.
@@ -26,21 +27,22 @@ type relay struct {
 	ticket uint64
 	begun  time.Time
 	via    *forwarder
-	// flying points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted for as
-	// long as the forwarding node may still pass it on.
+	// This field points to the counter of running writes that a TRUNCATE waits for (see Coordinator.Depart). This write stays counted for
+	// as long as the forwarding node may still pass it on.
 	flying *atomic.Int64
 
 	mu sync.Mutex // guards the rest
 	// legs has one entry for each replica. The first entry is for the forwarder itself.
 	legs []leg
 	stop func() // cancels the timer
-	// due is a list of callbacks that must not run under the lock. The method "unlock" runs them after it has released the mutex.
+	// These callbacks must not run under the lock. The method "unlock" runs them after it has released the mutex.
 	due []func()
-	// over is true once the relay expects no further report from the forwarder.
+	// This flag is true once the relay expects no further report from the forwarder.
 	over bool
 }
 
-// leg is the state of a relayed write for one replica. The replica is in a remote data center, and gets the write from another node there.
+// A leg is the state of a relayed write for one replica. The replica is in a remote data center, and gets the write from another node
+// there.
 type leg struct {
 	to      *ring.Node
 	relayed bool // the forwarder may still report this replica's result
@@ -49,8 +51,8 @@ type leg struct {
 	ended   bool // the replica's result has been counted
 }
 
-// spread sends a write to other nodes, which must be up. If possible, each remote data center gets only one copy, which a node there
-// forwards. The function reorders the slice of nodes, and may use the spare capacity of m.Body. The last parameter is the counter of
+// This method sends a write to other nodes, which must be up. If possible, each remote data center gets only one copy, which a node there
+// forwards. The method reorders the slice "nodes", and may use the spare capacity of m.Body. The parameter "flying" is the counter of
 // running writes that Depart has returned. Each request is added to that counter.
 func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) {
 	c := w.c
@@ -73,8 +75,8 @@ func (w *writing) spread(nodes []*ring.Node, m messaging.Message, flying *atomic
 	}
 }
 
-// relay sends a write to some nodes of one remote data center. It uses one of these nodes as the forwarder. If none of them can forward,
-// it sends nothing and returns false.
+// This method sends a write to some nodes of one remote data center, and uses one of these nodes as the forwarder. If none of them can
+// forward, the method sends nothing and returns false.
 func (w *writing) relay(nodes []*ring.Node, m messaging.Message, flying *atomic.Int64) bool {
 	c := w.c
 	first, via := c.pickForwarder(nodes)
@@ -97,13 +99,14 @@ func (w *writing) relay(nodes []*ring.Node, m messaging.Message, flying *atomic.
 	return true
 }
 
-// answered handles the forwarder's reply, which carries the result of the write on the forwarder itself.
+// This method handles the forwarder's reply, which carries the result of the write on the forwarder itself.
 func (r *relay) answered(reply []byte, err error) {
 	switch now := r.w.c.clock.Now(); {
 	case err == nil:
 		r.via.answered(now, now.Sub(r.begun))
 		r.reported(0, decodeResult(reply))
-	// The forwarder may have passed the write on before the connection was lost, so its reports are still awaited.
+	// The forwarder may have passed the write on before the connection was lost, so the coordinator still waits for the forwarder's
+	// reports.
 	case errors.Is(err, messaging.ErrLost):
 		r.bypass()
 		r.reported(0, err)
@@ -114,8 +117,9 @@ func (r *relay) answered(reply []byte, err error) {
 	}
 }
 
-// refused handles a forwarder that has not accepted the write. It starts the write again for the other replicas of that data center. If
-// the forwarder refused because it was rolled back to an older version, the write is started again for the forwarder too.
+// This method runs when the forwarder has not accepted the write. It starts the write again for the other replicas of that data center.
+// The forwarder may have refused because it was downgraded to an older version. In that case the write is started again for the forwarder
+// too.
 func (r *relay) refused(err error) {
 	unserved, again := messaging.IsUnserved(err), r.w.c.clock.Now()
 	if unserved {
@@ -141,7 +145,7 @@ func (r *relay) refused(err error) {
 	r.due = append(r.due, func() { r.w.spread(rest, r.remaining(), r.flying) })
 }
 
-// reported handles the result of one replica, as the forwarder has reported it. The first parameter is the replica's position in r.legs.
+// This method handles the result of one replica, as the forwarder has reported it. The parameter "at" is the replica's position in r.legs.
 func (r *relay) reported(at int, result error) {
 	r.mu.Lock()
 	defer r.unlock()
@@ -158,7 +162,7 @@ func (r *relay) reported(at int, result error) {
 	r.endLocked(l, result)
 }
 
-// overdue runs when the results of a relayed write are late. The forwarder is the node that should pass the write on in the other data
+// This method runs when the results of a relayed write are late. The forwarder is the node that should pass the write on in the other data
 // center. If the forwarder has been silent, the coordinator sends the write to the replicas directly.
 //
 // If the forwarder still reports other writes, the link between the data centers may just be saturated. More copies of the write would
@@ -179,7 +183,7 @@ func (r *relay) overdue() {
 	}
 }
 
-// bypass sends the write directly to each replica whose result is missing, except to the forwarder itself.
+// This method sends the write directly to each replica whose result is missing, except to the forwarder itself.
 func (r *relay) bypass() {
 	r.mu.Lock()
 	defer r.unlock()
@@ -188,7 +192,7 @@ func (r *relay) bypass() {
 	}
 }
 
-// expire runs when the write has timed out. It stops waiting for the results that the forwarder has not reported.
+// This method runs when the write has timed out. It stops waiting for the results that the forwarder has not reported.
 func (r *relay) expire() {
 	r.mu.Lock()
 	defer r.unlock()
@@ -198,7 +202,7 @@ func (r *relay) expire() {
 }
 
 // giveUpLocked stops waiting for the forwarder's report about one replica. The write to that replica counts as timed out, unless the
-// coordinator's direct request to it is still under way.
+// coordinator's direct request to the replica is still under way.
 func (r *relay) giveUpLocked(l *leg) {
 	if l.relayed = false; !l.resent || l.missed {
 		r.endLocked(l, messaging.ErrTimeout)
@@ -233,7 +237,7 @@ func (r *relay) endLocked(l *leg, err error) {
 	r.due = append(r.due, func() { r.w.end(l.to, err) })
 }
 
-// unlock releases r.mu and then runs the functions in r.due. If no report is awaited any more, it also ends the relay.
+// This method releases r.mu and then runs the functions in r.due. If no more reports are expected, it also ends the relay.
 func (r *relay) unlock() {
 	due, last := r.due, !r.over && !slices.ContainsFunc(r.legs, func(l leg) bool { return l.relayed })
 	// The write counts as under way until the functions in r.due have stored its hints.
@@ -251,19 +255,19 @@ func (r *relay) unlock() {
 	r.flying.Add(-1)
 }
 
-// remaining returns the message for the replicas, with its timeout reduced by the time that has passed.
+// This method returns the message for the replicas. The message's timeout is reduced by the time that has passed.
 func (r *relay) remaining() messaging.Message {
 	m := r.m
 	m.Timeout = max(m.Timeout-r.w.c.clock.Now().Sub(r.begun), 0)
 	return m
 }
 
-// relays is what a coordinator knows of its relayed writes and their forwarders.
+// This struct holds what a coordinator knows of its relayed writes and their forwarders.
 type relays struct {
-	// tickets is a counter that gives each relayed write its number. It begins at a random value, so that the numbers differ after a
-	// restart. A late report from before the restart then matches no current write.
+	// This counter gives each relayed write its number, called the ticket. The counter begins at a random value, so that the numbers
+	// differ after a restart. A late report from before the restart then matches no current write.
 	tickets atomic.Uint64
-	// open holds the unfinished relayed writes. It maps a write's ticket to its *relay.
+	// This map holds the unfinished relayed writes. It maps a write's ticket to the write's *relay.
 	open sync.Map
 	// forwarders maps the address of a node to its *forwarder.
 	forwarders sync.Map
