@@ -23,8 +23,8 @@ func newImportRepairs(rs *repairService) *importRepairs {
 	return &importRepairs{repairs: rs, failed: make(chan struct{}, 1)}
 }
 
-// now repairs a table at once, if an import has made that necessary. If the repair fails, the result is a warning for the operator, and
-// importRepairs.run retries in the background.
+// This method repairs a table at once, if an import has made that necessary. If the repair fails, the result is a warning for the
+// operator, and importRepairs.run retries in the background.
 func (ir *importRepairs) now(t *schema.Table) (warning string) {
 	err := ir.repair(t)
 	if err == nil {

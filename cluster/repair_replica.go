@@ -32,8 +32,8 @@ const (
 	syncing   int32 = 3
 	finalized int32 = 4
 	abandoned int32 = 5
-	// beginning is the state that opens a scheduled repair. The replica answers with the lowest timestamp that it has received since the
-	// previous repair (see the type baselines). Cassandra has no such state.
+	// The state "beginning" opens a scheduled repair. The replica answers with the lowest write timestamp that it has received since the
+	// previous repair (see the type "baselines"). Cassandra has no such state.
 	beginning int32 = 100
 )
 
@@ -55,7 +55,8 @@ type repairNote struct {
 	// Changed lists the tables in which a scheduled repair has compared only the recent changes.
 	Changed []schema.UUID `json:"changed,omitempty"`
 
-	// prepared is the time at which this replica flushed its memtables for an incremental repair, by its monotonic clock.
+	// The field "prepared" is the time at which this replica flushed its memtables for an incremental repair. It comes from the replica's
+	// monotonic clock.
 	prepared time.Time
 }
 
@@ -92,8 +93,8 @@ func (rs *repairService) takeRepairNote(ctx context.Context, note *repairNote) (
 	if note.State != finalized {
 		return nil
 	}
-	// The repair's start time is taken from the slowest clock in the cluster. A tombstone that any node creates during or after the repair
-	// must not count as repaired.
+	// Take the repair's start time from the clock that is furthest behind in the cluster. Otherwise a tombstone that some node creates
+	// during or after the repair could look older than the repair, and count as repaired.
 	lowest, _ := rs.clock.Lowest()
 	if begun := lowest.Add(-note.Took); begun.Before(note.Begun) {
 		note.Begun = begun
@@ -141,7 +142,7 @@ func (rs *repairService) markCovered(ctx context.Context, t *schema.Table) error
 	return rs.engine.MarkRepaired(ctx, t.ID, ranges, rs.monotonic(oldest).Add(-autorepair.Slack(t)))
 }
 
-// monotonic converts a past time from the node's trusted clock to the monotonic clock.
+// This method converts a past time from the node's trusted clock to the monotonic clock.
 func (rs *repairService) monotonic(at time.Time) time.Time {
 	now := time.Now()
 	off := now.Sub(rs.clock.Trusted()).Round(time.Second)
@@ -243,14 +244,15 @@ func (rs *repairService) eachRepaired(f func(key []byte, r autorepair.Repaired, 
 	return it.Err()
 }
 
-// notify sends the state of the repair to its replicas. It skips each session in which only some of the replicas take part.
+// notify sends the state of the repair to the replicas of the given sessions. It skips each session in which only some of the replicas
+// take part.
 func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, state int32) error {
 	_, err := c.ask(ctx, sessions, state)
 	return err
 }
 
-// ask sends the state of the repair to its replicas, and returns their replies in any order. It skips each session in which only some of
-// the replicas take part.
+// This method sends the state of the repair to the replicas of the given sessions, and returns their replies in any order. It skips each
+// session in which only some of the replicas take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
 	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
 	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
@@ -289,12 +291,13 @@ func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, stat
 	return replies, err
 }
 
-// conclude reports the outcome of the repair to the replicas. The repair counts as failed if data have moved between nodes since the given
-// metadata state. In that case a new replica may have copied a range before the range was repaired.
+// conclude reports the outcome of the repair to the replicas. The parameter "before" is an earlier state of the cluster. If data have
+// moved between nodes since that state, the repair counts as failed. A new replica may then have copied a range before the range was
+// repaired.
 func (c *repairCommand) conclude(ctx context.Context, sessions []*repairSession, before *state, succeeded bool) {
 	state := abandoned
-	// All replicas first sync the tombstones that the repair has copied. No replica may purge a tombstone before all replicas have it on
-	// disk.
+	// First, all replicas sync to disk the tombstones that the repair has copied. No replica may purge a tombstone before all replicas
+	// have that tombstone on disk.
 	if succeeded && c.notify(ctx, sessions, syncing) == nil && !c.rs.movedSince(before.meta) {
 		state = finalized
 	}

@@ -29,7 +29,7 @@ func (o *Options) sweepWindow() int64 {
 	return cmp.Or(o.Peers.RepairWindow, 32<<20)
 }
 
-// repairJob is the repair of a table in the ranges of a session.
+// repairJob is one part of a repair session: the repair of a single table in that session's token ranges.
 type repairJob struct {
 	session *repairSession
 	table   *schema.Table
@@ -64,8 +64,8 @@ func (c *repairCommand) runSessions(ctx context.Context, sessions []*repairSessi
 	return nil
 }
 
-// sweep repairs all of the command's tables in the given sessions. It runs the callback for each session that has finished. The calls of
-// the callback never overlap.
+// This method repairs all of the command's tables in the given sessions. It calls the callback "finished" for each session that has ended.
+// These calls never overlap.
 func (c *repairCommand) sweep(ctx context.Context, sessions []*repairSession, tally *coordinator.Tally, finished func(*repairSession)) (err error) {
 	what := c.newSweep(tally)
 	var jobs, jobOf []*repairJob

@@ -60,9 +60,9 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	return f, in.noteDisks(f)
 }
 
-// noteRepairs finds the keyspaces whose repair is overdue, and adds them to the given facts. It checks only the ranges that this node must
-// repair. A recent manual repair is enough, even though the scheduler does not know of it. If scheduled repairs are off, a range is
-// overdue after gc_grace_seconds, which is twice the usual repair interval.
+// noteRepairs finds the keyspaces whose repair is overdue, and adds them to f.Unrepaired. It checks only the ranges that this node must
+// repair. A range is not overdue after a recent manual repair, even though the scheduler does not know of that repair. If scheduled
+// repairs are off, a range is overdue after gc_grace_seconds, which is twice the usual repair interval.
 func (in *Inspector) noteRepairs(ctx context.Context, f *checkup.Facts) error {
 	schedule, err := in.repairs.RepairSchedule(ctx)
 	if err != nil {

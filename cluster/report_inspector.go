@@ -48,7 +48,7 @@ const (
 	factsTime  = 10 * time.Second
 )
 
-// Open lets the inspector of an open node answer its peers. Call it once, before the other methods.
+// Open makes the Inspector answer the requests of other nodes. The node must already be open. Call Open once, before the other methods.
 func (in *Inspector) Open(above Inspected) {
 	in.above = above
 	if p := in.rep.peers; p != nil {
@@ -82,7 +82,7 @@ func (in *Inspector) answer(ctx context.Context, question string) ([]byte, error
 	return nil, fmt.Errorf("unknown question %q", question)
 }
 
-// told is one member's answer to a question of the Inspector, or the reason why it has not answered.
+// The type "told" holds one member's answer to a question of the Inspector, or the reason why the member has not answered.
 type told[T any] struct {
 	// node is the member that was asked. It has the addresses that are shown to operators.
 	node    *ring.Node

@@ -121,7 +121,7 @@ func (rep *reporter) peerMetrics(m *metrics.Node) {
 	names := map[netip.AddrPort]string{}
 	for _, x := range rep.nodes() {
 		if names[x.Internode] != "" || !x.Internode.IsValid() {
-			// A node and its replacement can have the same address, which is listed once.
+			// A node and its replacement can have the same address. List that address only once.
 			continue
 		}
 		if names[x.Internode] = x.Internode.String(); x.Internode.Port() == rep.self.Internode.Port() {

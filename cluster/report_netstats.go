@@ -69,7 +69,7 @@ func (rep *reporter) PoolStats() admin.PoolStats {
 		}
 	}
 	compaction := admin.Pool{Name: "CompactionExecutor"}
-	// An error means that the node is in memory, and has nothing to compact.
+	// An error means that the node keeps its data only in memory, and so has no SSTables to compact.
 	if c, err := rep.tableOps.CompactionStats(); err == nil {
 		compaction.Completed, compaction.Active = c.Completed, int64(len(c.Active))
 		for _, p := range c.Pending {

@@ -15,8 +15,8 @@ import (
 func (s systemSource) Gossip() []gossip.Endpoint  { return s.rep.gossiper.endpoints() }
 func (s systemSource) Streams() []stream.Progress { return s.rep.members.data.Streams.Sessions() }
 
-// internode returns a row of connection statistics for each peer. The callback fills in the row's figures, summed over all connections to
-// that peer.
+// This method returns a row of connection statistics for each peer. The callback "tell" fills in the row's figures, summed over all
+// connections to that peer.
 func (s systemSource) internode(tell func(*messaging.PeerStats, map[string]int64)) (out []system.Internode) {
 	p := s.rep.peers
 	if p == nil {
@@ -41,8 +41,7 @@ func (s systemSource) internode(tell func(*messaging.PeerStats, map[string]int64
 	return out
 }
 
-// tally adds a message count and a size in bytes to two entries of the given map. The keys are the given name with the suffixes _count and
-// _bytes.
+// This function adds the message count and the byte count of t to the map "to". Their keys are name+"_count" and name+"_bytes".
 func tally(to map[string]int64, name string, t messaging.Tally) {
 	to[name+"_count"] += t.Count
 	to[name+"_bytes"] += t.Bytes

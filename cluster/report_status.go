@@ -45,8 +45,8 @@ func compareAddresses(a, b string) int {
 	return x.Compare(y)
 }
 
-// keyspaceForOwnership returns a keyspace whose replication all user keyspaces share, or "" if they differ. Source:
-// Schema.getUserKeyspaces.
+// keyspaceForOwnership returns a keyspace that can stand for all user keyspaces when ownership is computed. It returns "" if the user
+// keyspaces differ in their replication. Source: Schema.getUserKeyspaces.
 func (rep *reporter) keyspaceForOwnership() string {
 	first, text := "", ""
 	keyspaces := rep.Schema().Keyspaces

@@ -25,9 +25,9 @@ type Facts struct {
 	Errors func() int64
 	// Requests returns the numbers of active and completed client requests.
 	Requests func() (active, completed int64)
-	// LogLevels returns the level of each logger. SetLogLevel sets the level of one logger. If both its arguments are empty, it resets all
-	// loggers.
-	LogLevels   func() map[string]string
+	// LogLevels returns the level of each logger.
+	LogLevels func() map[string]string
+	// SetLogLevel sets the level of one logger. If "logger" and "level" are both empty, it resets all loggers.
 	SetLogLevel func(logger, level string) error
 }
 
@@ -93,7 +93,7 @@ func (s systemSource) Prepared() []system.Prepared { return supplied(s.rep.facts
 func (s systemSource) Queries() []system.Query     { return supplied(s.rep.facts.Load().Queries) }
 func (s systemSource) ThreadPools() []admin.Pool   { return s.rep.PoolStats().Pools }
 
-// supplied returns the result of f, which is a function of Facts, or the zero value if f is nil.
+// This function calls f, which is one of the function fields of Facts, and returns the result. If f is nil, it returns the zero value.
 func supplied[T any](f func() T) (none T) {
 	if f == nil {
 		return none

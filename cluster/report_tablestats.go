@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// percent returns the first number as a percentage of the second, rounded to one decimal. It returns 100 if the second number is 0.
+// This function returns "part" as a percentage of "all", rounded to one decimal. It returns 100 if "all" is 0.
 func percent(part, all int64) float64 {
 	if all == 0 {
 		return 100
@@ -84,7 +84,7 @@ func mean(r table.Recent) float64 {
 
 // tableSums adds up the statistics of a table's SSTables.
 type tableSums struct {
-	// now is, despite its name, the current time minus gc_grace_seconds, in Unix seconds. Older tombstones count as droppable.
+	// Despite its name, the field "now" is the current time minus gc_grace_seconds, in Unix seconds. Older tombstones count as droppable.
 	now              int64
 	compressed       bool
 	stored, length   int64 // bytes of compressed SSTables, after and before compression
@@ -167,7 +167,7 @@ func (rep *reporter) TableHistograms(t *schema.Table) (admin.TableHistograms, er
 	return h, err
 }
 
-// distributed returns the percentiles of d in the given unit, or nil if d is empty.
+// This function returns the percentiles of d in the given unit, or nil if d is empty.
 func distributed(d latency.Distribution, unit float64) *admin.Percentiles {
 	if d.Count == 0 {
 		return nil

@@ -41,7 +41,7 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir)
 	}
 	rep.hints.onHints(func(k *hint.Keeper) { v.Hints = lists.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes }) })
-	// The error is ignored, because it only means that a node in memory has no compactions.
+	// The error is ignored. It means that the node keeps its data only in memory, and so has no compactions.
 	v.Compactions, _ = rep.tableOps.CompactionStats()
 
 	var read, written latency.Summary

@@ -7,12 +7,12 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 )
 
-// waitsEvery is how often a node checks which operations are waiting for other nodes. It logs a wait only after seeing it twice, so that a
-// quick restart of a peer logs nothing.
+// waitsEvery is how often a node checks which operations are waiting for other nodes. The node logs a wait only if two checks have found
+// it, so a quick restart of a peer is not logged.
 const waitsEvery = 3 * time.Second
 
-// waits returns a sentence for each operation that is waiting for another node. Each sentence names that node and the command that ends
-// the wait.
+// This method returns a sentence for each operation that is waiting for another node. Each sentence names that node and the command that
+// ends the wait.
 func (rep *reporter) waits() []string {
 	var waits []string
 	if rep.opened.Load() != nil {

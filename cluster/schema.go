@@ -40,9 +40,9 @@ type schemaService struct {
 	indexes sync.Map
 }
 
-// ApplySchema changes the schema. The callback computes the change from the current snapshot, and is called again if another change
-// commits first. When ApplySchema returns, the change is visible on this node. It is also visible on all other nodes that are up, unless
-// the result has a warning that says otherwise.
+// ApplySchema changes the schema. The callback "make" computes the change from the current snapshot, and is called again if another change
+// commits first. When ApplySchema returns, the change is visible on this node. The change is also visible on all other nodes that are up,
+// unless the result has a warning that says otherwise.
 func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
 	var changing *schema.Table
 	res, err := ss.propose(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
@@ -137,7 +137,8 @@ func (ss *schemaService) awaitPeers(epoch uint64) (warnings []string) {
 	return nil
 }
 
-// stalledError refuses a request because the metadata log cannot be written. Drivers then try another node.
+// stalledError returns the error that refuses a request because the metadata log cannot be written. On this error, drivers try another
+// node.
 func stalledError(what string, reason error) error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: fmt.Sprintf("%s, because this node cannot write to its disk (%v)", what, reason)}
 }
@@ -241,8 +242,8 @@ func (ss *schemaService) CreateMissing(ctx context.Context, c schema.Change) err
 	return err
 }
 
-// plainName reports whether CQL allows a name for a keyspace, table or index. The check matters because these names become names of
-// folders.
+// plainName reports whether CQL allows the given name for a keyspace, table or index. The check matters because folders are named after
+// these objects.
 func plainName(name string) bool {
 	return name != "" && !strings.ContainsFunc(name, func(r rune) bool {
 		return r > unicode.MaxASCII || r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r)

@@ -196,8 +196,8 @@ func (ops *tableOps) Restore(ctx context.Context, r admin.RestoreStep) (state ad
 	return state, err
 }
 
-// tally counts this node's rows of a table, and computes their checksum. It includes only the rows that are live at the given current
-// time, which is in Unix seconds.
+// This method counts this node's rows of a table, and computes their checksum. It includes only the rows that are live at the time "now".
+// In the checksum, expiry times are capped at "latest". Both times are in Unix seconds.
 func (ops *tableOps) tally(ctx context.Context, t *schema.Table, now, latest int64) (all row.Tally, err error) {
 	it, err := ops.engine.ReadAll(ctx, t.ID)
 	if err == nil {

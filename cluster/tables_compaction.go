@@ -124,7 +124,8 @@ func (ops *tableOps) Rewrite(ctx context.Context, r admin.Rewrite, tables []*sch
 		}
 	}
 	if r.Kind == "scrub" {
-		// A scrub can take hours. So it first accepts the losses that are already known, and reads work again at once.
+		// A scrub can take hours. So first give up the rows that are already known to be lost and that no other node has. Reads of their
+		// token ranges then work again at once.
 		for _, t := range tables {
 			if err := ops.refills.salvager.giveUp(t); err != nil {
 				return err

@@ -117,8 +117,8 @@ func (ops *tableOps) afterImport(ctx context.Context, t *schema.Table) (warning 
 	return ops.imports.now(t), err
 }
 
-// dropForeign removes the imported rows of a table that this node does not replicate. The node would miss the deletions of such rows. If
-// it later gained their token range, the deleted rows would come back.
+// dropForeign removes those imported rows of table t for which this node is not a replica. The node would miss the deletions of such rows.
+// If the node later gained their token range, the deleted rows would come back.
 func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	brought := ops.events.Records().Millis(tableevents.Imported, t.ID)
 	if brought <= ops.events.Records().Millis(tableevents.ImportSorted, t.ID) || !ops.HasPeers() || len(ops.inRing().Tokens) == 0 {
@@ -146,8 +146,8 @@ func (ops *tableOps) dropForeign(ctx context.Context, t *schema.Table) error {
 	return ops.events.Note(tableevents.ImportSorted, brought, t.ID)
 }
 
-// dropAllForeign goes through all tables, and removes the imported rows that this node does not replicate. It runs at the start. It thus
-// covers SSTables that were copied in while the node was stopped, and imports that a crash has interrupted.
+// dropAllForeign goes through all tables, and removes the imported rows that this node does not replicate. It runs when the node starts.
+// It thus covers SSTables that were copied in while the node was stopped, and imports that a crash has interrupted.
 func (ops *tableOps) dropAllForeign() {
 	for _, t := range ops.engine.Tables() {
 		if err := ops.unlessGone(t, ops.dropForeign(ops.life, t)); err != nil && ops.life.Err() == nil {

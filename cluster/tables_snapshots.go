@@ -27,9 +27,9 @@ import (
 
 // SnapshotOptions say which snapshots and backups a node makes by itself.
 type SnapshotOptions struct {
-	// Auto stands for the setting auto_snapshot: the node takes a snapshot when a table is truncated or dropped. Such a snapshot expires
-	// after AutoTTL, which stands for auto_snapshot_ttl. If AutoTTL is 0, the snapshot never expires.
-	Auto    bool
+	// Auto stands for the setting auto_snapshot: the node takes a snapshot when a table is truncated or dropped.
+	Auto bool
+	// AutoTTL stands for the setting auto_snapshot_ttl: an automatic snapshot expires after this time. The value 0 means never.
 	AutoTTL time.Duration
 }
 

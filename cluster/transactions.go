@@ -63,8 +63,8 @@ func (h *transactionHost) assemble() {
 // hasTransactions reports whether the cluster has ever had a transactional table.
 func (n *core) hasTransactions() bool { return n.metadata().Format >= format.V8 }
 
-// follow passes a new schema to transaction.Modes. It also starts the periodic search for unfinished transactions, unless that search is
-// already running. The parameter is the previous schema, or nil at the start.
+// This method passes a new schema to transaction.Modes. It also starts the periodic search for unfinished transactions, unless that search
+// is already running. The parameter "old" is the previous schema, or nil when the node starts.
 func (h *transactionHost) follow(old *schema.Snapshot) {
 	if !h.hasTransactions() || !h.loaded.Load() {
 		return

@@ -168,8 +168,8 @@ func (tr *truncator) truncate(table schema.UUID) error {
 // rewriteEvery is the interval at which the node tries again to write a truncation to disk, after a write has failed.
 const rewriteEvery = 100 * time.Millisecond
 
-// awaitDurableTruncation is called when a truncation has happened in memory only. It waits until the truncation is on disk, and reports
-// whether that succeeded within the timeout.
+// awaitDurableTruncation is called when a truncation has taken effect but could not yet be written to disk. It waits until the truncation
+// is on disk, and reports whether that succeeded within the timeout.
 func (tr *truncator) awaitDurableTruncation() bool {
 	ctx, cancel := context.WithTimeout(tr.life, tr.coord.Timeouts().Truncate)
 	defer cancel()

@@ -34,7 +34,7 @@ func dropsBetween(old, next *metadata.State) (list []tableevents.Drop) {
 }
 
 // remadeSince returns the tables that were dropped after the given schema epoch, and then created again with the same id. The callback
-// reports whether the node had a given table at that epoch.
+// "had" reports whether the node had a given table at that epoch.
 //
 // A node that has missed both changes must still drop the earlier table, because the two tables may have nothing in common but the id.
 func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (ids []schema.UUID) {
@@ -49,8 +49,8 @@ func remadeSince(s *metadata.State, epoch uint64, had func(schema.UUID) bool) (i
 	return ids
 }
 
-// without copies a schema, and leaves out the given tables and their views. The node applies the copy in order to drop old tables whose
-// ids have been reused.
+// This function returns a copy of the schema s that lacks the given tables and their views. The node applies the copy in order to drop old
+// tables whose ids have been reused.
 //
 // The copy gets the given epoch, which should be the node's previous epoch. After a crash, the next start then notices the reused ids
 // again, and finishes dropping the old tables.

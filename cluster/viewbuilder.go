@@ -20,27 +20,28 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// viewBuilder fills new materialized views from this node's rows of their base tables. It records each finished build in
-// system.built_views, under the view's id. Clients do not see these stored rows, but rows that are generated from them.
+// viewBuilder fills new materialized views from this node's rows of their base tables. It stores a record of each finished build in
+// system.built_views, under the view's id. A client that reads system.built_views does not get these stored records, but gets rows that
+// are generated from them.
 type viewBuilder struct {
 	*core
 	proxy *proxy
 	slots slots
-	// running is the number of view builds that are reading their base table, or are waiting for their turn to read it.
+	// The field "running" is the number of view builds that are reading their base table, or are waiting for their turn to read it.
 	running atomic.Int32
 
-	// noting is a mutex that is held while a view's record in system.built_views is written. It also guards the map "voided".
+	// The mutex "noting" is held while a view's record in system.built_views is written. It also guards the map "voided".
 	noting sync.Mutex
-	// voided counts, for each view, how often the view was marked as not built. If this number changes while a build runs, the build must
-	// run again.
+	// The map "voided" counts, for each view, how often the view was marked as not built. If this number changes while a build runs, the
+	// build must run again.
 	voided map[schema.UUID]int
 
 	mu   sync.Mutex             // guards the other maps
 	done map[schema.UUID]bool   // false while a view is being filled
 	keys map[schema.UUID][]byte // each view's key in system_distributed.view_build_status
 	stop map[schema.UUID]context.CancelFunc
-	// seen holds the views of the last schema that the builder has processed. The field is nil until the first schema arrives, and becomes
-	// nil again when forgetViews resets a view.
+	// The field "seen" holds the views of the last schema that the builder has processed. The field is nil until the first schema arrives,
+	// and becomes nil again when forgetViews resets a view.
 	seen *persistent.Map[schema.UUID, *schema.Table]
 }
 
@@ -124,8 +125,8 @@ func (vb *viewBuilder) forgetViews(e *storage.Engine, s *metadata.State, epoch u
 	}
 }
 
-// complete runs the callback that builds a view, and then records that the view is built. If the view was marked as not built while the
-// callback ran (see voidView), the callback runs again first.
+// This method calls the callback "build", which builds a view, and then records that the view is built. If the view was marked as not
+// built during that call (see voidView), "build" is first called again.
 func (vb *viewBuilder) complete(id schema.UUID, build func() error) error {
 	vb.noting.Lock()
 	defer vb.noting.Unlock()
@@ -216,8 +217,9 @@ func (vb *viewBuilder) buildView(ctx context.Context, t *schema.Table) {
 	vb.opts.Log.Info("Marking view(" + t.Keyspace + "." + t.Name + ") as built")
 }
 
-// fillView derives a view's rows from this node's base rows. If data move between nodes meanwhile, it repeats the work after the move. The
-// base rows that arrive by streaming do not update the view, and their sender may not have built their view rows yet.
+// fillView derives a view's rows from this node's rows of the base table. If data move between nodes meanwhile, fillView repeats the work
+// after the move. That is needed because base rows that arrive by streaming do not update the view. The sending node may not have built
+// the view rows for those base rows either.
 func (vb *viewBuilder) fillView(ctx context.Context, t *schema.Table) error {
 	for {
 		before := vb.metadata()

@@ -42,7 +42,7 @@ func (c Consistency) IsSerial() bool { return c == Serial || c == LocalSerial }
 // IsLocal reports whether c only counts replicas in the coordinator's data center.
 func (c Consistency) IsLocal() bool { return c == LocalOne || c == LocalQuorum || c == LocalSerial }
 
-// ParseConsistency returns the level that has the given name, ignoring case. The second result is false for an unknown name.
+// ParseConsistency returns the level that has the given name, ignoring case. The result ok is false for an unknown name.
 func ParseConsistency(name string) (c Consistency, ok bool) {
 	for i, n := range consistencyNames {
 		if equalFold(n, name) {

@@ -35,7 +35,7 @@ func Allocate(t *Topology, p token.Partitioner, dc, rack string, n, rf int, r *r
 type allocation struct {
 	topo *Topology
 	p    token.Partitioner
-	// The map taken holds every token that is in use in the whole cluster.
+	// The map "taken" holds every token that is in use in the whole cluster.
 	taken map[token.Token]bool
 	ring  []owner // sorted
 	nodes map[*Node]bool
@@ -79,8 +79,8 @@ func (a *allocation) split(n int) []token.Token {
 	return out
 }
 
-// free picks an unused token that lies the given fraction of the way through the range r, and marks the token as taken. If the token at
-// that point is in use, free tries slightly smaller fractions.
+// This method picks an unused token within the range r, and marks the token as taken. The parameter "part" says how far into r the token
+// should lie, as a fraction. If the token at that point is in use, slightly smaller fractions are tried.
 func (a *allocation) free(r token.Range, part float64) token.Token {
 	t := a.p.At(r, part)
 	for a.taken[t] {
@@ -95,7 +95,8 @@ func (a *allocation) rangeOf(i int) token.Range {
 	return token.Range{Start: a.ring[(i+len(a.ring)-1)%len(a.ring)].token, End: a.ring[i].token}
 }
 
-// fullest finds the node that owns the largest share of the ring. It returns the index of that node's largest range, and the node's share.
+// This method finds the node that owns the largest share of the ring. It returns the index of that node's largest range, and the node's
+// share.
 func (a *allocation) fullest() (i int, load float64) {
 	loads, largest := map[*Node]float64{}, map[*Node]int{}
 	shares := make([]float64, len(a.ring))

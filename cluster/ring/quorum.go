@@ -18,8 +18,8 @@ func (p *Placement) Replicas(tok token.Token) []*Node {
 // Sets returns the distinct replica lists of the ring. A full scan must ask a node from each list. The slice is shared.
 func (p *Placement) Sets() [][]*Node { return p.sets }
 
-// BlockFor returns how many answers a level needs, for a coordinator in data center dc. It uses the replication factor,
-// even if there are fewer nodes. Source: ConsistencyLevel.blockFor.
+// BlockFor returns how many answers the consistency level c needs, for a coordinator in data center dc. The number is based on the
+// replication factor, even if the cluster has fewer nodes than that. Source: ConsistencyLevel.blockFor.
 func (p *Placement) BlockFor(c cql.Consistency, dc string) int {
 	s, t := p.Strategy, p.Topology
 	quorum := func(n int) int { return n/2 + 1 }

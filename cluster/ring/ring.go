@@ -33,8 +33,8 @@ type Node struct {
 type Topology struct {
 	nodes []*Node
 	ring  []owner // sorted by token
-	// These two maps are keyed by data center. The first holds the number of racks, and the second holds the number of nodes. Only nodes
-	// with tokens count.
+	// For each data center, the map "racks" holds the number of racks, and the map "sizes" holds the number of nodes. Only nodes with
+	// tokens count.
 	racks, sizes map[string]int
 	dcs          []string // sorted
 	size         int      // how many nodes own tokens
@@ -106,8 +106,8 @@ type Owned struct {
 	Node *Node
 }
 
-// first returns the index of the ring entry that owns tok. That is the first entry whose token is at or after tok, or entry 0 if tok lies
-// after the last token.
+// This method returns the index of the ring entry that owns tok. That is the first entry whose token is at or after tok, or entry 0 if tok
+// lies after the last token.
 func (t *Topology) first(tok token.Token) int {
 	i := sort.Search(len(t.ring), func(i int) bool { return !t.ring[i].token.Less(tok) })
 	if i == len(t.ring) {

@@ -14,7 +14,7 @@ func Has(nodes []*Node, id schema.UUID) bool {
 	return slices.ContainsFunc(nodes, func(n *Node) bool { return n.ID == id })
 }
 
-// without returns the nodes of the first list that are not in the second list.
+// This function returns the nodes that are in "list" but not in "others".
 func without(list, others []*Node) (out []*Node) {
 	return lists.Filter(list, func(n *Node) bool { return !Has(others, n.ID) })
 }
@@ -23,19 +23,18 @@ func sameNodes(a, b []*Node) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(n *Node) bool { return !Has(b, n.ID) })
 }
 
-// Beside returns a copy of p that is linked to a second placement, the first argument. The copy is used while data move between the two
-// placements. Reads use p. A write must meet its consistency level in both placements, so that a read from either placement finds the
-// write.
+// Beside returns a copy of p that is linked to the placement "other". The copy is used while data move between the two placements. Reads
+// use p. A write must meet its consistency level in both placements, so that a read from either placement finds the write.
 //
-// The last argument lists dead nodes. They will never answer again, so the second placement does not require their answers.
+// The parameter "lost" lists dead nodes. They will never answer again, so their answers are not required in the placement "other".
 func (p *Placement) Beside(other *Placement, lost []*Node) *Placement {
 	q := *p
 	q.other, q.lost = other, lost
 	return &q
 }
 
-// Other returns the second placement that writes must reach during a move, which is the one that reads do not use. It returns nil while no
-// data move.
+// Other returns the placement that was linked to p by Beside. While data move between nodes, writes must reach that placement too, but
+// reads do not use it. Other returns nil while no data move.
 func (p *Placement) Other() *Placement { return p.other }
 
 // Pending returns the nodes that are replicas of tok only in the placement that Other returns. Lost nodes are left out.
@@ -138,8 +137,8 @@ type Shift struct {
 	Old, New []*Node
 }
 
-// shifted caches a result of Shifts. It also holds the inputs of that call: the ring's lowest and highest token, and the spans after the
-// change.
+// The type "shifted" caches a result of Shifts. It also holds the inputs of that call: the ring's lowest and highest token, and the spans
+// after the change.
 type shifted struct {
 	ends  token.Range
 	after *Span
@@ -188,8 +187,8 @@ func (s *Shift) Swap() bool {
 }
 
 // Takers returns the nodes that must copy data for the range. Usually these are the new replicas. If a data center loses more replicas
-// than it gains, its remaining replicas must copy too. A departing replica may have a write that they lack, and reads must still find that
-// write with the smaller quorum.
+// than it gains, the remaining replicas must copy too. The quorum then becomes smaller, and a read could otherwise miss a write that was
+// stored on a departing replica.
 func (s *Shift) Takers() []*Node {
 	gainers, losers := s.Gainers(), s.Losers()
 	if slices.ContainsFunc(losers, func(n *Node) bool { return len(InDC(losers, n.DC)) > len(InDC(gainers, n.DC)) }) {

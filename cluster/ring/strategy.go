@@ -108,11 +108,11 @@ type Placement struct {
 	// sets holds each distinct list of replicas once.
 	sets  [][]*Node
 	other *Placement
-	// The field "lost" lists dead nodes. During a move, a write must also meet its consistency level in a second placement. That placement
-	// does not require answers from these nodes (see Beside).
+	// The field "lost" lists dead nodes. While data move between nodes, a write must also meet its consistency level in the placement
+	// "other". Answers from the dead nodes are not required there (see Beside).
 	lost []*Node
-	// This field caches the result of the latest call of Shifts in which this placement was the old one. Copies of the placement share the
-	// cache.
+	// This field caches the result of the latest call of Shifts that had this placement as its argument "before". Copies of the placement
+	// share the cache.
 	shifted *atomic.Pointer[shifted]
 	// Switched lists the ranges that are moving and whose reads already use the new replicas.
 	Switched []token.Range
@@ -121,7 +121,8 @@ type Placement struct {
 // keptPlacements is how many placements a Topology remembers.
 const keptPlacements = 16
 
-// NewPlacement computes the replicas of every range. For LocalStrategy, the given node is the only replica. The lists of nodes are shared.
+// NewPlacement computes the replicas of every range. For LocalStrategy, the node "self" is the only replica. The lists of nodes are
+// shared.
 func NewPlacement(t *Topology, s *Strategy, self *Node) *Placement {
 	if s.Kind == Local || len(t.ring) == 0 {
 		return place(t, s, self)
@@ -195,11 +196,11 @@ func spans(t *Topology, replicas [][]*Node, sets int) []Span {
 	return out
 }
 
-// distinct returns the given replica lists without duplicates, in their order.
+// This function returns the given replica lists without duplicates, in their original order.
 func distinct(all [][]*Node) [][]*Node {
 	out := make([][]*Node, 0, len(all))
-	// This map leads from a list's hash to the list's position in the result, counted from 1. If two different lists have the same hash,
-	// the second list takes the next unused key.
+	// The map "seen" leads from a list's hash to the list's position in "out", counted from 1. If two different lists have the same hash,
+	// the later list takes the next unused key.
 	seen := make(map[uint64]int, len(all))
 	for _, r := range all {
 		var hash uint64
@@ -217,7 +218,7 @@ func distinct(all [][]*Node) [][]*Node {
 	return out
 }
 
-// simple walks the ring from entry i and takes the first n distinct nodes. Source: SimpleStrategy.
+// This function walks the ring from entry i and takes the first n distinct nodes. Source: SimpleStrategy.
 func simple(t *Topology, i, n int) []*Node {
 	out := slices.Grow([]*Node(nil), max(min(n, t.size), 0))
 	for k := range t.ring {

@@ -2,22 +2,22 @@ package serial
 
 import "slices"
 
-// shortenings is the maximum number of searches for a shorter cycle. Each search may visit the whole graph.
+// The constant "shortenings" is the maximum number of searches for a shorter cycle. Each search may visit the whole graph.
 const shortenings = 16
 
 // kind is the reason why one transaction precedes another.
 type kind uint8
 
 const (
-	// writeWrite means that the second transaction appends to a list directly after the first.
+	// writeWrite means that transaction A precedes B because B appends to a list directly after A.
 	writeWrite kind = iota
-	// writeRead means that the second transaction reads an append of the first.
+	// writeRead means that transaction A precedes B because B reads a value that A has appended.
 	writeRead
-	// readWrite means that the first transaction reads a list without an append of the second.
+	// readWrite means that transaction A precedes B because A reads a list, and does not see a value that B appends to that list.
 	readWrite
-	// unseenWrite means that the second transaction appends a value that no read shows, and the first transaction reads that list.
+	// unseenWrite means that transaction A precedes B because A reads a list, and B appends a value to that list that no read shows.
 	unseenWrite
-	// realTime means that the second transaction starts after the first has ended.
+	// realTime means that transaction A precedes B because B starts after A has ended.
 	realTime
 )
 

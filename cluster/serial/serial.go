@@ -34,7 +34,8 @@ type Append struct {
 	Value int64
 }
 
-// Transaction is one attempt of a client. It may append to a key that it does not read, and several times to one key.
+// Transaction is one attempt of a client to run a transaction. A transaction may append to a key that it does not read. It may also append
+// to the same key several times.
 type Transaction struct {
 	// Start and End must come from one clock for the whole history. Transactions with equal times count as overlapping. End is used only
 	// if the Outcome is Committed.
@@ -77,7 +78,7 @@ type list struct {
 	writes  []write // in the order of the history
 	byValue map[int64]int
 	longest []int64
-	// The field reader is the index of one transaction that has read the longest list.
+	// The field "reader" is the index of one transaction that has read the longest list.
 	reader int
 	// writers holds, for each value of the longest list, the transaction that has appended it.
 	writers []int
@@ -89,7 +90,7 @@ type list struct {
 type write struct {
 	transaction int
 	value       int64
-	// The flag seen is set if this append appears in the longest list that any transaction has read.
+	// The flag "seen" is set if this append appears in the longest list that any transaction has read.
 	seen bool
 }
 
@@ -189,8 +190,9 @@ func (c *checker) orderReads() error {
 }
 
 // orderUnseen handles the appends that no read shows. If the appending transaction has committed, the append was lost, which is an error.
-// A transaction with the outcome Unknown was applied if a read shows one of its other appends. That may have happened after the last read
-// of this key, so the transaction is ordered after all readers of the key.
+//
+// If the transaction's outcome is Unknown and a read shows one of its other appends, then the transaction was applied. It may have been
+// applied after the last read of the key with the unseen append. So the transaction is ordered after all readers of that key.
 func (c *checker) orderUnseen() error {
 	for _, l := range c.lists {
 		hub := -1

@@ -111,7 +111,7 @@ func (l *link) keepAlive(period time.Duration) (stop func()) {
 	}
 }
 
-// write sends a frame whose payload consists of the two given slices. The second slice is not copied.
+// write sends a frame whose payload is "head" followed by "body". The slice "body" is not copied.
 func (l *link) write(kind byte, head, body []byte) error {
 	b := binary.LittleEndian.AppendUint32([]byte{kind}, uint32(len(head)+len(body)))
 	b = append(binary.LittleEndian.AppendUint32(b, checksum(b, head, body)), head...)
@@ -170,8 +170,8 @@ func (l *link) read() (kind byte, payload []byte, err error) {
 	return h[0], l.buf, nil
 }
 
-// receive returns the next message. File contents that arrive before the message are passed to the callback. If such contents are damaged,
-// receive still reads up to the message and then returns errChecksum, so that the connection stays usable.
+// receive returns the next message. File contents that arrive before the message are passed to the callback "sink". If such contents are
+// damaged, receive still reads up to the message and then returns errChecksum, so that the connection stays usable.
 func (l *link) receive(sink func(component string, offset int64, b []byte) error) (*message, error) {
 	var damaged error
 	for {

@@ -36,8 +36,8 @@ type receiving struct {
 	endTurn func()
 }
 
-// Pull copies the wanted tables and ranges from another node. Whenever the files of a table have become live, Pull calls the callback with
-// the table's index in the list. A retry can then leave that table out.
+// Pull copies the tables and ranges in "wants" from another node. Whenever the files of a table have become live, Pull calls the callback
+// "committed" with the table's index in "wants". A retry can then leave that table out.
 func (s *Service) Pull(ctx context.Context, from netip.AddrPort, host schema.UUID, plan Plan, wants []Want, committed func(i int)) (err error) {
 	if !s.opts.Engine.HasFiles() {
 		return ErrNoFiles
@@ -118,8 +118,8 @@ func (r *receiving) receive(ctx context.Context, tables []*transfer.Incoming, wa
 	return r.files(ctx, tables, a.Parts, committed)
 }
 
-// files receives all files, and commits each table after its last file has arrived. It spreads the files so that each data connection
-// carries about the same number of bytes.
+// This method receives all files, and commits each table after the table's last file has arrived. It spreads the files so that each data
+// connection carries about the same number of bytes.
 func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, parts [][]transfer.Part, committed func(i int)) error {
 	queues, loads, missing := make([][]asked, len(r.data)), make([]int64, len(r.data)), make([]int, len(tables))
 	for table, list := range parts {
@@ -154,15 +154,15 @@ func (r *receiving) files(ctx context.Context, tables []*transfer.Incoming, part
 	return group.Wait()
 }
 
-// asked is a request that the receiver sends on a data connection.
+// The type "asked" is a request that the receiver sends on a data connection.
 type asked struct {
 	*message
 	part  transfer.Part
 	tries int
 }
 
-// drain receives the queued files on one connection. Another goroutine syncs, indexes and commits them, because that can take minutes and
-// the sender gives up on a connection that is not being read.
+// drain receives the queued files on one connection. Syncing, indexing and committing the files can take minutes, so another goroutine
+// does that work. Otherwise nobody would read the connection meanwhile, and the sender would give up.
 func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, arrived func(table int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -190,15 +190,15 @@ func (r *receiving) drain(ctx context.Context, l *link, queue []asked, tables []
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// writtenFile is a file that has arrived but is not yet durable. Its function field, which comes from transfer.Incoming.Receive, syncs and
-// indexes the file.
+// writtenFile is a file that has arrived but is not yet durable. The function "keep" syncs and indexes the file, and comes from
+// transfer.Incoming.Receive.
 type writtenFile struct {
 	table int
 	keep  func(context.Context) error
 }
 
-// fetch requests and receives the queued files. It sends requests ahead, so that the sender does not wait between two files. The last
-// parameter is a semaphore that limits how many files are outstanding: each file takes one element from it.
+// fetch requests and receives the queued files. It sends requests ahead, so that the sender does not wait between two files. The channel
+// "room" is a semaphore that limits how many files are outstanding: each file takes one element from the channel.
 func (r *receiving) fetch(ctx context.Context, l *link, queue []asked, tables []*transfer.Incoming, written chan<- writtenFile, room <-chan struct{}) error {
 	var sent []asked
 	for len(queue)+len(sent) > 0 && ctx.Err() == nil {

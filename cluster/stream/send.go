@@ -32,8 +32,8 @@ type sending struct {
 	stop context.CancelFunc
 	// This lock guards the field "tables". It is read-locked while a file is being sent, and write-locked while that field is changed.
 	files sync.RWMutex
-	// tables holds the files of each wanted table, or nil for a table that was dropped. The slice is non-nil exactly while the session
-	// counts towards the limit maxSending.
+	// The slice "tables" has an element for each wanted table: the table's files, or nil if the table was dropped. The slice itself is
+	// non-nil exactly while the session counts towards the limit maxSending.
 	tables []*transfer.Outgoing
 }
 

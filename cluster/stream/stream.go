@@ -58,7 +58,7 @@ type Settings struct {
 type Options struct {
 	Settings
 	Engine *storage.Engine
-	// Dial connects to the Service of another node. A net.Conn gets keep-alives and deadlines.
+	// Dial connects to the Service of another node. If the returned connection is a net.Conn, keep-alives and deadlines are used on it.
 	Dial func(ctx context.Context, to netip.AddrPort, host schema.UUID) (io.ReadWriteCloser, error)
 	// Admit returns an error unless the plan's move is still under way in the metadata log.
 	Admit func(ctx context.Context, p Plan) error
@@ -71,7 +71,7 @@ type Options struct {
 	Log    *slog.Logger
 }
 
-// Plan is the reason for a session: a move in the metadata log.
+// Plan identifies the data move that a session serves. That move is recorded in the metadata log.
 type Plan struct {
 	ID        uint64 `json:"id"`
 	Operation string `json:"operation"`
@@ -100,15 +100,16 @@ func Retryable(err error) bool {
 	return !ok || f.Retry
 }
 
-// ErrNoFiles says that one of the two nodes keeps its data in memory, so rows must be copied instead.
+// ErrNoFiles says that the sender or the receiver keeps its data only in memory and has no SSTables. Rows must then be copied instead of
+// files.
 var ErrNoFiles = errors.New("the node has no SSTables")
 
 // Service sends and receives the streams of one node. It is safe for concurrent use.
 type Service struct {
 	opts   Options
 	limits [throttles]*compaction.Limiter
-	// These two channels are semaphores. The first holds an element for each session that is receiving files. The second holds an element
-	// for each session that has reserved files to send.
+	// These two channels are semaphores. The channel "turns" holds an element for each session that is receiving files. The channel
+	// "slots" holds an element for each session that has reserved files to send.
 	turns, slots chan struct{}
 
 	mu      sync.Mutex // guards the rest

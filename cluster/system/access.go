@@ -2,7 +2,8 @@ package system
 
 // Access holds the data for the virtual tables that show the auth caches and CIDR filtering.
 type Access struct {
-	// These fields list the role names that have an entry in the role cache, the credentials cache and the network permissions cache.
+	// These fields list the role names that have an entry in a cache. Roles is for the role cache, Credentials for the credentials cache,
+	// and Networks for the network permissions cache.
 	Roles, Credentials, Networks []string
 	// Permissions maps each cached role to the resources on which the role has permissions.
 	Permissions map[string][]string

@@ -59,8 +59,8 @@ type sortedKeyspaces struct {
 	partitions []partition
 }
 
-// sorted returns an empty partition for each keyspace, in the order of a range read. The slice is shared, so the caller must not modify
-// it.
+// This method returns an empty partition for each keyspace, in the order of a range read. The slice is shared, so the caller must not
+// modify it.
 func (o *keyspaceOrder) sorted(s *schema.Snapshot, p token.Partitioner, t *schema.Table) []partition {
 	if x := o.last.Load(); x != nil && x.schema == s && x.virtual == t.Virtual {
 		return x.partitions

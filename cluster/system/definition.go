@@ -41,7 +41,8 @@ func Keyspaces() []*schema.Keyspace {
 	return all
 }
 
-// parsed reads the definitions once. They are part of the program: an error in them is a bug, which the tests find.
+// The function "parsed" reads the table definitions once. The definitions are part of the program, so an error in them is a bug, which the
+// tests find.
 var parsed = sync.OnceValue(func() []*schema.Keyspace {
 	all, err := parseDefinitions(definitions)
 	if err != nil {
@@ -123,8 +124,8 @@ func parseTable(k *schema.Keyspace, line string, common []string) (*schema.Table
 	return t, nil
 }
 
-// cutKey splits the part of a table definition after the partition key, such as ", c int) a text" or ") a text", into the clustering
-// columns and the regular columns.
+// cutKey splits s into the clustering columns and the regular columns. The text s is the part of a table definition that follows the
+// partition key, such as ", c int) a text" or ") a text".
 func cutKey(s string) (clustering, others string, ok bool) {
 	depth := 0
 	for i := range len(s) {
@@ -204,8 +205,8 @@ func setOption(t *schema.Table, option string) error {
 	return nil
 }
 
-// uncommitted returns the index that Cassandra shows on system.paxos. The index only appears in listings of the schema, and is never used
-// to look up rows.
+// This function returns the index that Cassandra shows on system.paxos. The index only appears in listings of the schema, and is never
+// used to look up rows.
 func uncommitted(t *schema.Table) *schema.Index {
 	return &schema.Index{
 		Name: "PaxosUncommittedIndex", Kind: "CUSTOM", Column: t.PartitionKey[0], Target: schema.TargetFull,

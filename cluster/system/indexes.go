@@ -34,7 +34,7 @@ func attachedIndexes(s Source, yield func(record)) {
 	}
 }
 
-// perSSTable calls f once for each pair of an index and an SSTable in which that index has entries. The record that f gets holds the
+// perSSTable goes through all indexes, and calls f for each SSTable in which the index has entries. The record that f gets holds the
 // columns that sai_sstable_indexes and sai_sstable_index_segments have in common.
 func perSSTable(s Source, f func(x *SSTableIndex, r record)) {
 	for _, x := range s.AttachedIndexes() {

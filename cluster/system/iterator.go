@@ -24,7 +24,7 @@ type partition struct {
 	rows  []*row.Row
 }
 
-// generated implements the methods of row.Iterator that are the same for all iterators over generated tables.
+// The type "generated" implements the methods of row.Iterator that are the same for all iterators over generated tables.
 type generated struct{}
 
 // iterator walks partitions that are in memory.
@@ -180,8 +180,8 @@ func inRange(r *request.Read, p *partition) bool {
 	return !beyond(r.Table, r.Range.Start, p, 1) && !beyond(r.Table, r.Range.End, p, -1)
 }
 
-// beyond reports whether the partition p lies outside the bound b. The last argument is 1 if b is the start of the range, and -1 if b is
-// the end.
+// This function reports whether the partition p lies outside the bound b. The parameter "side" is 1 if b is the start of the range, and -1
+// if b is the end.
 func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	if b.Open {
 		return false
@@ -195,8 +195,8 @@ func beyond(t *schema.Table, b request.KeyBound, p *partition, side int) bool {
 	return d*side > 0 || d == 0 && !b.Inclusive
 }
 
-// wanted reports whether a row lies in the read's slices, comes after the given position, and matches the read's filters. The position is
-// nil if the read starts at the beginning of the partition.
+// This function reports whether the read r wants the row "one". The row must lie in the read's slices, come after "position", and match
+// the read's filters. The position is nil if the read starts at the beginning of the partition.
 func wanted(r *request.Read, key []byte, one *row.Row, position [][]byte) bool {
 	sliced := r.Slices == nil || slices.ContainsFunc(r.Slices, func(s row.Slice) bool { return inSlice(r.Table, s, one.Clustering) })
 	return sliced && follows(r, one, position) && matches(r, key, one)

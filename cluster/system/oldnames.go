@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// units maps the unit of a setting's value to its size in milliseconds, bytes, or bytes per second.
+// The map "units" gives the size of each unit that a setting's value can have. The size is in milliseconds, bytes, or bytes per second.
 var units = map[string]int64{
 	"ms": 1, "s": 1e3, "m": 60e3, "h": 3600e3, "d": 86400e3,
 	"B": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "B/s": 1, "KiB/s": 1 << 10, "MiB/s": 1 << 20,
@@ -37,8 +37,8 @@ var oldNames = map[string]struct {
 var oldSpelling = strings.NewReplacer(".class_name", "", ".require_", "_", ".accepted_protocols", "_protocol", ".", "_",
 	"partition_size_warn_threshold", "compaction_large_partition_warning_threshold")
 
-// putOldNames calls the callback once for each name that a setting may have had before Cassandra 4.1. Each call gets the setting's value
-// in the unit that the old name used.
+// putOldNames calls the callback "put" once for each name that a setting may have had before Cassandra 4.1. Each call gets the setting's
+// value in the unit that the old name used.
 func putOldNames(name, value string, put func(name, value string) bool) {
 	put(oldSpelling.Replace(name), value)
 	if base, ok := strings.CutSuffix(name, "_enabled"); ok {

@@ -124,8 +124,8 @@ func pendingHints(s Source, yield func(record)) {
 	}
 }
 
-// latencies returns the function that yields the rows of one latency table, such as system_views.local_read_latency. The callback selects
-// which of a table's latencies is shown.
+// latencies returns the function that yields the rows of one virtual table of latencies, such as system_views.local_read_latency. The
+// callback "of" selects the field of TableLatencies that the rows show.
 func latencies(of func(*TableLatencies) *Latency) func(Source, func(record)) {
 	return func(s Source, yield func(record)) {
 		for _, t := range s.Latencies() {

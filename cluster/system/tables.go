@@ -255,8 +255,8 @@ func settings(s Source, yield func(record)) {
 	}
 }
 
-// set stores a setting in the map under each name that Cassandra has for it. Many settings also have an older name, and a setting that
-// names a class has a separate entry for the parameters of the class.
+// This function stores a setting in the map "all", under each name that Cassandra has for the setting. Many settings also have an older
+// name. A setting that names a class has a separate entry for the parameters of the class.
 func set(all map[string]*string, name, value string) {
 	put := func(name, value string) bool {
 		_, known := all[name]

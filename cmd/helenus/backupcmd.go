@@ -20,8 +20,8 @@ import (
 
 const storeHelp = "\n\nSTORE is a directory or s3://BUCKET/PREFIX. S3 needs --s3-endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
 
-// These constants say how many SSTables are copied at a time: by default, and at most. The maximum is low enough that a node's admin
-// endpoint can still serve other requests.
+// defaultJobs is the default number of SSTables that are copied at a time, and maxJobs is the maximum. The maximum is low enough that a
+// node's admin endpoint can still serve other requests.
 const (
 	defaultJobs = 4
 	maxJobs     = 16

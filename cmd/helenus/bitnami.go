@@ -137,8 +137,8 @@ func ownHost() string {
 	return "auto"
 }
 
-// startupFiles writes the value of CASSANDRA_STARTUP_CQL, which the caller passes, to a temporary init file whose name sorts first. It
-// returns the file's path and a function that removes the file. If the value is empty, it returns no path.
+// startupFiles writes "text", which is the value of CASSANDRA_STARTUP_CQL, to a temporary init file. The file's name sorts before the
+// other init files. The results are the file's path and a function that removes the file. If the text is empty, no path is returned.
 func startupFiles(text string) (paths []string, remove func(), err error) {
 	if text == "" {
 		return nil, func() {}, nil

@@ -16,8 +16,8 @@ var containerSettings = []string{
 	"cluster_name", "num_tokens", "endpoint_snitch", "listen_address", "broadcast_address", "broadcast_rpc_address", "rpc_address",
 }
 
-// fromContainer applies the environment variables of Cassandra's container images to cfg. The second argument is true if this program runs
-// as the image's entry point.
+// fromContainer applies the environment variables of Cassandra's container images to cfg. The parameter "image" is true if this program
+// runs as the image's entry point.
 func fromContainer(cfg *config.Config, image bool) *variables {
 	v := &variables{cfg: cfg, read: map[string]bool{}}
 	v.official()
@@ -29,9 +29,9 @@ func fromContainer(cfg *config.Config, image bool) *variables {
 	return v
 }
 
-// official applies the variables of Cassandra's official image. "auto" means the machine's address, and defaults are
-// derived as in the image. Without an address variable the node listens only on loopback. Source:
-// docker-library/cassandra, docker-entrypoint.sh.
+// This method applies the environment variables of Cassandra's official image. The value "auto" means the machine's address, and defaults
+// are derived as in the image. Without an address variable the node listens only on loopback. Source: docker-library/cassandra,
+// docker-entrypoint.sh.
 func (v *variables) official() {
 	given := map[string]string{}
 	for _, name := range append([]string{"seeds", "name", "start_rpc"}, containerSettings...) {
@@ -75,8 +75,8 @@ func (v *variables) official() {
 	}
 }
 
-// place determines the node's data center or rack, and stores the value through the pointer. The command-line flag (--dc or --rack) wins
-// if it was given. Otherwise the value comes from the first of the listed environment variables that is set.
+// This method determines the node's data center or rack, and stores the value in *at. The parameter "flag" is the value of --dc or --rack,
+// and wins if it is not empty. Otherwise the value comes from the environment variables in "names": the first one that is set wins.
 //
 // As in Cassandra's images, these variables work only with a snitch that reads cassandra-rackdc.properties. The parameter dir is that
 // file's folder, or "".

@@ -59,11 +59,11 @@ func openDemoConsole(log *slog.Logger) (*demoConsole, error) {
 	return c, nil
 }
 
-// follow chooses the node that receives the console's requests. The current node holds the web page's session, so follow keeps that node
-// as long as it runs and is not cut off from the network. Otherwise follow prefers the first running node that is not cut off, and falls
-// back to any running node.
+// This method chooses the node that receives the console's requests. The current node holds the web page's session, so that node is kept
+// as long as it runs and is not cut off from the network. Otherwise the method prefers the first running node that is not cut off, and
+// falls back to any running node.
 //
-// The second argument is a node that is about to leave the ring, or nil. That node is never chosen.
+// The parameter "leaving" is a node that is about to leave the ring, or nil. That node is never chosen.
 func (c *demoConsole) follow(nodes []*localring.Node, leaving *localring.Node) {
 	if c == nil {
 		return

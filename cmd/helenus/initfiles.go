@@ -35,8 +35,8 @@ type initFile struct{ name, path string }
 // findInitFiles returns the init files to run, and creates the marker file if the node is new. An existing node runs the files only if it
 // still has the marker.
 //
-// The trailing arguments are the paths of extra files, which run before the files of the init folder. The extra files must also have names
-// that sort first, because progress is recorded by name.
+// The parameter "first" lists the paths of extra files, which run before the files of the init folder. The names of the extra files must
+// also sort before the other names, because progress is recorded by name.
 func findInitFiles(cfg *config.Config, f *startFlags, log *slog.Logger, first ...string) (*initFiles, error) {
 	i := &initFiles{log: log}
 	for _, path := range first {
@@ -102,9 +102,9 @@ func isInitFile(path string) bool {
 	return !strings.HasPrefix(name, "._") && (strings.HasSuffix(name, ".cql") || strings.HasSuffix(name, ".cql.gz") || strings.HasSuffix(name, ".sh"))
 }
 
-// run executes the init files in the order of their names. A node that has joined an existing cluster skips the files, because the
-// cluster's first node has run them. Before each shell script, run calls the callback to make the node accept clients, because a script
-// connects like any other client.
+// This method executes the init files in the order of their names. A node that has joined an existing cluster skips the files, because the
+// cluster's first node has run them. A shell script connects like any other client. So before each script, the method calls the callback
+// "accept", which makes the node accept clients.
 func (i *initFiles) run(ctx context.Context, r *instance.Instance, accept func() error) error {
 	if i == nil {
 		return nil
@@ -169,7 +169,8 @@ type progress struct {
 	statements int
 }
 
-// progress reads from the marker file how far the init files have run. The second result is false if no progress has been recorded yet.
+// This method reads from the marker file how far the init files have run. The result "begun" is false if no progress has been recorded
+// yet.
 func (i *initFiles) progress() (p progress, begun bool, err error) {
 	if i.mark == "" {
 		return p, false, nil

@@ -74,7 +74,8 @@ func offlineCommand(verb, short string, run func(context.Context, *toolRun) erro
 	return cmd
 }
 
-// with locks the node's folder, opens the table, and calls the callback. Afterwards it closes the table and unlocks the folder.
+// This method locks the node's folder, opens the table, and calls the callback "run". Afterwards it closes the table and unlocks the
+// folder.
 func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
 	fsys := vfs.Copying{FS: ownersFS(cfg.DataDir)}
 	dir, err := fsys.Abs(cfg.DataDir)

@@ -179,8 +179,8 @@ func (p *partitionReport) partition(key string, c *sstable.Census, origin []stri
 	fmt.Fprintln(p.out)
 }
 
-// figures is the distribution of one measure, such as the size, over the partitions. Its histogram cannot tell 0 from 1, so zeros are also
-// counted separately.
+// The type "figures" is the distribution of one measure, such as the size, over the partitions. Its histogram cannot distinguish 0 from 1,
+// so zeros are also counted separately.
 type figures struct {
 	spread                 *sstable.Spread
 	count, zeros, min, max int64

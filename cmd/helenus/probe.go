@@ -18,7 +18,7 @@ const probeTime = 5 * time.Second
 // not depend on settings, logins or TLS. Its name contains the mount namespace, so that containers that share a network get different
 // sockets.
 func probeAddress() string {
-	// Without /proc the name is empty, and all containers share one address.
+	// Without /proc, the namespace's name is empty, and all containers share one address.
 	container, _ := os.Readlink("/proc/self/ns/mnt")
 	return "@helenus-ready-" + container
 }
@@ -102,8 +102,8 @@ func netcat(args []string) int {
 // resetTime is how long a health check waits to see whether the node resets a new connection.
 const resetTime = 100 * time.Millisecond
 
-// accepts returns nil if the port at address accepts a connection and does not reset it. A node that is not ready resets each new
-// connection at once.
+// This function returns nil if the port at the given address accepts a connection and does not reset it. A node that is not ready resets
+// each new connection at once.
 func accepts(address string, wait time.Duration) error {
 	c, err := net.DialTimeout("tcp", address, wait)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// serveOrRejoin runs a node until ctx ends. If the cluster has removed the node, it starts again with an empty data folder and joins as a
-// new node. The old folder is renamed and not deleted, because after nodetool removenode it may hold the last copy of a row.
+// serveOrRejoin runs a node until ctx ends. If the cluster has removed the node, the node starts again with an empty data folder and joins
+// as a new member. The old folder is renamed and not deleted, because after nodetool removenode it may hold the last copy of a row.
 func serveOrRejoin(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Logger) error {
 	if cfg.CommitlogDir != "" || len(cfg.MoreDataDirs) > 0 || cfg.Internode.Hints.Dir != "" || cfg.CDC.Dir != "" || cfg.SavedCachesDir != "" {
 		return instance.ConfigError{Err: errors.New("--rejoin needs all files of the node in one data folder")}

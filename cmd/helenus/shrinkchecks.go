@@ -48,7 +48,7 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 		return err
 	}
 	moved := lists.Sum(lists.Filter(v.members, leaves), func(m admin.Member) int64 { return max(m.Load, 0) })
-	// Add half as a margin, because the data are spread unevenly, and compacting the received data needs space too.
+	// Add a margin of 50%, because the data are spread unevenly, and compacting the received data needs space too.
 	share := moved / int64(max(len(near), 1)) * 3 / 2
 	for _, x := range vitals.Nodes {
 		stays := slices.ContainsFunc(near, func(m admin.Member) bool { return m.HostID == x.HostID })

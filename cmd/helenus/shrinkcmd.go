@@ -27,8 +27,8 @@ const (
 	statusTime, shrinkAgain = 5 * time.Second, 2 * time.Second
 )
 
-// numbered describes a set of nodes whose host names differ only in a number, like the pods of a StatefulSet. Each node's host name is
-// also its stable_name.
+// The type "numbered" describes a set of nodes whose host names differ only in a number, like the pods of a StatefulSet. Each node's host
+// name is also its stable_name.
 type numbered struct {
 	pattern, tokenFile string
 	keep               int
@@ -168,8 +168,8 @@ type ringView struct {
 	last int
 }
 
-// look asks the pods that will remain for their views of the ring, and returns the view that contains the highest pod number. It also
-// returns an error if none of these pods reaches a majority of the members. The ring may then have members that the pods do not know.
+// This method asks the pods that will remain for their views of the ring. It returns the view that contains the highest pod number. It
+// also returns an error if none of these pods reaches a majority of the members. The ring may then have members that the pods do not know.
 func (n *numbered) look(ctx context.Context) (*ringView, error) {
 	best := &ringView{last: -1}
 	var doubts []error

@@ -132,7 +132,7 @@ func (t tableFile) open(f func(r *sstable.Reader, dir string) error) error {
 	return f(r, t.dir)
 }
 
-// eachTable calls f for each SSTable. It stops at the first error and adds the SSTable's name to it.
+// eachTable calls f for each SSTable that args names. It stops at the first error, and adds the SSTable's name to that error.
 func eachTable(args []string, f func(r *sstable.Reader, dir string) error) error {
 	tables, err := findTables(args)
 	if err != nil {

@@ -132,9 +132,9 @@ func nodeCommand(f *startFlags) *cobra.Command {
 	return cmd
 }
 
-// openLog returns a logger that writes to stderr. Unless dir is "", the logger also writes to system.log in that folder. The second result
-// is a function that closes the file. If an error has stopped the node, the caller passes that error to the function, which first logs it
-// to the file.
+// openLog returns a logger that writes to stderr. Unless dir is "", the logger also writes to system.log in that folder. The returned
+// function "end" closes the file. If an error has stopped the node, the caller passes that error to "end", which first logs the error to
+// the file.
 func openLog(dir string) (log *slog.Logger, end func(error)) {
 	log = slog.New(instance.NewLogHandler(os.Stderr))
 	if dir == "" {

@@ -30,7 +30,7 @@ func (e usageError) advice() string {
 	return fmt.Sprintf("%v\nSee '%s --help'.\n", e.error, e.cmd.CommandPath())
 }
 
-// wanted maps the name of a flag's type to a description of the values that the flag accepts.
+// The map "wanted" leads from the name of a flag's type to a description of the values that the flag accepts.
 var wanted = map[string]string{
 	"int": "a whole number", "int64": "a whole number", "uint": "a whole number from 0", "uint64": "a whole number from 0", "float64": "a number",
 	"bool": "true or false", "duration": "a duration such as 10s or 500ms",

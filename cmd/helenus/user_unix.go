@@ -50,7 +50,7 @@ func becomeUser(name string, folders []string, log *slog.Logger) error {
 	return nil
 }
 
-// own makes a user the owner of a folder and of everything in it.
+// This function makes a user the owner of a folder and of everything in it.
 func own(dir string, uid, gid int) error {
 	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

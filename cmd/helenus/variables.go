@@ -24,8 +24,8 @@ type variables struct {
 	err      error
 }
 
-// get returns the value of the environment variable CASSANDRA_NAME. If CASSANDRA_NAME_FILE is set, get returns the content of that file
-// instead. An empty variable counts as unset.
+// This method returns the value of the environment variable CASSANDRA_<name>. If CASSANDRA_<name>_FILE is set, it returns the content of
+// that file instead. An empty variable counts as unset.
 func (v *variables) get(name string) string {
 	v.read[name], v.read[name+"_FILE"] = true, true
 	path := os.Getenv(containerPrefix + name + "_FILE")
@@ -39,7 +39,7 @@ func (v *variables) get(name string) string {
 	return value
 }
 
-// yes reports whether a variable is true in one of the usual spellings.
+// This method reports whether a variable is true in one of the usual spellings.
 func (v *variables) yes(name string) bool {
 	value := v.get(name)
 	if value != "" && !isYes(value) && !slices.Contains([]string{"no", "false", "0"}, strings.ToLower(value)) {
@@ -56,8 +56,8 @@ func (v *variables) fail(name string, err error) {
 	v.err = cmp.Or(v.err, fmt.Errorf("%s%s: %w", containerPrefix, name, err))
 }
 
-// set stores the given value in a cassandra.yaml setting, and does nothing if the value is empty. The first argument names the environment
-// variable that the value came from, without the prefix CASSANDRA_.
+// This method stores the given value in a cassandra.yaml setting, and does nothing if the value is empty. The parameter "name" is the
+// environment variable that the value came from, without the prefix CASSANDRA_.
 func (v *variables) set(name, setting, value string) {
 	if value == "" || v.err != nil {
 		return

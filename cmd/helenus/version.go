@@ -43,8 +43,8 @@ var pseudoVersion = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^v.*[-.]\d{14}-([0-9a-f]{12})(\+.*)?$`)
 })
 
-// commitOf returns the first 12 digits of the binary's commit. After `go install` of a tag the commit is unknown, so it
-// returns the tag.
+// commitOf returns the first 12 digits of the hash of the binary's commit. After `go install` of a tag, the commit is unknown, and
+// commitOf returns the tag.
 func commitOf(info *debug.BuildInfo) string {
 	revision, changed := "", ""
 	for _, s := range info.Settings {

@@ -48,8 +48,7 @@ type files struct {
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
 
-	// mu guards the pointer to the open file. It is needed because the goroutine that archives old files reads the pointer, while the
-	// writer may replace it.
+	// mu guards the field "file". The goroutine that archives old files reads that field, while the writer may replace it.
 	mu   sync.Mutex
 	file *os.File
 }
@@ -146,7 +145,7 @@ func list(dir, prefix string) (paths []string, err error) {
 	return paths, err
 }
 
-// keep does the housekeeping of the log: it archives or removes finished files, until ctx ends.
+// This method does the housekeeping of the log: it archives or removes finished files, until ctx ends.
 func (f *files) keep(ctx context.Context) {
 	attempts := map[string]int64{}
 	for {

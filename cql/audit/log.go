@@ -30,8 +30,8 @@ const (
 // Event is something that a client did. Operation must not contain a password.
 type Event struct{ Type, Category, Batch, Keyspace, Scope, Operation string }
 
-// Failed returns the event for a request that ended with the error err. The second argument is the part of the error's text that is safe
-// to log.
+// Failed returns the event for a request that ended with the error err. The parameter "reason" is the part of the error's text that is
+// safe to log.
 func (e Event) Failed(err error, reason string) Event {
 	e.Type, e.Category, e.Operation = "REQUEST_FAILURE", Error, e.Operation+"; "+reason
 	if x, ok := errors.AsType[*cql.Error](err); ok {
@@ -52,7 +52,8 @@ type Log struct {
 	json, off                    bool
 	keyspaces, categories, users filter
 
-	// These fields cache the timestamp of the latest record, as a number and as decimal text. The queue's mutex guards both.
+	// These fields cache the timestamp of the latest record: "millis" as a number, and "digits" as decimal text. The queue's mutex guards
+	// both.
 	millis int64
 	digits []byte
 }

@@ -3,7 +3,7 @@ package auth
 import "crypto/x509"
 
 // CertificateLogin finds a client's role from the SPIFFE id in the client's certificate. TLS must already have verified the certificate.
-// The callback returns the role that an identity maps to, or the name "" if there is none. Source:
+// The callback "lookup" returns the role that an identity maps to, or an empty name if there is none. Source:
 // org.apache.cassandra.auth.MutualTlsAuthenticator.
 func CertificateLogin(chain []*x509.Certificate, lookup func(identity string) (name string, r Role, err error)) (string, error) {
 	if len(chain) == 0 {

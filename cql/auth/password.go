@@ -25,7 +25,7 @@ type Role struct {
 
 // Password implements Cassandra's PasswordAuthenticator: SASL PLAIN with bcrypt hashes. It is safe for concurrent use.
 type Password struct {
-	// Lookup returns the role that has the given name. Its second result is false if there is no such role. If it returns an error, the
+	// Lookup returns the role that has the given name. The result ok is false if there is no such role. If Lookup returns an error, the
 	// login fails.
 	Lookup  func(name string) (role Role, ok bool, err error)
 	dummy   []byte
@@ -44,7 +44,7 @@ var slots = make(chan struct{}, 2)
 // maxPasswordBytes is the number of bytes that bcrypt uses. It would silently ignore the rest of a longer password.
 const maxPasswordBytes = 72
 
-// NewPassword returns an authenticator that uses the given function to read roles. The second argument limits how many passwords are
+// NewPassword returns an authenticator that reads roles with the function "lookup". The parameter "parallel" limits how many passwords are
 // checked at once.
 func NewPassword(lookup func(name string) (Role, bool, error), parallel int) (*Password, error) {
 	dummy, err := bcrypt.GenerateFromPassword([]byte(rand.Text()), bcrypt.DefaultCost)

@@ -40,7 +40,7 @@ func Function(ks, name string, args []*types.Type) Resource {
 	return FunctionsIn(ks) + Resource("/"+name+"["+strings.Join(lists.Map(args, (*types.Type).JavaName), "^")+"]")
 }
 
-// Function returns the name and the argument types of the function that r stands for. The last result is false if r is not a function.
+// Function returns the name and the argument types of the function that r stands for. The result ok is false if r is not a function.
 func (r Resource) Function() (name string, args []*types.Type, ok bool) {
 	kind, _, name := r.split()
 	name, list, ok := strings.Cut(strings.TrimSuffix(name, "]"), "[")

@@ -26,8 +26,8 @@ func (p *Password) matches(hash []byte, password string) bool {
 	}
 	p.slots <- struct{}{}
 	defer func() { <-p.slots }()
-	// Check again after the wait, because a client often logs in on many connections at once, and another one may have verified the
-	// password.
+	// Check again after the wait. A client often logs in on many connections at once, and the password may have been verified for another
+	// connection meanwhile.
 	if known() {
 		return true
 	}

@@ -18,11 +18,12 @@ import (
 
 // BurstReport is the result of Burst.
 type BurstReport struct {
-	// Answered covers the successful requests, and Refused covers the requests that got an Overloaded error. Failed covers all other
-	// errors, and also the results that came too late (see the constant inTime).
+	// Answered covers the successful requests.
 	Answered Outcome `json:"answered"`
-	Refused  Outcome `json:"refused"`
-	Failed   Outcome `json:"failed"`
+	// Refused covers the requests that got an Overloaded error.
+	Refused Outcome `json:"refused"`
+	// Failed covers the requests that got any other error, and also the results that came too late (see the constant inTime).
+	Failed Outcome `json:"failed"`
 	// Unsent is the rate of requests that were due but found no free stream id.
 	Unsent float64 `json:"unsent_per_second"`
 }
@@ -48,8 +49,8 @@ const (
 	outcomes
 )
 
-// Burst sends o.Rate requests per second, whether or not the server keeps up. The function Run cannot overload a server in this way,
-// because it needs a goroutine for each request in flight and so is no faster than the server.
+// Burst sends o.Rate requests per second, whether or not the server keeps up. The function Run cannot overload a server in this way. Run
+// needs a goroutine for each request in flight, and so sends no faster than the server answers.
 func Burst(ctx context.Context, o Options) (*BurstReport, error) {
 	o.Workers = o.Connections
 	l := &load{o: o.withDefaults()}

@@ -255,8 +255,8 @@ func (s *stream) prepare(text string) ([]byte, error) {
 	return id, d.Err()
 }
 
-// appendExecute appends the start of an EXECUTE body, which asks the server to skip the result metadata. The caller must then append the
-// given number of values with wire.AppendBytes.
+// appendExecute appends the start of an EXECUTE body, which asks the server to skip the result metadata. The parameter "values" is the
+// number of bound values. The caller must then append these values with wire.AppendBytes.
 func appendExecute(dst, id []byte, c cql.Consistency, values int) []byte {
 	dst = wire.AppendShortBytes(dst, id)
 	dst = wire.AppendShort(dst, uint16(c))

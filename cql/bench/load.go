@@ -214,7 +214,7 @@ func (l *load) prepare(s *stream) (write, read []byte, err error) {
 // fillBatch returns how many rows to put into one batch, so that the batch stays below Cassandra's warning threshold for its size.
 func fillBatch(valueBytes int) int64 { return int64(min(max(4096/(valueBytes+64), 1), 10)) }
 
-// fill writes every row once. The last argument is the number of rows in each request.
+// This method writes every row once. The parameter "step" is the number of rows in each request.
 func (l *load) fill(ctx context.Context, step int64) error {
 	var next atomic.Int64
 	next.Store(int64(l.o.From))
@@ -231,7 +231,7 @@ func (l *load) fill(ctx context.Context, step int64) error {
 	})
 }
 
-// each runs f once for every worker and returns the first error.
+// This method runs f once for every worker and returns the first error.
 func (l *load) each(f func(*stream, *worker) error) error {
 	var wg sync.WaitGroup
 	errs := make(chan error, l.o.Workers)
@@ -303,8 +303,8 @@ func (l *load) progress(out io.Writer, start time.Time, stop chan struct{}) {
 	}
 }
 
-// closed runs a closed loop: each request follows the previous answer. It corrects latencies for coordinated omission,
-// using the worker's mean as the expected interval.
+// This method runs a closed loop: each request follows the previous answer. It corrects latencies for coordinated omission, using the
+// worker's mean latency as the expected interval.
 func (w *worker) closed(ctx context.Context, s *stream, h *hdrhistogram.Histogram) error {
 	var sum, n int64
 	for ctx.Err() == nil {
@@ -321,8 +321,8 @@ func (w *worker) closed(ctx context.Context, s *stream, h *hdrhistogram.Histogra
 	return nil
 }
 
-// open runs an open loop: the rate fixes the time at which each request is due, counted from the given start time. A request's latency is
-// measured from its due time, even if the request had to wait for a free worker.
+// This method runs an open loop: the rate fixes the time at which each request is due, counted from the given start time. A request's
+// latency is measured from its due time, even if the request had to wait for a free worker.
 func (w *worker) open(ctx context.Context, s *stream, h *hdrhistogram.Histogram, start time.Time) error {
 	for {
 		n := w.l.started.Add(1) - 1

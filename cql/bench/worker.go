@@ -100,7 +100,7 @@ func (w *worker) next() (wire.Opcode, []byte) {
 // pageRows is the page size of most drivers.
 const pageRows = 5000
 
-// pages fetches all pages of the statement, counts their rows and returns the last answer.
+// This method fetches all pages of the statement, counts their rows and returns the last answer.
 func (w *worker) pages(s *stream) reply {
 	const morePages, noMetadata = 0x02, 0x04
 	e := wire.Execute{ID: w.l.read, QueryParams: wire.QueryParams{Consistency: w.l.o.Consistency, Flags: wire.FlagSkipMetadata, PageSize: pageRows}}
@@ -133,7 +133,7 @@ func (w *worker) send(s *stream) reply {
 	return s.do(w.next())
 }
 
-// one runs a single operation of the workload. If the connection is lost, the operation goes to another node.
+// This method runs a single operation of the workload. If the connection is lost, the operation goes to another node.
 func (w *worker) one(ctx context.Context, s *stream) error {
 	s = cmp.Or(w.moved, s)
 	r := w.send(s)

@@ -9,8 +9,8 @@ import (
 // ClientHello is the first byte of a TLS connection.
 const ClientHello = 0x16
 
-// Conn wraps an accepted connection in TLS. The second argument holds the bytes that were already read from the connection. The handshake
-// happens in the first Read or Write.
+// Conn wraps an accepted connection in TLS. The parameter "first" holds the bytes that were already read from the connection. The
+// handshake happens in the first Read or Write.
 func (t *Store) Conn(nc net.Conn, first []byte) *tls.Conn {
 	if len(first) > 0 {
 		nc = &prefixed{nc, first}

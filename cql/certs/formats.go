@@ -22,7 +22,7 @@ const (
 )
 
 // toPEM converts a store to PEM text that needs no password. If withKey is set, it extracts the private key and its chain, and otherwise
-// the trusted certificates. The first argument is the file's name for error messages.
+// the trusted certificates. The parameter "name" is the file name that error messages show.
 func toPEM(name string, data []byte, password string, withKey bool) (text []byte, err error) {
 	defer func() {
 		// The keystore libraries do not check all lengths, and can panic on a damaged file.

@@ -130,8 +130,8 @@ func (c *Conn) Send(r Request) (Result, error) {
 	return decode(e)
 }
 
-// SendAll sends up to 32,768 requests without waiting between them. It calls the callback for each response, in the order in which the
-// server responds. The callback gets the request's index, and the server's error or nil.
+// SendAll sends up to 32,768 requests without waiting between them. It calls the callback "answered" for each response, in the order in
+// which the server responds. The callback gets the request's index, and the server's error or nil.
 func (c *Conn) SendAll(requests []Request, answered func(i int, refusal error)) (err error) {
 	for i, r := range requests {
 		c.queue(r, int16(i))

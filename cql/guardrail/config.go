@@ -161,8 +161,8 @@ func (c *Config) On(r Rule) bool { return c.values[r][warn].on || c.values[r][fa
 // DiskSize returns data_disk_usage_max_disk_size in bytes, or 0.
 func (c *Config) DiskSize() int64 { return c.values[DiskUsage][capacity].n }
 
-// Check returns an error if guardrail settings contradict each other or the setting default_keyspace_rf. The argument is the value of that
-// setting.
+// Check returns an error if guardrail settings contradict each other, or contradict defaultRF. That parameter is the value of the setting
+// default_keyspace_rf.
 func (c *Config) Check(defaultRF int) error {
 	for r := range CreateIndex {
 		w, f := c.values[r][warn], c.values[r][fail]

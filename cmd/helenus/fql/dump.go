@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// each merges several full query logs by time, and calls f for every entry. If a file ends in the middle of a record, a warning goes to
-// the given writer.
+// This function merges several full query logs by time, and calls f for every entry. If a file ends in the middle of a record, a warning
+// goes to the writer "notes".
 func each(paths []string, notes io.Writer, f func(*audit.Entry) error) error {
 	readers, heads := make([]*audit.Reader, len(paths)), make([]*audit.Entry, len(paths))
 	advance := func(i int) (err error) {

@@ -36,9 +36,9 @@ type Options struct {
 	DDL bool
 }
 
-// skips reports whether a log entry is left out of the replay. Requests for later pages are skipped, because a paging state is valid only
-// on the cluster that issued it. Instead, the replay of the first page fetches all pages. Statements about roles are skipped, because the
-// log omits their passwords.
+// This method reports whether a log entry is left out of the replay. Requests for later pages are skipped, because a paging state is valid
+// only on the cluster that issued it. Instead, the replay of the first page fetches all pages. Statements about roles are skipped, because
+// the log omits their passwords.
 func (o *Options) skips(e *audit.Entry) bool {
 	wanted := e.Category == audit.Query || e.Category == audit.DML || e.Category == audit.Transaction || e.Category == audit.DDL && o.DDL
 	return !wanted || e.Params().PagingState != nil || o.Keyspace != "" && e.Keyspace != "" && e.Keyspace != o.Keyspace
@@ -99,7 +99,7 @@ func Replay(ctx context.Context, paths []string, o Options, out io.Writer) (err 
 type target struct {
 	conn              *client.Conn
 	address, keyspace string
-	// results is the file that receives this server's results, or nil.
+	// The field "results" is the file that receives this server's results, or nil.
 	results *os.File
 }
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// absent lists the verbs of Cassandra's nodetool that are not supported, each with the reason. The user is told the reason, and so does
-// not suspect a typo. Source: nodetool help of Cassandra 5.0.6.
+// The map "absent" lists the verbs of Cassandra's nodetool that are not supported, each with the reason. The user is told the reason, and
+// so does not suspect a typo. Source: nodetool help of Cassandra 5.0.6.
 var absent = reasons(map[string]string{
 	"there is no JVM":       `sjk invalidatejmxpermissionscache`,
 	"there are no triggers": `reloadtriggers`,
@@ -18,8 +18,8 @@ var absent = reasons(map[string]string{
 	"the caches get their share of memory_limit at the start: set key_cache_size or row_cache_size, and restart": `setcachecapacity`,
 })
 
-// reasons inverts a map. Each key of the argument is a reason, and its value names the verbs that are unsupported for that reason. The
-// result maps each verb to its reason.
+// This function inverts the map "lists", which maps a reason to the verbs that are unsupported for that reason. The result maps each verb
+// to its reason.
 func reasons(lists map[string]string) map[string]string {
 	m := map[string]string{}
 	for why, verbs := range lists {

@@ -26,8 +26,9 @@ type Access struct {
 	roots *x509.CertPool // nil means the system's certificate authorities
 }
 
-// ReadFiles takes the paths of two files, and skips a path that is "". The first file holds the password, and is read only if a.Password
-// is not set yet. The second file holds the trusted certificates, and giving it makes TLS required.
+// ReadFiles reads the files at the paths "passwords" and "authorities", and skips a path that is empty. The file "passwords" holds the
+// password, and is read only if a.Password is not set yet. The file "authorities" holds the trusted certificates, and giving it makes TLS
+// required.
 func (a *Access) ReadFiles(passwords, authorities string) (err error) {
 	if passwords != "" && a.Password == "" {
 		if a.Password, err = readPassword(passwords, a.User); err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// option is a command-line option. Code looks it up by its first name.
+// option is a command-line option. An option can have several names, and the code refers to it by names[0].
 type option struct {
 	names []string
 	// This field is the placeholder that the usage text shows for the option's value. It is "" if the option takes no value.

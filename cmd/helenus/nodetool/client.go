@@ -56,8 +56,8 @@ func newClient(p *parsed) (*Client, error) {
 	}
 	a := Access{User: p.value("-u"), Password: p.value("-pw"), TLS: p.has("--ssl")}
 	passwords := p.value("-pwf")
-	// If neither a host nor a user is given, assume that the node is local and has the same environment, as in a Kubernetes pod. The
-	// node's token file is then named by the same variable.
+	// If neither a host nor a user is given, assume that the node is local and has the same environment, as in a Kubernetes pod.
+	// HELENUS_ADMIN_TOKEN_FILE then names the token file that the node uses.
 	if p.value("-h") == "" && a.User == "" {
 		passwords = cmp.Or(passwords, os.Getenv("HELENUS_ADMIN_TOKEN_FILE"))
 	}
@@ -86,7 +86,7 @@ func (c *Client) post(ctx context.Context, verb string, args any) ([]byte, error
 	return io.ReadAll(io.LimitReader(answer, maxAnswer))
 }
 
-// Call calls a verb and decodes the answer into the last argument, unless that argument is nil.
+// Call calls a verb and decodes the answer into "result", unless "result" is nil.
 func (c *Client) Call(ctx context.Context, verb string, args, result any) error {
 	b, err := c.post(ctx, verb, args)
 	if err != nil || result == nil {

@@ -163,8 +163,8 @@ func asksForHelp(args []string) bool {
 	return at >= 0 && !slices.Contains(args[:at], "--")
 }
 
-// ask calls a verb of the node and returns the answer. If -F asks for JSON or YAML, ask prints the answer itself, and its second result is
-// true.
+// This function calls a verb of the node and returns the answer. If -F asks for JSON or YAML, the function prints the answer itself, and
+// the result "done" is true.
 func ask[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A) (r R, done bool, err error) {
 	b, err := c.client.post(ctx, verb.Name, args)
 	if err != nil {
@@ -179,7 +179,8 @@ func ask[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A) 
 	return r, false, nil
 }
 
-// show calls a verb and passes the answer to the callback for printing. If -F asks for JSON or YAML, show prints that format instead.
+// This function calls a verb and passes the answer to the callback "print". If -F asks for JSON or YAML, the function prints the answer in
+// that format instead.
 func show[A, R any](ctx context.Context, c *call, verb admin.Verb[A, R], args A, print func(R)) error {
 	r, done, err := ask(ctx, c, verb, args)
 	if err == nil && !done {
@@ -228,7 +229,7 @@ func printYAML(out io.Writer, text []byte) error {
 	return errors.Join(e.Encode(&n), e.Close())
 }
 
-// plain removes flow style and needless quotes from a YAML tree.
+// This function removes flow style and needless quotes from a YAML tree.
 func plain(n *yaml.Node) {
 	if n.Style = 0; len(n.Content) == 0 && n.Kind != yaml.ScalarNode {
 		n.Style = yaml.FlowStyle

@@ -185,7 +185,7 @@ func autoRepairStatus(ctx context.Context, c *call) error {
 	t.add("keyspace", "| ranges", "| within", "| oldest repair", "| due", "| now")
 	order := func(a, b line) int { return cmp.Or(cmp.Compare(a.keyspace, b.keyspace), cmp.Compare(a.every, b.every)) }
 	for _, l := range slices.SortedFunc(maps.Keys(lines), order) {
-		// The keyspace's token ranges are listed with the most urgent one first.
+		// The slice "parts" holds the keyspace's token ranges. The range whose repair is most urgent comes first.
 		name, parts := l.keyspace, lines[l]
 		oldest, now := parts[0].Last, "waiting"
 		for _, p := range parts {

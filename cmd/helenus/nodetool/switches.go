@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 )
 
-// running returns a command that calls a verb and prints "running" or "not running".
+// This function returns a command that calls a verb and prints "running" or "not running".
 func running(name admin.Verb[admin.Nothing, admin.Running]) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		r, done, err := ask(ctx, c, name, admin.Nothing{})

@@ -164,8 +164,8 @@ func (c *call) tableStats(t *admin.TableStats, indent string) {
 	c.printf("\n")
 }
 
-// statsJSON arranges the statistics as in the JSON output of Cassandra's nodetool. The keyspaces are top-level keys beside the number of
-// tables. Sizes and NaN are strings, and an unknown latency of a keyspace is null.
+// statsJSON arranges the statistics as in the JSON output of Cassandra's nodetool. The top-level keys are total_number_of_tables and the
+// name of each keyspace. Sizes and NaN are strings, and an unknown latency of a keyspace is null.
 func statsJSON(tables []admin.TableStats) map[string]any {
 	out := map[string]any{}
 	n := 0
@@ -192,7 +192,7 @@ func statsJSON(tables []admin.TableStats) map[string]any {
 	return out
 }
 
-// known returns f, or the string "NaN" if f is not a number, as in Cassandra's JSON.
+// This function returns f, or the string "NaN" if f is not a number, as in Cassandra's JSON.
 func known(f float64) any {
 	if math.IsNaN(f) {
 		return "NaN"

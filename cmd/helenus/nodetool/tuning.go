@@ -37,7 +37,7 @@ var tuningVerbs = map[string]verb{
 	admin.ReloadSeedsVerb.Name:            {summary: "Read the seeds from the configuration again", run: seeds(admin.ReloadSeedsVerb, "Updated seed node IP list")},
 }
 
-// getter returns a command that prints the named setting. If the callback is not nil, it converts the value before printing.
+// getter returns a command that prints the named setting. If the callback "shown" is not nil, it converts the value before printing.
 func getter(name, format string, shown func(int) any) func(context.Context, *call) error {
 	return func(ctx context.Context, c *call) error {
 		return show(ctx, c, admin.GetSettingVerb, admin.Setting{Name: name}, func(s admin.Setting) {
@@ -56,8 +56,8 @@ func setTo(name string, value int) func(context.Context, *call) error {
 	}
 }
 
-// setter returns a command that takes an integer and stores it in the named setting. The last parameter is what error messages call that
-// integer.
+// setter returns a command that takes an integer and stores it in the named setting. The string "param" is the name that error messages
+// use for that integer.
 func setter(summary, name, param string) verb {
 	return verb{summary: summary, params: "<value>", run: func(ctx context.Context, c *call) error {
 		if len(c.params) == 0 {

@@ -231,7 +231,8 @@ func (c *call) names() admin.Names {
 	return n
 }
 
-// number returns the value of an integer option, or 0 if the option was not given. The second argument names the option in error messages.
+// This method returns the value of an integer option, or 0 if the option was not given. The parameter "called" is the name that error
+// messages use for the option.
 func (c *call) number(name, called string) (int64, error) {
 	if !c.has(name) {
 		return 0, nil

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// float appends the number x. The last argument is the number of digits after the point, or the total number of digits if x is printed
-// with an exponent.
+// This method appends the number x. The parameter "precision" is the number of digits after the point, or the total number of digits if x
+// is printed with an exponent.
 func (f *Format) float(dst []byte, x float64, precision int) []byte {
 	from := len(dst)
 	switch {

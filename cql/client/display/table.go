@@ -77,7 +77,8 @@ func (t Table) Write(w io.Writer, header bool) {
 	}
 }
 
-// WriteExpanded prints a line for each cell. The last argument is the number of rows on earlier pages, so that the row numbers continue.
+// WriteExpanded prints a line for each cell. The parameter "before" is the number of rows on earlier pages, so that the row numbers
+// continue.
 func (t Table) WriteExpanded(w io.Writer, before int) {
 	names, values := 0, 0
 	for _, row := range t.Rows {

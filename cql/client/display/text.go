@@ -45,8 +45,9 @@ func (f *Format) begin(dst []byte, c Color) []byte {
 
 func (f *Format) reset(dst []byte) []byte { return f.begin(dst, noColor) }
 
-// text appends a string. Control characters are escaped, so that data cannot steer the terminal. An escape must not look like a literal
-// backslash. So escapes get their own colour, or literal backslashes are doubled if colours are off.
+// This method appends the text v. Control characters are escaped, so that data cannot steer the terminal. An escape sequence must not be
+// mistaken for a backslash in the data. So escape sequences get their own colour. If colours are off, backslashes in the data are doubled
+// instead.
 func (f *Format) text(dst, v []byte, c Color, quoted bool) []byte {
 	if quoted {
 		v = fmt.Appendf(nil, "'%s'", bytes.ReplaceAll(v, []byte("'"), []byte("''")))

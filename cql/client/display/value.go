@@ -56,8 +56,8 @@ func isEmpty(t *types.Type, v []byte) bool {
 	return len(v) == 0 && !t.IsString() && t.Kind != types.Blob
 }
 
-// value appends a valid value. The last argument is true if the value is part of another value. Texts, timestamps and addresses are then
-// quoted.
+// This method appends the valid value v. The parameter "inside" is true if v is part of another value, such as a collection. Texts,
+// timestamps and addresses are then quoted.
 func (f *Format) value(dst []byte, t *types.Type, v []byte, precision int, inside bool) []byte {
 	if isEmpty(t, v) {
 		return dst

@@ -32,7 +32,7 @@ type Column struct {
 func (c Column) IsKey() bool { return c.Kind == PartitionKey || c.Kind == Clustering }
 
 // Names reads one column of a schema table, such as table_name of system_schema.tables, and returns the sorted values. If a keyspace is
-// given, only that keyspace's rows count. Virtual keyspaces are included if the server has them.
+// given, only the rows that describe that keyspace are read. Virtual keyspaces are included if the server has them.
 func (s *Session) Names(ctx context.Context, column, table, keyspace string) (names []string) {
 	for _, schema := range []string{"system_schema", "system_virtual_schema"} {
 		text, values := "SELECT "+column+" FROM "+schema+"."+table, []string(nil)
@@ -105,8 +105,8 @@ func (s *Session) AwaitSchema(ctx context.Context) bool {
 	return false
 }
 
-// behind returns the addresses of the peers whose schema version differs from this node's. It returns nil if the server does not report
-// its peers.
+// This method returns the addresses of the peers whose schema version differs from this node's. It returns nil if the server does not
+// report its peers.
 func (s *Session) behind(ctx context.Context) (nodes []net.IP) {
 	peers, _ := s.Lookup(ctx, "SELECT schema_version, rpc_address FROM system.peers")
 	if len(peers) == 0 {

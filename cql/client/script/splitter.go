@@ -50,9 +50,11 @@ type Splitter struct {
 	lines    int
 	complete []Statement
 
-	// current is the statement that is being read. Its field First is "" between two statements, and its field Text is never set.
+	// The field "current" is the statement that is being read. Between two statements, current.First is "". The field current.Text is
+	// never set.
 	current Statement
-	// These two offsets delimit the current statement in the collected text, from its first token to its latest one.
+	// These fields are offsets in the collected text. The current statement's first token begins at "start", and its latest token ends at
+	// "end".
 	start, end int
 	// This field holds the second token of the current statement.
 	second string
@@ -152,7 +154,7 @@ func (s *Splitter) Take() (statements []Statement) {
 }
 
 // Unfinished explains why the pending input is not complete. It returns the line in which the unfinished part begins, and the reason. The
-// last result is true if that part is an unclosed comment, string or quoted name.
+// result "open" is true if that part is an unclosed comment, string or quoted name.
 func (s *Splitter) Unfinished() (line int, why string, open bool) {
 	switch s.closer {
 	case "":

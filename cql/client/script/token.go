@@ -102,8 +102,8 @@ func tokenAt(text string, at int) Token {
 	return t
 }
 
-// closing searches the text for the given closing delimiter, and returns the offset just after the delimiter. If the delimiter is missing,
-// closing returns the length of the text and the missing delimiter. A doubled quote does not count as a delimiter.
+// This function searches the text for the closing delimiter "closer", and returns the offset just after the delimiter. If the delimiter is
+// not found, "end" is the length of the text, and "missing" is the delimiter. A doubled quote does not count as a delimiter.
 func closing(text string, from int, closer string) (end int, missing string) {
 	for {
 		n := strings.Index(text[from:], closer)

@@ -107,7 +107,7 @@ func (s *SSTable) fetch(ctx context.Context, from Store, component string, to io
 }
 
 // Remove deletes a backup and all SSTables that no other backup needs, and returns the number of bytes freed. No backup into the same
-// store may begin while it runs.
+// store may begin while Remove runs.
 func Remove(ctx context.Context, s Store, name string) (freed int64, err error) {
 	if _, err := load(ctx, s, name); err != nil && !errors.Is(err, errDamaged) {
 		return 0, err
@@ -145,8 +145,8 @@ func Remove(ctx context.Context, s Store, name string) (freed int64, err error) 
 	return freed, nil
 }
 
-// parallel calls f for each i from 0 to n-1. The parameter jobs limits how many calls run at a time. No further calls start after an
-// error.
+// This function calls f for each i from 0 to n-1. The parameter "jobs" limits how many calls run at a time. No further calls start after
+// an error.
 func parallel(ctx context.Context, jobs, n int, f func(ctx context.Context, i int) error) error {
 	g, inner := errgroup.WithContext(ctx)
 	g.SetLimit(max(jobs, 1))

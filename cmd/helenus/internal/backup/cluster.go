@@ -112,7 +112,7 @@ func (c *Cluster) node(host schema.UUID) *node {
 	return nil
 }
 
-// each calls f for all nodes at once, and waits for all of them.
+// This method calls f for all nodes at once, and waits until all calls have returned.
 func (c *Cluster) each(f func(i int, n *node) error) error {
 	errs := make([]error, len(c.nodes))
 	var wg sync.WaitGroup
@@ -130,7 +130,8 @@ func (c *Cluster) each(f func(i int, n *node) error) error {
 // shape holds a hash for each keyspace, by name. The hash covers the keyspace's schema and the token ranges of all nodes.
 type shape map[string][sha256.Size]byte
 
-// same reports whether two shapes have equal hashes for the named keyspaces. If no keyspace is named, it compares all of them.
+// This method reports whether s and "other" have equal hashes for the named keyspaces. If no keyspace is named, it compares the hashes of
+// all keyspaces.
 func (s shape) same(other shape, keyspaces []string) bool {
 	if len(keyspaces) == 0 {
 		return maps.Equal(s, other)

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// compareAhead leaves data out of the comparison if they expire within this time. A node whose clock is ahead may already have turned
-	// such data into tombstones.
+	// compareAhead is a margin for clock skew: data that expire within this time are left out of the comparison. A node whose clock is
+	// ahead may already have turned such data into tombstones.
 	compareAhead = time.Minute
 	readAhead    = 64 << 10 // bytes for each SSTable
 )
 
-// compare checks that each node holds the expected live rows in its token ranges. The expected rows are the merge of the source SSTables
-// of all replicas. It leaves out the roles, because a restore merges them with the cluster's own roles.
+// This method checks that each node holds the expected live rows in its token ranges. The expected rows are the merge of the source
+// SSTables of all replicas. The roles are not compared, because a restore merges them with the cluster's own roles.
 func (r *restorer) compare(ctx context.Context, tables []*schema.Table) error {
 	var differences []error
 	var all row.Tally
@@ -79,8 +79,8 @@ func (r *restorer) compareTable(ctx context.Context, t *schema.Table) (total row
 	return total, differences, nil
 }
 
-// tally merges the SSTables of table t, and returns the row count of the whole table. The last two parameters are slices of equal length.
-// For each set of token ranges in the first slice, tally adds the rows in those ranges to the matching count in the second slice.
+// This method merges the SSTables of table t, and returns the row count of the whole table. It also counts parts of the table: the rows in
+// the token ranges shares[i] are added to of[i]. The slices "shares" and "of" must have equal length.
 func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64, shares []spans, of []row.Tally) (total row.Tally, err error) {
 	var sources []row.Source
 	for i := range r.manifest.SSTables {
@@ -123,7 +123,7 @@ func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64
 	return total, err
 }
 
-// within is a row.Source that returns only the partitions in the given token ranges.
+// The type "within" is a row.Source that returns only the partitions in the given token ranges.
 type within struct {
 	row.Source
 	spans spans

@@ -266,7 +266,8 @@ func (s *SSTable) find(ctx context.Context, in Store, objects map[string]int64) 
 	return getJSON(ctx, in, path.Join(s.folder(), sumsFile), &s.Sums)
 }
 
-// copy copies an SSTable from a node to the store. It compares the data with the checksum that the node computed when it wrote them.
+// This method copies an SSTable from a node to the store. It checks the data against the checksum that the node computed when the SSTable
+// was written.
 func (s *SSTable) copy(ctx context.Context, from *node, tag string, to Store, moved io.Writer) error {
 	if from == nil {
 		return fmt.Errorf("node %s is down or has left", s.Host)

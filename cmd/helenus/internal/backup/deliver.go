@@ -49,7 +49,7 @@ type ledger struct {
 	names []string
 }
 
-// within reports whether every file name in the ledger appears in the given list, which must be sorted.
+// This method reports whether every file name in the ledger appears in the list "staged", which must be sorted.
 func (l *ledger) within(staged []string) bool {
 	return lists.All(l.names, func(name string) bool {
 		_, found := slices.BinarySearch(staged, name)
@@ -108,7 +108,7 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	return nil
 }
 
-// files returns the local folder that contains the SSTable's files.
+// This method returns the local folder that contains the SSTable's files.
 func (d *delivery) files() string { return cmp.Or(d.source.dir, d.dir) }
 
 // download fetches the SSTable from the store.

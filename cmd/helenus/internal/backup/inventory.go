@@ -24,9 +24,9 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	if err = n.Call(ctx, admin.SnapshotSSTablesVerb.Name, admin.Tag{Tag: m.tag()}, &list); err != nil || list.Tables != nil {
 		return list, err
 	}
-	// A node that runs an older version reports no inventory, but only the files that it finds. So check that the snapshot was not being
-	// cleared. Such a node deletes a snapshot's manifest before its other files. If the node still lists the snapshot now, no file was
-	// missing from its earlier answer.
+	// A node that runs an older version reports no inventory, but only the files that it finds. Files could be missing from that answer if
+	// the snapshot was being cleared. Such a node deletes a snapshot's manifest before the other files. So if the node still lists the
+	// snapshot now, its earlier answer was complete.
 	var all admin.Snapshots
 	if err := n.Call(ctx, admin.ListSnapshotsVerb.Name, admin.Nothing{}, &all); err != nil {
 		return list, err
@@ -49,8 +49,9 @@ func (n *node) inventory(ctx context.Context, m *Manifest, tables []*schema.Tabl
 	return list, nil
 }
 
-// add records in the manifest the SSTables that one node has for the given tables. Keyspace and table names are taken from the schema and
-// not from the folders. On a disk that ignores case, a folder may still be spelt like a keyspace that was dropped.
+// This method adds to the manifest the SSTables that one node has for the given tables. Keyspace and table names are taken from the schema
+// and not from the folders. On a disk that ignores case, a folder may keep the upper and lower case of a dropped keyspace that had the
+// same name.
 func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.Table) {
 	byID := map[schema.UUID]*schema.Table{}
 	for _, t := range tables {

@@ -12,8 +12,8 @@ import (
 // still copies those rows, because they may be all that is left if the source cluster is lost. But the backup is marked as partial, so
 // that nobody takes it for the complete keyspace.
 
-// notePartial marks in m.Partial the keyspaces that the backup may hold only in part. A keyspace is marked if some node is migrating it
-// and has not yet passed the switch of the live migration.
+// notePartial lists in m.Partial the keyspaces that the backup may hold only in part. A keyspace is listed if some node reports that the
+// keyspace is in a live migration that has not yet made this cluster authoritative.
 func (m *Manifest) notePartial(c *Cluster) {
 	for _, n := range c.nodes {
 		if !n.Switched {

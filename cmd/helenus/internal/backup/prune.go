@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Prune deletes old backups after a successful backup, whose manifest the caller passes. It considers only earlier backups of the same
-// cluster. It retains the given number of complete backups, including the new one. It deletes the older complete backups, and all earlier
+// Prune deletes old backups after the successful backup "last". It considers only earlier backups of the same cluster. The parameter
+// "keep" is the number of complete backups to retain, including "last". Prune deletes the older complete backups, and all earlier
 // incomplete backups. Like Remove, Prune must not run while a backup is running.
 func Prune(ctx context.Context, s Store, last *Manifest, keep int, report *Report) error {
 	all, err := List(ctx, s)

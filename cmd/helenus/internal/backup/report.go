@@ -66,7 +66,8 @@ func (t *transfer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// end records that the SSTable is done. The argument is true if the SSTable was copied, and false if the destination already had it.
+// This method records that the SSTable is done. The parameter "copied" is true if the SSTable was copied, and false if the destination
+// already had it.
 func (t *transfer) end(copied bool) {
 	r := t.report
 	r.advance(t.size - t.told)

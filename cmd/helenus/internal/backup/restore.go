@@ -25,9 +25,10 @@ type RestoreOptions struct {
 	Replication map[string]int
 	// Merge allows restoring into tables that already have data. Where cells conflict, the newer timestamp wins.
 	Merge bool
-	// Jobs is the number of SSTables that are restored at a time. Each needs twice its size in TempDir. An empty TempDir means the
-	// system's temporary folder.
-	Jobs    int
+	// Jobs is the number of SSTables that are restored at a time.
+	Jobs int
+	// TempDir is the folder for temporary files; "" means the system's temporary folder. Each SSTable that is being restored needs twice
+	// its size in this folder.
 	TempDir string
 	Report  *Report
 }
@@ -71,7 +72,7 @@ func (r *restorer) readSchema(ctx context.Context) (err error) {
 	return err
 }
 
-// check finds out whether the backup fits the cluster, and returns the schema changes that it needs.
+// This method checks that the backup fits the cluster, and returns the schema changes that the restore needs.
 func (r *restorer) check(ctx context.Context) (changes []schema.Change, err error) {
 	m := r.manifest
 	if have := r.cluster.layout().Partitioner; have != m.Partitioner {

@@ -13,9 +13,9 @@ import (
 
 const networkTopology = "org.apache.cassandra.locator.NetworkTopologyStrategy"
 
-// missingSchema compares the backup's keyspace k with the cluster's keyspace of the same name, which is the second argument and may be
-// nil. It returns the schema changes that create whatever the cluster lacks. An existing table keeps its options, indexes and views, but
-// its columns must fit the restored rows.
+// missingSchema compares the backup's keyspace k with "have", the cluster's keyspace of the same name. If the cluster has no such
+// keyspace, "have" is nil. The result is the schema changes that create whatever the cluster lacks. An existing table keeps its options,
+// indexes and views, but its columns must fit the restored rows.
 func (r *restorer) missingSchema(k, have *schema.Keyspace) (changes []schema.Change, err error) {
 	if have == nil {
 		replication, err := r.replication(k)

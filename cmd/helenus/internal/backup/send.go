@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// Send restores the snapshot of one Cassandra node into the target cluster of a live migration. It then calls the callback, which reports
-// whether all Cassandra nodes have now sent their snapshots. After an error, calling Send again continues where it stopped.
+// Send restores the snapshot of one Cassandra node into the target cluster of a live migration. It then calls the callback "sent", which
+// reports whether all Cassandra nodes have now sent their snapshots. After an error, calling Send again continues where it stopped.
 func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node, o RestoreOptions, sent func() (last bool, err error)) (err error) {
 	m := &Manifest{ID: x.Job, Partitioner: c.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{x.Host: x.Spans}}
 	r := &restorer{RestoreOptions: o, cluster: c, manifest: m}
@@ -60,8 +60,8 @@ func Send(ctx context.Context, c *Cluster, x *admin.Shipment, from *foreign.Node
 	return err
 }
 
-// listSnapshot returns the SSTables of table t in a Cassandra node's snapshot. It fails if an SSTable that the snapshot's manifest.json
-// lists is missing. Cassandra writes that file last, and lists in it the SSTables of all the node's data directories.
+// listSnapshot returns the SSTables of table t in a Cassandra node's snapshot. It fails if the snapshot's manifest.json lists an SSTable
+// that is missing. Cassandra writes manifest.json last, and the list covers all of the node's data directories.
 func (r *restorer) listSnapshot(from *foreign.Node, x *admin.Shipment, t *schema.Table) (out []*SSTable, err error) {
 	var listed []string
 	hasManifest := false

@@ -29,7 +29,7 @@ func parseSpans(p token.Partitioner, list []admin.Span) (out spans, err error) {
 	return out, err
 }
 
-// reaching returns the first span that does not end before t, or nil.
+// This method returns the first span that does not end before the token t, or nil.
 func (s spans) reaching(t token.Token) *span {
 	if i := sort.Search(len(s), func(i int) bool { return s[i].end == nil || !s[i].end.Less(t) }); i < len(s) {
 		return &s[i]

@@ -12,9 +12,9 @@ import (
 
 var errNotHeld = errors.New("transactions could not be held for the snapshot")
 
-// betweenTransactions pauses transactions while the callback takes the snapshot, so that the backup contains each transaction completely
-// or not at all. The parameter try numbers the attempts from 0. Each attempt may pause transactions twice as long as the previous one. If
-// a node is down, transactions are not paused, and a warning is printed.
+// betweenTransactions pauses transactions while it calls the callback "snapshot", so that the backup contains each transaction completely
+// or not at all. The parameter "try" numbers the attempts from 0. Each attempt may pause transactions twice as long as the previous one.
+// If a node is down, transactions are not paused, and a warning is printed.
 func (c *Cluster) betweenTransactions(ctx context.Context, m *Manifest, try int, report *Report, snapshot func() error) error {
 	s, err := decodeSchema(m.Schema)
 	if err != nil {

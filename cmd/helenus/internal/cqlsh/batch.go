@@ -52,8 +52,8 @@ func (e *StatementError) Error() string { return fmt.Sprintf("%s:%d: %s", e.Path
 
 // Run runs a file, which may be compressed as *.gz. The keyspace in use carries over to the next file.
 //
-// The parameter done is the number of statements that an earlier call has already run. Run skips those statements, unless they set up the
-// session, as USE does. After each new statement, Run passes the number of statements so far to the callback.
+// The parameter "done" is the number of statements that an earlier call has already run. Run skips those statements, unless they set up
+// the session, as USE does. After each new statement, Run calls the callback "ran" with the number of statements so far.
 func (b *Batch) Run(ctx context.Context, path string, done int, ran func(count int) error) error {
 	if err := checkScript(ctx, path); err != nil {
 		return err

@@ -192,8 +192,8 @@ func (sh *shell) path(name string) string {
 	return name
 }
 
-// source implements the SOURCE command, which runs a file. As in cqlsh, the file starts with the default consistency levels and options,
-// and its changes to them end with the file. Its errors do not affect the exit code.
+// This method implements the SOURCE command, which runs a file. As in cqlsh, the file starts with the default consistency levels and
+// options. If the file changes these settings, the changes last only until the file ends. Errors in the file do not affect the exit code.
 func (sh *shell) source(ctx context.Context, c call) error {
 	path, ok := c.Take(script.String)
 	if !ok || !c.Done() {

@@ -11,7 +11,8 @@ import (
 	"github.com/helenusdb/helenus/parser/complete"
 )
 
-// newCompleter returns the tab completer for the shell's commands and for CQL. The argument lists additional words that can begin a line.
+// newCompleter returns the tab completer for the shell's commands and for CQL. The parameter "more" lists additional words that can begin
+// a line.
 func (sh *shell) newCompleter(more []string) *complete.Completer {
 	commands, onOff := slices.Collect(maps.Keys(helpTopics(helpText))), []string{"ON", "OFF"}
 	described := strings.Fields("AGGREGATE AGGREGATES CLUSTER FULL FUNCTION FUNCTIONS INDEX KEYSPACE KEYSPACES MATERIALIZED ONLY SCHEMA TABLE TABLES TYPE TYPES")

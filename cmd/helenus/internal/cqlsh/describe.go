@@ -15,7 +15,7 @@ import (
 )
 
 // describedKind checks the arguments of DESCRIBE, and reports whether they are valid. If the statement asks for CLUSTER or for a list such
-// as TABLES, the first result is that keyword. Otherwise the first result is "".
+// as TABLES, the result "kind" is that keyword. Otherwise "kind" is empty.
 func describedKind(c call) (kind string, ok bool) {
 	ok = true
 	switch kind = c.OneOf("KEYSPACES", "TABLES", "COLUMNFAMILIES", "TYPES", "FUNCTIONS", "AGGREGATES", "CLUSTER"); {

@@ -107,7 +107,8 @@ func (d *dialog) attach(stdin io.Reader, stdout io.Writer) (detach func()) {
 	return detach
 }
 
-// run runs statements until the input or ctx ends. Ctrl-C ends a statement, or drops what was typed of it.
+// This method runs statements until the input or ctx ends. Ctrl-C cancels a running statement, or discards a statement that is partly
+// typed.
 func (d *dialog) run(ctx context.Context) error {
 	for !d.ended && ctx.Err() == nil {
 		turn, stop := signal.NotifyContext(ctx, os.Interrupt)
@@ -120,7 +121,7 @@ func (d *dialog) run(ctx context.Context) error {
 	return d.out.flush()
 }
 
-// turn reads one line, and runs the statements that this line completes.
+// This method reads one line, and runs the statements that the line completes.
 func (d *dialog) turn(ctx context.Context) {
 	prompt, before := d.prompt(), d.pending.Pending()
 	if before != "" && prompt != "" {

@@ -14,9 +14,9 @@ import (
 
 // Embedded is a shell inside a program that has commands of its own.
 type Embedded struct {
-	// Connect opens a connection to the server. It is called again after a connection was lost. Host and Port only name the server in
-	// messages.
-	Connect    func(context.Context) (net.Conn, error)
+	// Connect opens a connection to the server. It is called again after a connection was lost.
+	Connect func(context.Context) (net.Conn, error)
+	// Host and Port are used only to name the server in messages.
 	Host, Port string
 	// Client has the login, if the server needs one.
 	Client client.Options

@@ -14,8 +14,9 @@ import (
 
 // input is where a shell's lines come from.
 type input struct {
-	// The field "name" is the file name that error messages show. The field "line" is the number of lines that have been read.
+	// The field "name" is the file name that error messages show.
 	name string
+	// The field "line" is the number of lines that have been read.
 	line int
 	// read returns the next line including its line ending, or io.EOF. The prompt is ignored if the input is a script.
 	read func(ctx context.Context, prompt string) (string, error)

@@ -51,7 +51,7 @@ func Run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	return 0
 }
 
-// run connects to the server and runs the input. The first result is true if a statement of a script has failed.
+// This method connects to the server and runs the input. The result "failed" is true if a statement of a script has failed.
 func (o *options) run(ctx context.Context, stdin io.Reader, stdout, stderr io.Writer) (failed bool, err error) {
 	name, source := "<stdin>", stdin
 	if o.file != "" {

@@ -11,8 +11,8 @@ import (
 type output struct {
 	*bufio.Writer // standard output
 	stderr        io.Writer
-	// While CAPTURE is on, these fields are the file that receives the results of queries, and that file's buffer. Both are nil while
-	// CAPTURE is off.
+	// The field "capture" is the file that receives the results of queries while CAPTURE is on. The field "captured" is that file's
+	// buffer. Both are nil while CAPTURE is off.
 	capture  *os.File
 	captured *bufio.Writer
 }
@@ -32,7 +32,7 @@ func (o *output) stopCapture() error {
 	return err
 }
 
-// flushing is a writer that flushes after every write, so that progress lines appear at once.
+// The type "flushing" is a writer that flushes after every write, so that progress lines appear at once.
 type flushing struct{ w *bufio.Writer }
 
 // Write implements io.Writer.

@@ -93,8 +93,7 @@ func (rc *rcFile) invalid(section, key string) error {
 	return fmt.Errorf("%s: %s is not a valid value of %s in [%s]", rc.path, display.Quote(rc.get(section, key)), key, section)
 }
 
-// rcNumber reads a number from the cqlshrc file into *n, if the file has the given key. The last argument is an upper limit, to which a
-// larger number is reduced.
+// rcNumber reads a number from the cqlshrc file into *n, if the file has the given key. The number is capped at the parameter "most".
 func rcNumber[N int | float64](rc *rcFile, section, key string, n *N, most float64) error {
 	if text := rc.get(section, key); text != "" {
 		x, err := strconv.ParseFloat(text, 64)

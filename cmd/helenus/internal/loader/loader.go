@@ -99,7 +99,7 @@ func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, er
 	return f.Counts, err
 }
 
-// counted wraps a row.Source, and calls a callback for each partition that the source returns.
+// The type "counted" wraps a row.Source, and calls the callback "count" for each partition that the source returns.
 type counted struct {
 	row.Source
 	count func()

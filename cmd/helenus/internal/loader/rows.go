@@ -132,7 +132,7 @@ func assignment(name string, typ *types.Type, c *row.Cell, live bool) (term stri
 	return name + " = " + name + " + ?", single(c.Path)
 }
 
-// current reads the value that a column of a row has in the target cluster now.
+// This method reads the value that a column of a row has in the target cluster now.
 func (t *target) current(s *session, w clause, name string) ([]byte, error) {
 	res, err := s.run("SELECT "+name+" FROM "+t.name+w.asWhere()+" LIMIT 1", w.values, row.NoTimestamp, true)
 	if err != nil || len(res.Rows) == 0 {
@@ -173,7 +173,7 @@ func (t *target) list(w clause, name string, cells []row.Cell, now int64) step {
 	}
 }
 
-// counterRow returns the steps that make the cluster's counters equal to the counters of the live row r from the SSTable. r may be nil.
+// counterRow returns the steps that set the cluster's counters to their values in r. The row r is a live row from the SSTable, or nil.
 func (t *target) counterRow(key []byte, r *row.Row) (steps []step) {
 	for i := 0; r != nil && i < len(r.Cells); i++ {
 		w, name, lacks := t.where(key, r.Clustering), t.names[r.Cells[i].Column], row.CounterTotal(r.Cells[i].Value)

@@ -73,14 +73,14 @@ type clause struct {
 	values [][]byte
 }
 
-// with returns the clause with one more term. It copies the value.
+// This method returns the clause with one more term. It copies the value.
 func (c clause) with(term string, value []byte) clause {
 	return clause{append(c.terms, term), append(c.values, bytes.Clone(value))}
 }
 
 func (c clause) asWhere() string { return " WHERE " + strings.Join(c.terms, " AND ") }
 
-// where returns a WHERE clause that selects rows of one partition: the rows whose clustering key begins with the given values.
+// This method returns a WHERE clause that selects rows of one partition: the rows whose clustering key begins with the values in "prefix".
 func (t *target) where(key []byte, prefix [][]byte) clause {
 	return t.rowsOf(key, request.Prefix(t.table, prefix))
 }

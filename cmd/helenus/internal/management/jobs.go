@@ -41,8 +41,8 @@ type jobs struct {
 	all []*job
 }
 
-// begin starts a job that runs the callback in the background. If a job with the same description is still running, begin returns that job
-// instead.
+// This method starts a job that runs the callback "work" in the background. The parameter "what" describes the job. If a job with the same
+// description is still running, the method returns that job instead.
 func (js *jobs) begin(what string, work func() error) (*job, error) {
 	js.mu.Lock()
 	defer js.mu.Unlock()

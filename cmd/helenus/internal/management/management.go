@@ -28,8 +28,8 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// These constants are the limits of the management API: the number of connections, the sizes of a request's header and body in bytes, and
-// the time that a request may take to arrive.
+// These constants are the limits of the management API. maxConnections limits the number of connections. maxHead and maxBody limit a
+// request's header and body, in bytes. arriveTime is how long a request may take to arrive.
 const (
 	maxConnections = 128
 	maxHead        = 16 << 10
@@ -40,8 +40,9 @@ const (
 // Node is a node that has started.
 type Node interface {
 	View() cluster.View
-	// Ready returns an error unless the node serves clients. Healthy returns an error if only a restart can help.
+	// Ready returns an error unless the node serves clients.
 	Ready() error
+	// Healthy returns an error if the node has a problem that only a restart can fix.
 	Healthy() error
 	// Call carries out a verb of nodetool.
 	Call(ctx context.Context, verb *admin.Spec, arguments any) error

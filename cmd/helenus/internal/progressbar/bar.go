@@ -39,8 +39,8 @@ func Bytes(n int64) string { return humanize.IBytes(uint64(n)) }
 // Count formats a number of things.
 func Count(n int64) string { return humanize.Comma(n) }
 
-// New returns a progress bar for the given output. The bar appears once a call of Set has given it a total. The callback formats an amount
-// of work. Close the bar before anything else writes to the same output.
+// New returns a progress bar for the given output. The bar appears once a call of Set has given it a total. The callback "amount" formats
+// an amount of work. Close the bar before anything else writes to the same output.
 func New(out io.Writer, amount func(int64) string) *Bar {
 	b := &Bar{out: out, amount: amount}
 	if !isTerminal(out) {

@@ -127,8 +127,8 @@ func (c converter) element(t *types.Type, s string) ([]byte, error) {
 	return c.append([]byte{}, t, s)
 }
 
-// pair splits "key: value". It tries a colon with a space first, because a time of day also contains colons, but without a space after
-// them.
+// This method splits a text of the form "key: value". It looks for ": " first, and only then for ":". A time of day also contains colons,
+// but has no space after them.
 func (c converter) pair(s string) (key, value string, err error) {
 	for _, separator := range []string{": ", ":"} {
 		if parts, err := c.split(s, separator, false); err == nil && len(parts) == 2 {

@@ -8,8 +8,8 @@ import (
 )
 
 // dialect describes the syntax of a CSV file by three characters: the delimiter, the quote and the escape character. If quotes are escaped
-// by doubling, the last two are equal. Package encoding/csv cannot be used, because it supports neither an escape character nor a
-// different quote character.
+// by doubling, the escape character equals the quote. Package encoding/csv cannot be used, because it supports neither an escape character
+// nor a different quote character.
 type dialect struct {
 	delimiter, quote, escape string
 	// This table marks the bytes that need special handling: the first bytes of the delimiter, the quote, the escape character and each
@@ -47,7 +47,7 @@ func (d *dialect) protect(dst []byte, from int) []byte {
 	return append(dst[:from], field...)
 }
 
-// appendRow appends one CSV row of n fields, and a line ending. The callback appends the text of each field.
+// appendRow appends one CSV row of n fields, and a line ending. The callback "field" appends the text of field i.
 func (d *dialect) appendRow(dst []byte, n int, field func(dst []byte, i int) []byte) []byte {
 	start := len(dst)
 	for i := range n {
@@ -186,8 +186,8 @@ func (r *recordReader) readQuoted(rest string) (record, error) {
 	}
 }
 
-// escapeAdvice returns a hint for the error message about a bad row, whose text is the argument. There is a hint only if that text
-// contains the escape character. The file then probably does not use that character for escaping.
+// escapeAdvice returns a hint for the error message about a bad row. The parameter "raw" is the row's text. There is a hint only if that
+// text contains the escape character. The file then probably does not use that character for escaping.
 func (d *dialect) escapeAdvice(raw string) string {
 	if d.escape == d.quote || !strings.Contains(raw, d.escape) {
 		return ""

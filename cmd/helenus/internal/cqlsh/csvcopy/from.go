@@ -22,7 +22,8 @@ type chunk struct {
 	records []record
 	// timestamp is the first row's timestamp. Each further row gets a higher one, so that the later of two rows with one key wins.
 	timestamp int64
-	// The writer goroutine sets these two fields: the number of rows that it has written, and the rows that have failed.
+	// The writer goroutine sets the field "written" to the number of rows that it has written, and the field "bad" to the rows that have
+	// failed.
 	written int
 	bad     []badRow
 }

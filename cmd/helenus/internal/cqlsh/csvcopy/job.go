@@ -24,13 +24,15 @@ type Job struct {
 	Keyspace, Table string
 	// Columns lists the columns to copy. nil means all columns.
 	Columns []string
-	// File is the name of the CSV file, or "" for STDIN or STDOUT. Path converts a file name to the path to open.
+	// File is the name of the CSV file, or "" for STDIN or STDOUT.
 	File string
+	// Path converts a file name to the path to open.
 	Path func(string) string
-	// Options holds the options of COPY, with their names in lower case. TimeFormat is the default of DATETIMEFORMAT. FieldLimit is the
-	// maximum size of a row, in bytes.
-	Options    map[string]string
+	// Options holds the options of COPY, with their names in lower case.
+	Options map[string]string
+	// TimeFormat is the default of the option DATETIMEFORMAT.
 	TimeFormat string
+	// FieldLimit is the maximum size of a row, in bytes.
 	FieldLimit int
 
 	// Stdin returns the next line of STDIN, including its line ending, or io.EOF.

@@ -74,7 +74,7 @@ func parseFloat(s string) (float64, error) {
 	return x, err
 }
 
-// asciiDigits replaces the digits of other scripts, and removes each underscore between two digits.
+// asciiDigits replaces the digits of non-Latin writing systems with ASCII digits, and removes each underscore between two digits.
 func asciiDigits(s string) string {
 	in, out := []rune(s), []rune(nil)
 	for i, r := range in {

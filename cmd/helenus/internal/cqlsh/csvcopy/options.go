@@ -56,7 +56,7 @@ type options struct {
 	parseErrors, sendErrors int
 }
 
-// given is the parser for a COPY command's options. It holds the options that are not parsed yet, and the first error.
+// The type "given" parses the options of a COPY command. It holds the options that are not parsed yet, and the first error.
 type given struct {
 	values map[string]string
 	err    error

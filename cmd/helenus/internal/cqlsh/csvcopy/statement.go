@@ -11,11 +11,12 @@ import (
 // statement is the prepared statement with which COPY FROM writes one row.
 type statement struct {
 	text string
-	// These two fields hold the same columns in different orders. The first has the order of the COPY job. The second has the order of the
-	// statement's bind markers, where the key columns come last.
-	listed  []string
+	// The field "listed" names the columns in the order of the COPY job.
+	listed []string
+	// The field "markers" holds the same columns as "listed", but in the order of the statement's bind markers. The key columns come last.
 	markers []remote.Column
-	// The first flag is true if the statement increments counters. The second is true if the statement sets a list that is not frozen.
+	// The flag "counts" is true if the statement increments counters. The flag "appends" is true if the statement sets a list that is not
+	// frozen.
 	counts, appends bool
 }
 

@@ -79,8 +79,8 @@ var (
 	errNoSuchDay = errors.New("the month has no such day")
 )
 
-// parse parses s as a time. The second result reports whether s fits the format. If s fits but is not a valid time, such as 30 February,
-// parse returns an error.
+// This method parses s as a time. The result "matches" reports whether s fits the format. If s fits but is not a valid time, such as 30
+// February, the method returns an error.
 func (f *timeFormat) parse(s string) (t time.Time, matches bool, err error) {
 	var found []string
 	if f.pattern != nil {

@@ -42,7 +42,7 @@ type row struct {
 	index  int
 	values []wire.Value
 	size   int
-	// These fields are hashes of the row's partition key and of its whole primary key.
+	// The field "partition" is a hash of the row's partition key. The field "key" is a hash of the row's whole primary key.
 	partition, key uint64
 }
 
