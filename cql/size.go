@@ -2,8 +2,8 @@ package cql
 
 import "fmt"
 
-// PrettySize formats a number of bytes in a fitting unit. Sizes of 1 KiB or more get three decimals. The two strings are the separator
-// between the number and the unit, and the largest unit that may be used. Source:
+// PrettySize formats a number of bytes in a fitting unit. Sizes of 1 KiB or more get three decimals. The string "separator" goes between
+// the number and the unit. The string "largest" is the largest unit that may be used, such as "GiB". Source:
 // org.apache.cassandra.utils.FBUtilities.prettyPrintMemory.
 func PrettySize(n float64, separator, largest string) string {
 	unit, decimals := "B", 0

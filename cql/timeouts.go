@@ -25,8 +25,8 @@ func (t Timeouts) WithDefaults() Timeouts {
 	return t
 }
 
-// timed is the context of a statement with USING TIMEOUT. Its Err method always calls the parent context's Err, because a long scan relies
-// on that call to give other reads a turn. A context from context.WithDeadline would not make that call.
+// This type is the context of a statement with USING TIMEOUT. Its Err method always calls the parent context's Err, because a long scan
+// relies on that call to give other reads a turn. A context from context.WithDeadline would not make that call.
 type timed struct {
 	context.Context
 	end  time.Time
@@ -35,8 +35,8 @@ type timed struct {
 
 type timedKey struct{}
 
-// WithDeadline returns a context that expires at the given time. From then on, the context's Err method returns the given error. Waits for
-// replicas also last until that time, regardless of the node's Timeouts.
+// WithDeadline returns a context that expires at the time "end". From then on, the context's Err method returns the error "late". A
+// request with this context also waits for replicas until that time, regardless of the node's Timeouts.
 func WithDeadline(ctx context.Context, end time.Time, late error) context.Context {
 	return &timed{ctx, end, late}
 }

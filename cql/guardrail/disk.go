@@ -25,7 +25,7 @@ var diskNames = []string{"NOT_AVAILABLE", "SPACIOUS", "STUFFED", "FULL"}
 // String returns the state's name in gossip.
 func (d Disk) String() string { return diskNames[d] }
 
-// ParseDisk is the reverse of String. Other texts are DiskUnknown.
+// ParseDisk is the reverse of Disk.String. It returns DiskUnknown for a name that it does not know.
 func ParseDisk(name string) Disk { return Disk(max(slices.Index(diskNames, name), 0)) }
 
 // Disks is a function that looks at the replicas of a partition, and returns the state of the fullest disk among them.

@@ -43,7 +43,8 @@ func (g *Guard) Mark() int {
 	return len(g.warnings)
 }
 
-// Rewind drops the warnings that were added since Mark returned the given value. Call it before repeating a step of the request.
+// Rewind drops the warnings that were added since an earlier call of Mark, whose result it takes. Call Rewind before repeating a step of
+// the request.
 func (g *Guard) Rewind(mark int) {
 	if g != nil {
 		g.warnings = g.warnings[:mark]
@@ -90,7 +91,7 @@ func (g *Guard) Exceeds(r Rule, n int64) bool {
 	return v[warn].on && n > v[warn].n || v[fail].on && n > v[fail].n
 }
 
-// Limit compares n with the thresholds of the guardrail r. The last argument names the checked object in the warning or error.
+// Limit compares n with the thresholds of the guardrail r. The parameter "what" names the checked object in the warning or error.
 func (g *Guard) Limit(r Rule, n int64, what string) error {
 	if !g.On(r) {
 		return nil
@@ -128,7 +129,7 @@ func (g *Guard) limit(r Rule, n int64, what string) error {
 func (g *Guard) Use(r Rule) error { return g.UseAs(r, rules[r].text) }
 
 // UseAs is called when a request uses the feature that the guardrail r controls. It returns an error if the guardrail forbids the feature.
-// The second argument is the name of the feature in the warning or error.
+// The parameter "feature" is the name that the warning or error shows.
 func (g *Guard) UseAs(r Rule, feature string) error {
 	switch {
 	case !g.On(r):

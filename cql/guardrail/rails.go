@@ -73,8 +73,8 @@ func (r *Rails) SSTable() *Guard {
 	return &Guard{rails: r, config: r.Config()}
 }
 
-// Indexes checks an index search over n SSTables against the guardrail. The two results say whether n exceeds the warning threshold and
-// the failure threshold. This guardrail applies to all roles, including superusers. r may be nil.
+// Indexes checks an index search over n SSTables against the guardrail. The result "warns" is true if n exceeds the warning threshold, and
+// "fails" is true if n exceeds the failure threshold. This guardrail applies to all roles, including superusers. r may be nil.
 func (r *Rails) Indexes(n int) (warns, fails bool) {
 	if r == nil {
 		return false, false

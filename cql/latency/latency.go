@@ -14,7 +14,7 @@ import (
 // org.apache.cassandra.metrics.DecayingEstimatedHistogramReservoir, but without decay.
 type Histogram struct {
 	first tally
-	// spread is nil until cores contend for the first tally. From then on, each core counts in one of these.
+	// This field is nil until cores contend for the tally h.first. From then on, each core counts in one of these eight tallies.
 	spread atomic.Pointer[[8]tally]
 	min    atomic.Int64 // min is the lowest value plus one, 0 if there is none
 	max    atomic.Int64

@@ -21,7 +21,7 @@ type Summary struct {
 	recent    counts
 }
 
-// counts holds the counts of a run of consecutive buckets. Element i of its slice belongs to the bucket with the index first+i.
+// This type holds the counts of a run of consecutive buckets. The element of[i] belongs to the bucket with the index first+i.
 type counts struct {
 	first int
 	of    []int64
@@ -61,8 +61,8 @@ func (h *Histogram) mark() mark {
 
 // Summary summarises the histogram.
 //
-// The last argument is normally 0. If the histogram holds only a sample of the events, the argument must be the total number of events,
-// and Sum is then an estimate for all events.
+// The parameter "events" is normally 0. If the histogram holds only a sample of the events, the parameter must be the total number of
+// events. Sum is then an estimate for all events.
 //
 // Count and Sum never decrease between calls. If Summary is called at least once a minute, the recent values cover the last one to three
 // minutes.

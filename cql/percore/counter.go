@@ -2,8 +2,9 @@ package percore
 
 import "sync/atomic"
 
-// Counter is a sum that is changed often and read seldom. It begins as one word. When cores contend for that word, the Counter spreads
-// over 2 KiB. The zero value is 0. It is safe for concurrent use.
+// Counter is a sum that is changed often and read seldom. It begins as one atomic word. When cores contend for that word, the Counter
+// spreads: it allocates 2 KiB of further words, so that different cores can change different words. The zero value is 0. It is safe for
+// concurrent use.
 type Counter struct {
 	first  atomic.Int64
 	spread atomic.Pointer[[cells]cell] // nil until cores contend for the first word
@@ -14,8 +15,8 @@ type cell struct {
 	_ [cacheLine - 8]byte
 }
 
-// Add adds n. It returns the new value of the word that it has changed, which is the whole sum only until the Counter spreads. A caller can
-// use that value to pick every n-th event.
+// Add adds n to one of the Counter's words, and returns the new value of that word. Until the Counter spreads over several words, that
+// value is the whole sum. A caller can use the value to pick events at regular intervals.
 func (c *Counter) Add(n int64) int64 {
 	_, value := c.add(n)
 	return value
@@ -29,8 +30,8 @@ func (c *Counter) Own() int64 {
 	return c.first.Load()
 }
 
-// Enter adds 1, and returns the word from which the caller must subtract 1 later. If all callers do so, no word is ever negative. Load
-// then returns 0 only if everyone who had entered before the call has left.
+// Enter adds 1 to one of the Counter's words, and returns that word. The caller must later leave by subtracting 1 from the same word. If
+// all callers do so, no word is ever negative. Load then returns 0 only if all callers that entered before the Load have left.
 func (c *Counter) Enter() *atomic.Int64 {
 	word, _ := c.add(1)
 	return word
@@ -65,9 +66,9 @@ func (c *Counter) Load() int64 {
 	return sum
 }
 
-// Gauge is a number of bytes that rises and falls, and is often compared with a limit. It spreads as a Counter does. Each core keeps only a
-// small difference in its own word, so a comparison reads one word unless the number is close to the limit. The zero value is 0. It is
-// safe for concurrent use.
+// Gauge is a number of bytes that rises and falls, and is often compared with a limit. Like a Counter, it spreads over several words when
+// cores contend. Each core keeps only a small difference in its own word, and moves the rest to the shared word. So a comparison needs to
+// read only the shared word, unless the number is close to the limit. The zero value is 0. It is safe for concurrent use.
 type Gauge struct{ sum Counter }
 
 // slack is the largest difference, in bytes, that a core keeps in its own word of a Gauge.

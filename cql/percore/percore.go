@@ -10,7 +10,8 @@ import (
 	_ "unsafe" // go:linkname needs this import
 )
 
-// cells limits how many words one value is spread over, so that its memory does not follow the cores. A cell fills a cache line.
+// The constant "cells" limits how many words one value is spread over, so that the value's memory does not grow with the number of cores.
+// Each of these words has a cache line to itself.
 const (
 	cells     = 32
 	cacheLine = 64
@@ -37,8 +38,8 @@ func procPin() int
 //go:linkname procUnpin runtime.procUnpin
 func procUnpin()
 
-// TryAdd adds n to a word, and returns the new value. It returns false and adds nothing if other cores change the word three times in a row
-// meanwhile. That happens only to a word that many cores change all the time.
+// TryAdd adds n to a word, and returns the new value. It gives up after three failed compare-and-swap attempts, and then returns false and
+// adds nothing. That happens only to a word that many cores change all the time.
 func TryAdd(word *atomic.Int64, n int64) (sum int64, ok bool) {
 	for range 3 {
 		if old := word.Load(); word.CompareAndSwap(old, old+n) {

@@ -130,7 +130,7 @@ func (n *node[K, V]) with(e entry[K, V], shift int) *node[K, V] {
 	return &node[K, V]{children: &children}
 }
 
-// without returns a copy of n without the entry e, which n must contain.
+// This method returns a copy of n without the entry e, which n must contain.
 func (n *node[K, V]) without(e *entry[K, V], shift int) *node[K, V] {
 	if !n.isBranch() {
 		if len(n.entries) == 1 {
@@ -145,7 +145,8 @@ func (n *node[K, V]) without(e *entry[K, V], shift int) *node[K, V] {
 	return &node[K, V]{children: &children}
 }
 
-// except returns a copy of a leaf's entries without the given key. The copy has spare capacity for the given number of further entries.
+// This method returns a copy of a leaf's entries without the given key. The parameter "more" is the number of further entries for which
+// the copy has spare capacity.
 func (n *node[K, V]) except(key K, more int) []entry[K, V] {
 	if n == nil {
 		return nil
@@ -154,7 +155,7 @@ func (n *node[K, V]) except(key K, more int) []entry[K, V] {
 	return slices.DeleteFunc(entries, func(e entry[K, V]) bool { return e.key == key })
 }
 
-// each calls f for the entries below n, and reports whether f always returned true.
+// This method calls f for the entries below n, and reports whether f always returned true.
 func (n *node[K, V]) each(f func(*entry[K, V]) bool) bool {
 	if n == nil {
 		return true

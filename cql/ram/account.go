@@ -15,8 +15,8 @@ const (
 	// allowance is the number of bytes that a request may use without taking them from the pool, so that small requests work when the pool
 	// is empty.
 	allowance = 32 << 10
-	// These two sizes, in bytes, keep a Tab from charging its account too often. A Tab may use up to slack bytes more than it has charged.
-	// Beyond that, it charges a multiple of step bytes.
+	// These two sizes, in bytes, keep a Tab from charging its account too often. The constant "slack" is how much a Tab may use beyond
+	// what it has charged. When the Tab needs more than that, it charges a multiple of "step".
 	step, slack = 8 << 10, 4 << 10
 	// largeShare defines which requests count as large. A request is large if it usually needs more than 1/largeShare of the pool. Such a
 	// request reserves its memory before it begins.
@@ -180,8 +180,8 @@ func (a Account) Peak() int {
 // Overloaded.
 //
 // Await tries to get all the memory that the request is likely to need. Otherwise restarted requests could make each other fail again and
-// again. The parameter "usual" estimates that amount, and is the Peak of a similar request. If this request had already asked for more
-// when it was refused, Await wants four times the refused total, but at most half of the pool.
+// again. The parameter "usual" estimates that amount, and is the Peak of a similar request. The estimate is too low if this request was
+// refused at a higher total. Await then asks for four times that refused total, but for at most half of the pool.
 //
 // If the queue of waiting requests makes no progress, Await accepts a smaller amount. That amount is the parameter "least", or one and a
 // half times the refused total, whichever is more.

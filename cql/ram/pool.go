@@ -31,8 +31,9 @@ type Pool struct {
 	grants uint64
 }
 
-// stallTime is how long the waiting requests go on asking for their full amounts while none of them gets any memory. After that they
-// accept less. The full amount might never become free, because clients can leave answers unread for ever.
+// stallTime is how long the queue of waiting requests may go without any request getting memory. After that time, the requests accept less
+// than their full amounts. The full amounts might never become free, because an answer holds its memory until the client reads it, which
+// the client may never do.
 const stallTime = time.Second
 
 type waiter struct {
@@ -68,8 +69,8 @@ func (p *Pool) take(n int64) bool {
 	}
 }
 
-// serve goes through the waiters, oldest first, and gives memory to each one whose request fits. A large request does not hold up the
-// smaller ones behind it. It might never fit while clients leave their answers unread.
+// This method goes through the waiters, oldest first, and gives memory to each one whose request fits. A large request does not hold up
+// the smaller ones behind it, because the large request might never fit while unread answers occupy memory.
 func (p *Pool) serve() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,9 +84,10 @@ func (p *Pool) serve() {
 	})
 }
 
-// await waits for memory and takes it. It first asks for the larger of the two given amounts. If no waiter gets any memory for a while, it
-// asks for the smaller amount. That while is stallTime or half of the time until the deadline, whichever is shorter. await returns the
-// number of bytes taken, or 0 if ctx ended or the deadline passed first.
+// This method waits for memory and takes it. It returns the number of bytes taken, or 0 if ctx ended or the deadline passed first.
+//
+// It begins by asking for the amount "ample". If the queue stalls, it asks for the smaller amount "least" instead. The queue has stalled
+// if no waiter gets any memory for stallTime, or for half of the time until the deadline, whichever is shorter.
 func (p *Pool) await(ctx context.Context, least, ample int64, deadline time.Time) int64 {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

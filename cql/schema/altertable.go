@@ -167,8 +167,8 @@ func (a *alteration) addColumn(d ColumnDef, typ *types.Type) error {
 	return nil
 }
 
-// checkReadd returns an error if the new column c cannot take the place of a dropped column with the same name, which is the second
-// argument. The new column must be able to read the dropped column's cells.
+// checkReadd returns an error if the new column c cannot take the place of a dropped column with the same name. The parameter "was" is the
+// dropped column. The new column must be able to read the dropped column's cells.
 func checkReadd(c, was *Column) error {
 	kinds := map[ColumnKind]string{Static: "STATIC", Regular: "REGULAR"}
 	switch {
@@ -184,7 +184,7 @@ func checkReadd(c, was *Column) error {
 	return nil
 }
 
-// canRead reports whether the first type can read values of the second type. Source:
+// canRead reports whether the type t can read values that were written with the old type "was". Source:
 // org.apache.cassandra.db.marshal.AbstractType.isSerializationCompatibleWith.
 func canRead(t, was *types.Type) bool {
 	if t.Equal(was) {
@@ -212,8 +212,8 @@ func canRead(t, was *types.Type) bool {
 	return false
 }
 
-// sortsAlike reports whether the first type can read values of the second type, and also sorts them in the same order. Set elements and
-// map keys need both.
+// sortsAlike reports whether the type t can read values that were written with the old type "was", and also sorts those values in the same
+// order. Set elements and map keys need both properties.
 func sortsAlike(t, was *types.Type) bool {
 	switch {
 	case t.Equal(was):
@@ -226,7 +226,7 @@ func sortsAlike(t, was *types.Type) bool {
 	return false
 }
 
-// allOf pairs the elements of two lists by index, and reports whether the callback accepts every pair.
+// allOf pairs the elements of a and b by index, and reports whether the callback "ok" accepts every pair.
 func allOf(a, b []*types.Type, ok func(a, b *types.Type) bool) bool {
 	for i := range min(len(a), len(b)) {
 		if !ok(a[i], b[i]) {

@@ -26,7 +26,7 @@ type Analysis struct {
 	normalize, ascii bool
 }
 
-// Splits reports whether the analysis can turn one text into several terms. The receiver may be nil, as it may for Terms.
+// Splits reports whether the analysis can turn one text into several terms. Splits and Terms can both be called on a nil *Analysis.
 func (a *Analysis) Splits() bool { return a != nil && (a.words || a.delimiter != "") }
 
 // String returns a text that identifies the analysis. Index files store this text, and an index is rebuilt when it changes. So if you
@@ -95,7 +95,7 @@ func (a *Analysis) cased(s string) string {
 	return s
 }
 
-// reduced applies the steps that come after the removal of stop words: stemming, Unicode normalization and ASCII folding.
+// This method applies the steps that come after the removal of stop words: stemming, Unicode normalization and ASCII folding.
 func (a *Analysis) reduced(s string) []byte {
 	if a.stemmer != "" {
 		s = lexicon.Stem(a.stemmer, s)

@@ -5,10 +5,10 @@ import "sort"
 // Catalog makes the rows of one table of system_schema or system_virtual_schema. A row has its values in the order of
 // SELECT *, nil for null. Source: org.apache.cassandra.schema.SchemaKeyspace.
 type Catalog struct {
-	// virtual is true if the catalog describes only the virtual keyspaces.
+	// This field is true if the catalog describes only the virtual keyspaces.
 	virtual bool
-	// These functions return the rows for one keyspace, table or user type. At most one of them is set. In the rows for a table or type,
-	// the first clustering column holds its name.
+	// The functions ofKeyspace, ofTable and ofType return the rows that describe one keyspace, table or user type. At most one of the
+	// three is set. In the rows that describe a table or type, the first clustering column holds the name of that table or type.
 	ofKeyspace func(*Keyspace) [][][]byte
 	ofTable    func(*Keyspace, *Table) [][][]byte
 	ofType     func(*Keyspace, *UserType) [][][]byte
@@ -52,8 +52,8 @@ type Groups struct {
 	rows       func(i int) [][][]byte
 }
 
-// Next removes one group from the sequence and returns the group's rows. It takes the last group if the argument is true, and otherwise
-// the first. A group may have no rows. The second result is false if no group is left.
+// Next removes one group from the sequence and returns the group's rows. It takes the group from the end if the parameter "last" is true,
+// and otherwise from the front. A group may have no rows. The result "ok" is false if no group is left.
 func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	switch {
 	case g.start >= g.end:
@@ -66,8 +66,9 @@ func (g *Groups) Next(last bool) (rows [][][]byte, ok bool) {
 	return g.rows(g.start - 1), true
 }
 
-// Groups returns a keyspace's rows, sorted by their keys as text. The two pointers are inclusive bounds on the first clustering value, and
-// nil means no bound. The result contains all rows within the bounds, and may contain more.
+// Groups returns the catalog's rows that describe the keyspace k, sorted by their keys as text. The parameters "from" and "to" are
+// inclusive bounds on the first clustering value, and nil means no bound. The result contains all rows within the bounds, and may contain
+// more.
 func (c *Catalog) Groups(k *Keyspace, from, to *string) Groups {
 	one := from != nil && to != nil && *from == *to
 	switch {
@@ -92,8 +93,8 @@ func (c *Catalog) Groups(k *Keyspace, from, to *string) Groups {
 	return Groups{}
 }
 
-// between takes n groups that are sorted by name, and returns the groups whose names lie within the two bounds. The bounds are inclusive,
-// and nil means no bound.
+// This function takes n groups that are sorted by name, and returns the groups whose names lie within the bounds "from" and "to". The
+// bounds are inclusive, and nil means no bound.
 func between(n int, from, to *string, name func(int) string, rows func(int) [][][]byte) Groups {
 	return Groups{
 		sort.Search(n, func(i int) bool { return from == nil || name(i) >= *from }),

@@ -64,7 +64,8 @@ func (x Check) Unquoted() string {
 	return x.Term
 }
 
-// Bound returns the constant of a comparison and its type. That is the column's type, or int if a length is compared.
+// Bound returns the constant that the constraint compares with, and the constant's type. The type is that of the column c, or int if a
+// length is compared.
 func (x Check) Bound(c *Column) (t *types.Type, v []byte, err error) {
 	if t = c.Type; x.Rule != RuleValue {
 		t = types.TInt
@@ -75,7 +76,7 @@ func (x Check) Bound(c *Column) (t *types.Type, v []byte, err error) {
 	return t, v, err
 }
 
-// Holds reports whether the result of comparing a value with the bound satisfies Op.
+// Holds reports whether a value satisfies Op. The parameter "order" is the result of comparing the value with the constraint's Bound.
 func (x Check) Holds(order int) bool {
 	switch {
 	case order < 0:
@@ -190,8 +191,8 @@ func setChecks(c *Column, checks []Check) error {
 	return validateChecks(c)
 }
 
-// checks executes the forms of ALTER TABLE that set or drop a column's constraints (CHECK and DROP CHECK). It does not validate the values
-// that are already stored.
+// This method executes the forms of ALTER TABLE that set or drop a column's constraints (CHECK and DROP CHECK). It does not validate the
+// values that are already stored.
 func (a *alteration) checks() error {
 	c := a.old.Visible(a.d.Column)
 	if c == nil {

@@ -62,7 +62,8 @@ const (
 	opRemoveFunction
 	opPutExtended // see codecextras.go
 	opPutNote
-	// opPutTransactional is followed by the fields of Transactions, one byte each, and then by the table encoded without them.
+	// opPutTransactional is followed by the fields of the table's Transactions, one byte each. The table itself comes next, encoded
+	// without those fields.
 	opPutTransactional
 )
 

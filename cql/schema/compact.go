@@ -119,8 +119,9 @@ func (b *tableBuilder) makeCompact() {
 	}
 }
 
-// hiddenColumn returns a new hidden column of a compact table. Its name is the given stem followed by a number, such as value1, or just
-// the stem for the number 0. hiddenColumn counts up from n until the name differs from all columns that the statement declares.
+// hiddenColumn returns a new hidden column of a compact table. The column's name is the given stem followed by a number, such as value1.
+// The number 0 is left out. hiddenColumn tries the numbers from n upward, until the name differs from all columns that the statement
+// declares.
 func (b *tableBuilder) hiddenColumn(stem string, n int, kind ColumnKind, typ *types.Type) *Column {
 	c := &Column{Keyspace: b.t.Keyspace, Table: b.t.Name, Name: stem, ID: b.t.NextColumn, Kind: kind, Position: -1, Type: typ, DroppedAt: math.MinInt64}
 	if b.t.NextColumn++; kind == Clustering {

@@ -162,9 +162,9 @@ func (c *suboptions) int(name string, check func(int64) string) {
 	c.fail(check(n))
 }
 
-// double validates the named floating-point option, if the option is given. The second argument is the error message for a value that is
-// not a number. The first letter x in that message is replaced by the value. For a number, the callback gets the number and its text, and
-// returns an error message or "".
+// This method validates the named floating-point option, if the option is given. The parameter "unparsable" is the error message for a
+// value that is not a number. The value replaces the first "x" in that message. If the value is a number, the callback "check" gets the
+// number and its text, and returns an error message or "".
 func (c *suboptions) double(name, unparsable string, check func(float64, string) string) {
 	v, ok := c.m[name]
 	if !ok {
@@ -289,7 +289,7 @@ func (c *suboptions) unified() {
 	}
 }
 
-// humanBytes parses sizes such as "100 MiB". The second result is an error message, or "" on success. Source:
+// humanBytes parses sizes such as "100 MiB". The result "why" is an error message, or "" on success. Source:
 // FBUtilities.parseHumanReadable.
 func humanBytes(s string) (n float64, why string) {
 	number, ok := strings.CutSuffix(s, "B")

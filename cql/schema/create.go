@@ -29,7 +29,7 @@ func names(columns []*Column) string {
 // fullName prints keyspace.name.
 func fullName(ks, name string) string { return types.QuoteIdent(ks) + "." + types.QuoteIdent(name) }
 
-// virtual returns what DESCRIBE prints for a virtual keyspace or table: a CQL comment that contains the statement.
+// This function returns what DESCRIBE prints for a virtual keyspace or table: a CQL comment that contains the statement.
 func virtual(what, name, statement string) string {
 	return "/*\nWarning: " + what + " " + name + " is a virtual " + strings.ToLower(what) +
 		" and cannot be recreated with CQL.\nStructure, for reference:\nVIRTUAL " + statement + "\n*/"

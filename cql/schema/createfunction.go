@@ -90,8 +90,8 @@ func ResolveTypes(s *Snapshot, keyspace string, refs []*TypeRef) (all []*types.T
 // maxArgs is the maximum number of parameters of a Java method.
 const maxArgs = 254
 
-// resolve returns the keyspace of d, and a Function with the resolved argument and result types. The string argument is what error
-// messages call the result type, such as "State type".
+// This method returns the keyspace of d, and a Function with the resolved argument and result types. The parameter "what" is the term that
+// error messages use for the result type, such as "State type".
 func (d *RoutineDef) resolve(s *Snapshot, what string, result *TypeRef) (*Keyspace, *Function, error) {
 	if err := cmp.Or(checkUnfrozen("Argument", d.Keyspace, d.Args...), checkUnfrozen(what, d.Keyspace, result)); err != nil {
 		return nil, nil, err
@@ -117,7 +117,7 @@ func validRoutineName(name string) bool {
 	return !strings.ContainsAny(name, "/[]") && len(name) <= 0xffff
 }
 
-// written prints a type as it is written in the statement, but qualifies the name of each user type with the given keyspace.
+// This method prints a type as it is written in the statement, but qualifies the name of each user type with the given keyspace.
 func (r *TypeRef) written(keyspace string) string {
 	name := r.Name
 	switch {
@@ -138,7 +138,8 @@ func writtenTypes(keyspace string, refs ...*TypeRef) []string {
 	return printEach(refs, func(r *TypeRef) string { return r.written(keyspace) })
 }
 
-// put returns the result of creating the function f. The first argument is the existing function that f replaces, or nil.
+// This method returns the Result of a statement that creates the function f. The parameter "old" is the existing function that f replaces,
+// or nil.
 func (d *RoutineDef) put(old, f *Function) (Result, error) {
 	e := f.Event("CREATED")
 	if old != nil {

@@ -134,7 +134,7 @@ type tableBuilder struct {
 	d       TableDef
 	t       *Table
 	columns map[string]*Column // columns without a position
-	// reversed holds the columns whose type is written as a ReversedType, which means DESC.
+	// This field holds the columns whose type is written as a ReversedType, which means DESC.
 	reversed map[string]bool
 }
 

@@ -97,7 +97,7 @@ func (w *describer) row(k *Keyspace, kind, name string, create func() string) {
 	w.rows = append(w.rows, Description{types.QuoteIdent(k.Name), kind, types.QuoteIdent(name), create})
 }
 
-// named describes the keyspace that has the given name. An empty name means the session's current keyspace.
+// This method describes the keyspace that has the given name. An empty name means the session's current keyspace.
 func (w *describer) named(name string) ([]Description, error) {
 	name = cmp.Or(name, w.d.Current)
 	if name == "" {
@@ -111,8 +111,8 @@ func (w *describer) named(name string) ([]Description, error) {
 	return w.rows, nil
 }
 
-// listing lists the tables, types, functions or aggregates of the session's current keyspace. If no keyspace is in use, it lists them for
-// all keyspaces.
+// This method lists the tables, types, functions or aggregates of the session's current keyspace. If no keyspace is in use, it lists them
+// for all keyspaces.
 func (w *describer) listing() ([]Description, error) {
 	keyspaces := w.s.sortedKeyspaces()
 	if w.d.Current != "" {
@@ -200,7 +200,7 @@ func (w *describer) element() ([]Description, error) {
 	return w.rows, nil
 }
 
-// keyspace describes k and, except for ONLY KEYSPACE, its content.
+// This method describes the keyspace k and its content. For DESCRIBE ONLY KEYSPACE, it leaves out the content.
 func (w *describer) keyspace(k *Keyspace) {
 	w.row(k, "keyspace", k.Name, func() string {
 		return createKeyspace(k) + k.Notes[Subject{}].statements("KEYSPACE", types.QuoteIdent(k.Name))

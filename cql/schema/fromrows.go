@@ -32,8 +32,8 @@ func RecordKeys() map[string][]string {
 // FromRecords converts the rows of Cassandra's system_schema to changes that recreate the schema, except for the system keyspaces. Each
 // keyspace, type and table comes after the objects that it depends on, and tables keep their ids.
 //
-// The second result holds the statements that recreate the materialized views, which contain no data of their own. The third result has
-// one line for each object that Helenus does not support. FunctionsFromRecords handles the functions. Source:
+// The result "views" holds the statements that recreate the materialized views, which contain no data of their own. The result "left" has
+// one line for each object that is left out because Helenus does not support it. FunctionsFromRecords handles the functions. Source:
 // org.apache.cassandra.schema.SchemaKeyspace.fetchNonSystemKeyspaces.
 func FromRecords(r Records) (changes []Change, views, left []string, err error) {
 	f := &fromRecords{r: r}
@@ -197,7 +197,7 @@ func (f *fromRecords) userType(u Record) (*UserType, error) {
 	return t, nil
 }
 
-// table creates a table, or records that its kind is not supported.
+// This method creates the table that the row r describes, or records that this kind of table is not supported.
 func (f *fromRecords) table(r Record) error {
 	t := &Table{Keyspace: r.text("keyspace_name"), Name: r.text("table_name"), NextColumn: 1}
 	flags, err := r.list("flags")
@@ -257,7 +257,7 @@ func (f *fromRecords) view(r Record) (string, error) {
 	return strings.Replace(text, "WHERE  ", "WHERE ", 1), nil // the clause is one term without columns, which prints with an extra blank
 }
 
-// of returns the rows of a system_schema table that belong to t.
+// This method returns the rows that describe t in the named table of system_schema.
 func (f *fromRecords) of(table string, t *Table) []Record {
 	return lists.Filter(f.r[table], func(r Record) bool { return r.text("keyspace_name") == t.Keyspace && r.text("table_name") == t.Name })
 }
@@ -314,7 +314,8 @@ func (f *fromRecords) options(r Record) (Options, error) {
 	return o, err
 }
 
-// columns adds the columns of t. Ids are assigned to the primary key first, then by name.
+// This method adds the columns of t. It assigns ids to the primary key columns first, and then to the other columns in the order of their
+// names.
 func (f *fromRecords) columns(t *Table) error {
 	rows := f.of("columns", t)
 	slices.SortFunc(rows, func(a, b Record) int {
@@ -357,7 +358,7 @@ func (f *fromRecords) columns(t *Table) error {
 // columnKinds lists the kinds of columns in the order of SELECT *.
 var columnKinds = []string{"partition_key", "clustering", "static", "regular"}
 
-// dropped adds the dropped columns, including those that were added again.
+// This method adds the dropped columns of t, including the columns that were added again later.
 func (f *fromRecords) dropped(t *Table) error {
 	for _, r := range f.of("dropped_columns", t) {
 		name := r.text("column_name")

@@ -138,8 +138,8 @@ func (k *Keyspace) Parts(f *Function) (state, final *Function) {
 	return k.Function(a.StateFunc, append([]*types.Type{a.StateType}, f.Args...)), k.Function(a.FinalFunc, []*types.Type{a.StateType})
 }
 
-// complete reports whether k contains the state function and the final function that the aggregate f names. It is true for a scalar
-// function.
+// This method reports whether k contains the state function and the final function that the aggregate f names. It returns true if f is a
+// scalar function.
 func (k *Keyspace) complete(f *Function) bool {
 	if f.Aggregate == nil {
 		return true
@@ -160,7 +160,7 @@ func (k *Keyspace) aggregatesOn(f *Function) (names []string) {
 	return names
 }
 
-// FunctionsInOrder returns the functions of k and then its aggregates, which depend on them.
+// FunctionsInOrder returns the scalar functions of k first and the aggregates last, because aggregates depend on scalar functions.
 func (k *Keyspace) FunctionsInOrder() []*Function {
 	return append(k.functionsOf("function"), k.functionsOf("aggregate")...)
 }
@@ -182,7 +182,7 @@ func (f *Function) uses(u *UserType) bool {
 	return slices.ContainsFunc(f.allTypes(), func(t *types.Type) bool { return t.ReferencesUserType(u.Keyspace, u.Name) })
 }
 
-// renewed returns a copy of f without its compiled body. If u is not nil, it is the new version of a user type, and replaces the old
+// This method returns a copy of f without its compiled body. If u is not nil, u is the new version of a user type, and replaces the old
 // version in the copy's types.
 func (f *Function) renewed(u *UserType) *Function {
 	g := *f

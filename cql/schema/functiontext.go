@@ -44,8 +44,8 @@ func createFunction(f *Function) string {
 	return t.statement("")
 }
 
-// statement returns the CREATE FUNCTION or CREATE AGGREGATE statement. The argument is a text such as "IF NOT EXISTS ", which is put
-// before the name. Source: UDFunction.toCqlString, UDAggregate.toCqlString.
+// This method returns the CREATE FUNCTION or CREATE AGGREGATE statement. The parameter "condition" is a text such as "IF NOT EXISTS ",
+// which is put before the name. Source: UDFunction.toCqlString, UDAggregate.toCqlString.
 func (t *functionText) statement(condition string) string {
 	name := condition + types.QuoteIdent(t.keyspace) + "." + types.QuoteIdent(t.name)
 	if t.stateFunc != "" {
@@ -71,8 +71,9 @@ func (t *functionText) statement(condition string) string {
 // FunctionStatement is a CQL statement that recreates a function or aggregate from the schema of a Cassandra cluster.
 type FunctionStatement struct{ Name, Text string }
 
-// FunctionsFromRecords returns the statements that recreate the functions and aggregates in the rows of Cassandra's system_schema, with
-// the aggregates last. It does not check that a body uses only the supported subset of Java. That shows when the statement is planned.
+// FunctionsFromRecords reads the functions and aggregates from the rows of Cassandra's system_schema, and returns the statements that
+// recreate them. The aggregates come last. It does not check that a body uses only the supported subset of Java. An unsupported body is
+// detected when its statement is planned.
 func FunctionsFromRecords(r Records) (all []FunctionStatement, err error) {
 	for _, x := range slices.Concat(r["functions"], r["aggregates"]) {
 		t := functionText{
@@ -114,7 +115,7 @@ func aggregateRows(k *Keyspace) (rows [][][]byte) {
 	return rows
 }
 
-// functions adds a row for each of the given functions that has the wanted kind, "function" or "aggregate". It reports whether it added
+// This method adds a row for each of the given functions that has the wanted kind, "function" or "aggregate". It reports whether it added
 // any row.
 func (w *describer) functions(k *Keyspace, kind string, all []*Function) bool {
 	all = slices.DeleteFunc(slices.Clone(all), func(f *Function) bool { return f.kind() != kind })

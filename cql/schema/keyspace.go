@@ -18,13 +18,13 @@ const (
 // noOp returns the result of a statement that changes nothing.
 func noOp(warnings ...string) (Result, error) { return Result{NoOp: true, Warnings: warnings}, nil }
 
-// done returns the result of a statement with a single event, which is also its answer.
+// This function returns the result of a statement that causes the single event e. The event is also the answer to the statement.
 func done(c Change, e Event, warnings ...string) (Result, error) {
 	return Result{Change: c, Answer: e, Events: []Event{e}, Warnings: warnings}, nil
 }
 
-// CheckModifiable returns an error if a statement would change a system keyspace. The last two arguments go into the error message. They
-// are the statement's verb ("CREATE", "ALTER" or "DROP") and its object, such as "<table system_auth.roles>". Source:
+// CheckModifiable returns an error if a statement would change a system keyspace. The parameters "verb" and "resource" go into the error
+// message. The verb is "CREATE", "ALTER" or "DROP". The resource is the statement's object, such as "<table system_auth.roles>". Source:
 // org.apache.cassandra.service.ClientState.
 func CheckModifiable(keyspace, verb, resource string) error {
 	switch lower := strings.ToLower(keyspace); {
@@ -131,7 +131,7 @@ func AlterKeyspace(s *Snapshot, env *Env, d KeyspaceDef) (Result, error) {
 	return done(c, event("UPDATED", "KEYSPACE", d.Name, ""), warnings...)
 }
 
-// missing returns the result for a missing object: no change with IF EXISTS, otherwise an error.
+// This function returns the result of a statement whose object does not exist: no change with IF EXISTS, and otherwise an error.
 func missing(ifExists bool, format string, args ...any) (Result, error) {
 	if ifExists {
 		return noOp()

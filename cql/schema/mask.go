@@ -15,7 +15,7 @@ import (
 type Mask struct {
 	// Keyspace is "system" for a native function.
 	Keyspace, Name string
-	// The function's first argument is the column's value. These two fields describe the remaining arguments.
+	// The masking function always gets the column's value first. The fields Types and Values describe the function's remaining arguments.
 	Types  []*types.Type
 	Values [][]byte
 	// Secret is the key that encrypts paging states. A paging state holds the primary key of a row, and so could reveal a masked value. No
@@ -124,7 +124,7 @@ func maskRows(k *Keyspace, t *Table) (rows [][][]byte) {
 	return rows
 }
 
-// masks sets the masks of t's columns from the rows of Cassandra's system_schema.column_masks.
+// This method sets the masks of t's columns from the rows of Cassandra's system_schema.column_masks.
 func (f *fromRecords) masks(t *Table) error {
 	for _, r := range f.of("column_masks", t) {
 		c := t.ByName[r.text("column_name")]

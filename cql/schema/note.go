@@ -138,7 +138,8 @@ func withNote[K comparable](notes map[K]Note, of K, n Note) map[K]Note {
 	return notes
 }
 
-// has reports whether the keyspace, user type or field that a Subject names exists in k.
+// This method reports whether k contains the schema element that a Subject names. The element is the keyspace itself, a user type or a
+// field.
 func (k *Keyspace) has(of Subject) bool {
 	u := k.Types[of.Type]
 	return of == Subject{} || u != nil && int(of.Field) <= len(u.Fields)
@@ -222,7 +223,7 @@ func noteTable(what string) *Table {
 	return t
 }
 
-// NoteRows returns the rows of one of NoteTables, in the form of a Catalog.
+// NoteRows returns the rows of the table NoteTables[kind]. Like the rows of a Catalog, each row has its values in the order of SELECT *.
 func NoteRows(s *Snapshot, kind NoteKind) (rows [][][]byte) {
 	for name, k := range s.Keyspaces.All() {
 		add := func(n Note, on, table, column, udt, field string) {

@@ -47,8 +47,9 @@ func DefaultOptions() Options {
 	}
 }
 
-// setOptions applies the properties p of a WITH clause to the table options o. For a new table, the last argument is true and o holds the
-// defaults. Otherwise o holds the table's current options. Source: org.apache.cassandra.cql3.statements.schema.TableAttributes.build.
+// setOptions applies the properties p of a WITH clause to the table options o. For a new table, the parameter "created" is true and o
+// holds the defaults. Otherwise o holds the table's current options. Source:
+// org.apache.cassandra.cql3.statements.schema.TableAttributes.build.
 func setOptions(env *Env, p properties, o *Options, created bool) error {
 	var err error
 	check := func(e error) {

@@ -25,8 +25,8 @@ func newProperties(list []Property) (properties, error) {
 	return p, nil
 }
 
-// allow returns an error if p has a property that is not allowed. The argument holds the allowed names, each with a space before and after
-// it.
+// This method returns an error if p has a property that is not allowed. The string "list" holds the allowed names, each with a space
+// before and after it.
 func (p properties) allow(list string) error {
 	for _, name := range sortedKeys(p) {
 		if !listed(list, name) {
@@ -39,7 +39,7 @@ func (p properties) allow(list string) error {
 // has reports whether the clause has the named property.
 func (p properties) has(name string) bool { _, ok := p[name]; return ok }
 
-// text returns the named property's value, which must not be a map. The second result is false if the property is missing.
+// This method returns the named property's value, which must not be a map. The result "ok" is false if the property is missing.
 func (p properties) text(name string) (v string, ok bool, err error) {
 	e, ok := p[name]
 	if ok && e.IsMap {

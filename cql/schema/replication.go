@@ -71,8 +71,8 @@ func checkLocalStrategy(m map[string]string) error {
 	return nil
 }
 
-// replication returns a replication map in the form in which it is stored: with the full class name, and with defaults and data centers
-// filled in. For ALTER KEYSPACE, the last argument is the keyspace's previous map. Otherwise it is nil. Source: KeyspaceParams,
+// This function returns a replication map in the form in which it is stored: with the full class name, and with defaults and data centers
+// filled in. The parameter "old" is the keyspace's previous map for ALTER KEYSPACE, and otherwise nil. Source: KeyspaceParams,
 // ReplicationParams.fromMapWithDefaults, AbstractReplicationStrategy.
 func replication(env *Env, keyspace string, given, old map[string]string) (map[string]string, []string, error) {
 	if len(given) == 0 {
@@ -175,7 +175,7 @@ func checkReplication(env *Env, keyspace string, m map[string]string) (warnings 
 		}
 		f := int(factors[i].all)
 		switch {
-		// System keyspaces get no warning, because a new cluster always has fewer nodes than they have replicas.
+		// System keyspaces get no warning, because a new cluster always starts with fewer nodes than these keyspaces have replicas.
 		case IsSystem(keyspace):
 		case network && f > n:
 			warnings = append(warnings, "Your replication factor "+strconv.Itoa(f)+" for keyspace "+keyspace+

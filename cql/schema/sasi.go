@@ -33,8 +33,8 @@ const (
 	ModeSparse   Mode = "SPARSE"
 )
 
-// truth returns the value of a boolean index option, or the given default if the option is missing. As in Java, only the text "true"
-// counts as true, in upper or lower case.
+// This method returns the value of a boolean index option, or the default "otherwise" if the option is missing. As in Java, only the text
+// "true" counts as true, in upper or lower case.
 func (x *Index) truth(option string, otherwise bool) bool {
 	if v, ok := x.Options[option]; ok {
 		return strings.EqualFold(v, "true")

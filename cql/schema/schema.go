@@ -203,9 +203,9 @@ type Keyspace struct {
 	// Virtual says that all tables of the keyspace are virtual.
 	Virtual bool
 
-	// Apply sets these two fields. The first caches the tables in the order of their names, and is replaced when Tables changes. The
-	// second is only a marker: it gets a new pointer whenever anything other than the tables changes. Comparing the pointers of two
-	// versions thus detects such a change.
+	// Apply sets these two fields. The field "sorted" caches the tables in the order of their names, and is replaced when Tables changes.
+	// The field "rest" is only a marker: it gets a new pointer whenever anything other than the tables changes. To detect such a change,
+	// compare that pointer in two versions of the keyspace.
 	sorted *lazy[[]*Table]
 	rest   *byte
 }

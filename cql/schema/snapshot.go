@@ -74,7 +74,7 @@ func (s *Snapshot) ChangesOf(keyspace string) []Change {
 	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
-// Restore applies the changes to the first argument, which is the schema of a new node. The resulting snapshot has the given epoch.
+// Restore applies the changes to the snapshot "base", which is the schema of a new node. The resulting snapshot has the given epoch.
 func Restore(base *Snapshot, changes []Change, epoch uint64) (*Snapshot, error) {
 	s := base.successor(epoch)
 	for _, c := range changes {
@@ -256,7 +256,7 @@ func (t *Table) Finish() {
 	sort.Slice(t.Indexes, func(i, j int) bool { return t.Indexes[i].Name < t.Indexes[j].Name })
 }
 
-// edit replaces every column of t, which must be a clone, by the result of f.
+// This method replaces each column of t by the result of calling f on that column. t must be a clone.
 func (t *Table) edit(f func(*Column) *Column) (changed bool) {
 	for _, list := range [][]*Column{t.PartitionKey, t.Clustering, t.Static, t.Regular} {
 		for i, c := range list {

@@ -65,7 +65,7 @@ func setMode(p properties, t *Table) error {
 	return nil
 }
 
-// toward returns the table's transaction settings after an ALTER TABLE has asked for the given mode.
+// This method returns the table's transaction settings after an ALTER TABLE has asked for the given mode.
 func (x Transactions) toward(mode TransactionalMode) Transactions {
 	if !x.Changing && (x.Mode == TransactionsOff) != (mode == TransactionsOff) {
 		x.Changing, x.From = true, x.Mode

@@ -65,7 +65,7 @@ func ResolveType(s *Snapshot, keyspace string, ref *TypeRef) (*types.Type, error
 	return t, err
 }
 
-// countNodes subtracts the number of types within t from the given budget, and returns what remains. It stops counting as soon as the
+// countNodes subtracts the number of types within t from the budget "left", and returns what remains. It stops counting as soon as the
 // result is negative.
 func countNodes(t *types.Type, left int) int {
 	left--
@@ -127,7 +127,7 @@ func resolveType(udts map[string]*UserType, keyspace string, ref *TypeRef, froze
 	return t, nil
 }
 
-// resolveCollection resolves a list, set or map. The callback resolves one of the collection's type parameters.
+// resolveCollection resolves a list, set or map. The callback "sub" resolves one of the collection's type parameters.
 func resolveCollection(ref *TypeRef, frozen bool, sub func(int, bool) (*types.Type, error)) (*types.Type, error) {
 	isMap, isSet := ref.is("map"), ref.is("set")
 	for i, p := range ref.Params {

@@ -114,7 +114,7 @@ func AlterType(s *Snapshot, d TypeAlterDef) (Result, error) {
 	return r, nil
 }
 
-// uses reports whether the type of one of the columns is or contains the user type.
+// This method reports whether any of the given columns has a type that is or contains the user type u.
 func (t *Table) uses(u *UserType, columns []*Column) bool {
 	return slices.ContainsFunc(columns, func(c *Column) bool { return c.Type.ReferencesUserType(u.Keyspace, u.Name) })
 }
@@ -158,7 +158,7 @@ func addField(s *Snapshot, k *Keyspace, t *UserType, d TypeAlterDef) (bool, erro
 	return true, nil
 }
 
-// qualified prints a type with the keyspaces of its user types, for some error messages.
+// This function prints a type for some error messages. It qualifies the name of each user type with that type's keyspace.
 func qualified(t *types.Type) string {
 	if t.Kind == types.UDT {
 		s := t.Keyspace + "." + t.Name

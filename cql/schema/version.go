@@ -16,7 +16,8 @@ type digest struct {
 	bytes int
 }
 
-// add adds the hash of an encoded schema element to the digest, or subtracts the hash. The first argument is 1 to add and -1 to subtract.
+// This method adds the hash of an encoded schema element to the digest, or subtracts the hash. The parameter "sign" is 1 to add and -1 to
+// subtract.
 func (d *digest) add(sign int, encoded []byte) {
 	h := md5.Sum(encoded)
 	d.sum[0] += uint64(sign) * binary.BigEndian.Uint64(h[:])
@@ -24,8 +25,8 @@ func (d *digest) add(sign int, encoded []byte) {
 	d.bytes += sign * len(encoded)
 }
 
-// updateVersion computes the version of s. The argument is the snapshot from which s was derived, so only the differences have to be
-// hashed.
+// updateVersion computes the version of s. The parameter "old" is the snapshot from which s was derived, so only the differences have to
+// be hashed.
 func (s *Snapshot) updateVersion(old *Snapshot) {
 	var buf []byte
 	add := func(sign int, k *Keyspace, c Change) {
@@ -56,7 +57,7 @@ func (s *Snapshot) updateVersion(old *Snapshot) {
 	s.Version = nameUUID(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, s.digest.sum[0]), s.digest.sum[1]))
 }
 
-// agreed reports whether the keyspace k belongs to the part of the schema on which all nodes must agree.
+// This method reports whether the keyspace k belongs to the part of the schema on which all nodes must agree.
 func (k *Keyspace) agreed() bool { return !k.Virtual && !isLocalSystem(k.Name) }
 
 // restChanges returns the changes that create the keyspace k with its types, functions and notes, but without its tables. k may be nil.

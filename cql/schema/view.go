@@ -177,7 +177,7 @@ func (b *viewBuilder) build() error {
 	return nil
 }
 
-// column returns a column of the view for a column of the base table.
+// This method returns the view's copy of c, which is a column of the base table.
 func (b *viewBuilder) column(c *Column, kind ColumnKind, position int) *Column {
 	n := *c
 	n.Table, n.Kind, n.Position, n.Desc, n.Checks = b.d.Name, kind, position, false, nil
@@ -266,7 +266,7 @@ func (b *viewBuilder) placeKey() error {
 	return nil
 }
 
-// where prepares the WHERE clause, which must require each primary key column of the view to be not null.
+// This method prepares the WHERE clause, which must require each primary key column of the view to be not null.
 func (b *viewBuilder) where() error {
 	terms, err := b.d.Terms(b.base)
 	if err != nil {
@@ -301,8 +301,8 @@ func (b *viewBuilder) where() error {
 	return nil
 }
 
-// link refreshes a base table's list of views (Table.Views) in the keyspace k. The second argument is the table that has changed, which is
-// either the base table or one of its views.
+// This method refreshes a base table's list of views (Table.Views) in the keyspace k. The parameter "changed" is the table that has
+// changed, which is either the base table or one of its views.
 func (s *Snapshot) link(k *Keyspace, changed *Table) {
 	id := changed.ID
 	if changed.View != nil {

@@ -12,7 +12,7 @@ type address struct {
 	heard atomic.Pointer[time.Time] // last time when data arrived on a connection that is about to be closed
 }
 
-// enter waits for a handshake slot. It returns false if the given channel is closed first.
+// This method waits for a handshake slot. It returns false if the channel "done" is closed before a slot is free.
 func (a *address) enter(done <-chan struct{}) bool {
 	select {
 	case a.slots <- struct{}{}:

@@ -20,8 +20,9 @@ const (
 	backlogBytes = 4 << 10
 	maxBacklog   = 8 << 20
 	readingTime  = 5 * time.Millisecond
-	// patience is how long a connection serves a backlog before it refuses the remaining requests. Under pressure, the shorter time
-	// pressedPatience applies instead. The server counts as under pressure for pressedTime after any connection has refused requests.
+	// The constant "patience" is how long a connection serves a backlog before it refuses the remaining requests. Under pressure, the
+	// shorter time pressedPatience applies instead. The server counts as under pressure for pressedTime after any connection has refused
+	// requests.
 	patience        = 30 * time.Millisecond
 	pressedPatience = 10 * time.Millisecond
 	pressedTime     = 100 * time.Millisecond
@@ -80,7 +81,7 @@ func (c *Conn) roomForBacklog() bool {
 	return true
 }
 
-// shed refuses a request of a backlog if it has waited too long, and reports whether it did.
+// This method refuses the request e, which is part of a backlog, if e has waited too long. It reports whether e was refused.
 func (c *Conn) shed(e *wire.Envelope) bool {
 	b := &c.backlog
 	if b.served++; !b.late && b.served > leastServed && time.Since(c.arrived) > b.patience {

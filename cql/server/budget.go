@@ -76,9 +76,9 @@ func (b *budget) give(n int64) {
 // over reports whether the limit is reached.
 func (b *budget) over() bool { return b.used.Reaches(b.limit) }
 
-// wait blocks until the callback returns true, and then returns true. It runs the callback again whenever bytes come back to the budget,
-// and whenever the first channel receives a value. That channel may be nil. If the second channel is closed, wait gives up and returns
-// false.
+// This method blocks until the callback "ok" returns true, and then returns true. It runs the callback again whenever bytes come back to
+// the budget, and whenever the channel "poke" receives a value. That channel may be nil. If the channel "done" is closed, the method gives
+// up and returns false.
 func (b *budget) wait(ok func() bool, poke, done <-chan struct{}) bool {
 	b.waiting.Add(1)
 	defer b.waiting.Add(-1)

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// chunk is a reference-counted buffer that a connection reads into. The connection holds one reference. A request takes a further
-// reference if its body is in the chunk and it moves to another goroutine. While there are such requests, the connection does not
-// overwrite what it has read. It takes a new chunk when this one is full.
+// A chunk is a reference-counted buffer that a connection reads into. The connection holds one reference. When a request whose body lies
+// in the chunk moves to another goroutine, the request takes a further reference. While there are such requests, the connection does not
+// overwrite the chunk's data. Once the chunk is full, the connection takes a new one.
 type chunk struct {
 	b     []byte
 	refs  atomic.Int32

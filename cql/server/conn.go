@@ -50,20 +50,21 @@ type Conn struct {
 	keyspace atomic.Pointer[string]
 	events   atomic.Uint32 // a wire.EventType
 	served   atomic.Uint64 // number of requests
-	// This flag is true if the connection is to be closed as soon as the client is idle, or is already closed.
+	// This flag is true in two cases: the connection will be closed as soon as its client is idle, or the connection is already closed.
 	ending atomic.Bool
 
 	// These three times are read by the goroutine that checks the timeouts of all connections. They come from the coarse clock Server.now,
-	// and are 0 if there is nothing to check. The first is when an incomplete message began to arrive. The second is when a blocked write
-	// began. The third is when a read began to wait while the connection held large buffers.
+	// and are 0 if there is nothing to check. The field inFrame holds the time at which an incomplete message began to arrive. The field
+	// inWrite holds the time at which a blocked write began. The field "parked" holds the time at which a read began to wait while the
+	// connection held large buffers.
 	inFrame, inWrite, parked atomic.Int64
-	// Only the janitor, the goroutine that checks the timeouts, uses these two fields. They hold the time at which it last saw activity on
-	// the connection, and the number of requests that had been served by then.
+	// Only the janitor, the goroutine that checks the timeouts, uses these two fields. The field "active" is the time at which the janitor
+	// last saw activity on the connection. The field activeServed is the number of requests that had been served by then.
 	active       int64
 	activeServed uint64
 
-	// These two fields count the connection's requests that other goroutines are handling, and the total size of those requests. When the
-	// connection ends, it waits for the requests on the WaitGroup c.async.
+	// The field "flying" counts the connection's requests that other goroutines are handling, and flyingBytes is the total size of those
+	// requests. When the connection ends, it uses the WaitGroup c.async to wait for the requests.
 	flying, flyingBytes atomic.Int64
 	queued              atomic.Int64 // bytes of answers that are queued or being written
 	waiting             atomic.Bool
@@ -99,10 +100,10 @@ type Conn struct {
 	faults    int  // consecutive protocol errors
 	authFails int
 	parting   time.Time // start of the graceful end of the connection
-	// The flag "last" is used during a shutdown, which closes the connections that are registered for events after all others. It becomes
-	// true when only such connections are still open.
+	// During a shutdown, the connections that are registered for events are closed after all others. The flag "last" becomes true when
+	// only such connections are still open.
 	last bool
-	// crowded is true if the latest read from the socket may have brought enough requests to share them with other cores.
+	// This flag is true if the latest read from the socket may have brought enough requests to share them with other cores.
 	crowded bool
 	ahead   *ahead // nil unless requests are being shared
 
@@ -206,7 +207,7 @@ func (c *Conn) serve() {
 	c.work()
 }
 
-// work serves the connection on the calling goroutine, until the connection ends or a new goroutine takes it over.
+// This method serves the connection on the calling goroutine, until the connection ends or a new goroutine takes over the connection.
 func (c *Conn) work() {
 	own := c.shift.Load()
 	if linger := c.loop(); !own.relieved {
@@ -232,7 +233,8 @@ func (c *Conn) end(linger bool) {
 	c.release()
 }
 
-// loop handles requests until the connection ends. It reports whether to wait for the client to read the last answers.
+// This method handles requests until the connection ends. The result is true if the caller should then wait for the client to read the
+// last answers.
 func (c *Conn) loop() (linger bool) {
 	var e wire.Envelope
 	for {

@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
-// dispatch handles one message and reports whether this goroutine goes on with the next.
+// This method handles one message, and reports whether the calling goroutine should go on with the next message.
 func (c *Conn) dispatch(e *wire.Envelope) bool {
 	if stage(c.stage.Load()) != stageReady {
 		return c.handshake(e)
@@ -81,7 +81,7 @@ func (c *Conn) call(r *Request) {
 	c.handler.Serve(r)
 }
 
-// full reports whether the connection has too many running requests or unread answers to accept another request.
+// This method reports whether the connection has too many running requests or unread answers to accept another request.
 func (c *Conn) full() bool { return c.overloaded() || c.Clogged() }
 
 func (c *Conn) overloaded() bool {
@@ -150,7 +150,7 @@ func (c *Conn) overloadError() *cql.Error {
 	return &cql.Error{Code: cql.CodeOverloaded, Message: text}
 }
 
-// left records that a request that ran outside the connection's goroutine has been answered.
+// This method records the end of a request that ran outside the connection's goroutine. It is called after the request has been answered.
 func (c *Conn) left() {
 	c.flying.Add(-1)
 	c.poke()
@@ -190,8 +190,8 @@ func (c *Conn) refuse(e *wire.Envelope, err error) {
 	c.send(e.Version, e.Stream, wire.OpError, func(dst []byte) []byte { return wire.AppendError(dst, e.Version, answer) })
 }
 
-// unexpected answers a message that is not allowed in the connection's current stage. Like other protocol errors, two
-// in a row end the connection.
+// This method answers a message that is not allowed in the connection's current stage. As with other protocol errors, two such messages in
+// a row end the connection.
 func (c *Conn) unexpected(e *wire.Envelope, why string) bool {
 	return c.fault(&wire.Fault{Err: cql.Protocolf("Unexpected message %s, %s", e.Opcode, why), Stream: e.Stream, Version: e.Version})
 }

@@ -33,8 +33,8 @@ func (s *Server) janitor() {
 	}
 }
 
-// check closes the connection if it has exceeded a timeout. If the connection is idle but holds memory that it does not need, check wakes
-// it so that it frees the memory.
+// This method closes the connection if a timeout has expired. It also wakes an idle connection that holds unneeded memory, so that the
+// connection frees that memory.
 func (c *Conn) check(now int64) {
 	l := &c.srv.limits
 	late := func(since int64, limit time.Duration) bool { return since != 0 && now-since > int64(limit) }

@@ -38,8 +38,9 @@ func (c *Conn) trim() {
 	c.hold(c.held.chunk, int64(n))
 }
 
-// hold sets how much a connection takes from the budget for large messages. The arguments are the bytes for its read buffer and for its
-// decoder. If the budget is exhausted, hold waits, and the socket is not read meanwhile.
+// This method sets how much a connection takes from the budget for large messages. The parameter "chunk" is the number of bytes for the
+// connection's read buffer, and "decoder" is the number for its decoder. If the budget is exhausted, the method waits, and the socket is
+// not read meanwhile.
 func (c *Conn) hold(chunk, decoder int64) bool {
 	h, b := &c.held, &c.srv.large
 	more := chunk + decoder - h.charged

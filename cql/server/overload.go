@@ -2,8 +2,8 @@ package server
 
 import "fmt"
 
-// overloadText and backpressureText return Cassandra's texts for a request that exceeds the limits. The first text is for a rejected
-// request, and the second for a delayed one. Cassandra reports the numbers per client address, but Helenus reports them per connection.
+// overloadText returns Cassandra's text for a request that is rejected because it exceeds the limits. backpressureText returns the text
+// for a request that is delayed instead. Cassandra reports the numbers per client address, but Helenus reports them per connection.
 // Source: CQLMessageHandler.buildOverloadedException, Dispatcher.processRequest.
 func overloadText(used, limit, allUsed, allLimit int64) string {
 	return fmt.Sprintf("Request breached limit on bytes in flight. (Endpoint: %d/%d bytes, Global: %d/%d bytes.) "+

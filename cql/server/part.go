@@ -35,7 +35,7 @@ func (c *Conn) drain() {
 	_ = c.net.SetReadDeadline(past)
 }
 
-// part reads more data from a connection that is about to end, or returns errDraining when it can be closed.
+// This method reads more data from a connection that is about to end. It returns errDraining once the connection can be closed.
 func (c *Conn) part() error {
 	if c.parting.IsZero() {
 		c.parting = time.Now()

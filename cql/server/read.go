@@ -16,8 +16,8 @@ var (
 // while the bytes are copied.
 const mostRead = 256 << 10
 
-// fill writes the buffered answers and then reads at least one byte. Of the data that were read before, it preserves only the part that is
-// not processed yet.
+// This method writes the buffered answers and then reads at least one byte. It may discard the input that has already been processed, but
+// keeps the rest.
 func (c *Conn) fill() error {
 	c.backlog = backlog{}
 	if !c.flush() {

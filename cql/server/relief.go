@@ -2,9 +2,9 @@ package server
 
 import "sync"
 
-// shift is the period during which one goroutine serves a connection. Requests are answered on that goroutine, because moving a request to
-// another goroutine costs more than a read from memory. If a request then has to wait for a disk, the goroutine is "relieved": a new
-// goroutine takes over the connection, and the old goroutine finishes the request.
+// A shift is the period during which one goroutine serves a connection. Requests are answered on that goroutine, because moving a request
+// to another goroutine costs more than answering a query from memory. If a request then has to wait for a disk, the goroutine is
+// "relieved": a new goroutine takes over the connection, and the old goroutine finishes the request.
 type shift struct {
 	// mu is held by the goroutine that serves the connection, except while its request may stall. Whoever locks mu during that time may
 	// hand the connection to a new goroutine.
@@ -12,7 +12,7 @@ type shift struct {
 	relieved bool // guarded by mu
 	// Only the goroutine of this shift uses these two flags. The flag "open" is true while that goroutine has unlocked mu because its
 	// request may stall. The flag passedOn is true if a new goroutine took over the connection, and the handler detached the request
-	// afterwards. The goroutine that answers the request must then also release it.
+	// afterwards. In that case, the goroutine that answers the request must also release the Request.
 	open, passedOn bool
 }
 
@@ -46,7 +46,8 @@ func (r *Request) resume() bool {
 	return true
 }
 
-// end is called when the handler has returned from request r. If a new goroutine has taken over the connection meanwhile, end completes r.
+// This method is called when the handler has returned from the request r. If a new goroutine has taken over the connection meanwhile, the
+// method completes r.
 func (s *shift) end(r *Request) {
 	if s.open {
 		r.resume()

@@ -44,9 +44,9 @@ type Request struct {
 	watched *watched
 	done    bool
 	// These two fields track a handover of the connection to a new goroutine. Both point to a shift, which is the period in which one
-	// goroutine serves the connection. The first field is set while a handover is allowed, which is between the calls of MayStall and
-	// resume. The second field is set afterwards if a handover did happen. The request then counts as detached, but keeps running on the
-	// old goroutine.
+	// goroutine serves the connection. The field "stalling" is set while a handover is allowed, which is between the calls of
+	// Request.MayStall and Request.resume. The field "relieved" is set afterwards if a handover did happen. The request then counts as
+	// detached, but keeps running on the old goroutine.
 	stalling, relieved *shift
 	// The flag "mixed" is true if r.out holds more than this request's answer. That happens if r.out was the connection's own buffer when
 	// a new goroutine took over the connection. The buffer then begins with the answers to earlier requests, which the new goroutine sends
@@ -55,8 +55,8 @@ type Request struct {
 	bodyStart int
 }
 
-// requests is a pool of Request values. A connection keeps using one of them until the connection ends. A detached Request goes back to
-// the pool after its answer.
+// This variable is a pool of Request values. A connection keeps using one of them until the connection ends. A detached Request goes back
+// to the pool after it has been answered.
 var requests = sync.Pool{New: func() any { return new(Request) }}
 
 // outputs is a pool of buffers for answers. A connection takes a buffer for its first answer, and puts the buffer back after writing.
@@ -67,7 +67,7 @@ func putOutput(o *wire.Output) {
 	outputs.Put(o)
 }
 
-// fill makes an unused Request stand for a message of the connection c.
+// This method initializes an unused Request with the message e, which arrived on the connection c.
 func (r *Request) fill(c *Conn, e *wire.Envelope, arrived time.Time) {
 	r.conn = c
 	r.Version, r.Opcode, r.Flags, r.Stream = e.Version, e.Opcode, e.Flags, e.Stream
@@ -209,8 +209,8 @@ func (r *Request) Error(err error) {
 	r.Reply(wire.OpError, wire.AppendError(r.Begin(), r.Version, e))
 }
 
-// Detach allows Serve to return before r is answered; then any goroutine can answer it. Data decoded from Body stays
-// valid. Serve must call it on the connection's goroutine.
+// Detach allows Serve to return before r is answered. Any goroutine can then answer r. Data decoded from Body stays valid. Serve must call
+// Detach on the connection's goroutine.
 func (r *Request) Detach() {
 	if r.resume(); r.relieved != nil && !r.done {
 		r.dropOutput()
@@ -234,8 +234,8 @@ func (c *Conn) letGo(r *Request) {
 	c.countRunning(r, in)
 }
 
-// countRunning counts r against the limits on running requests. The given read buffer, which may be nil, is kept until r ends. The method
-// is safe for concurrent use.
+// countRunning counts r against the limits on running requests. The parameter "in" is a read buffer that is kept until r ends, or nil. The
+// method is safe for concurrent use.
 func (c *Conn) countRunning(r *Request, in *chunk) {
 	if r.chunk = in; in != nil {
 		in.hold()
@@ -287,7 +287,8 @@ func (r *Request) ran() {
 
 var errUnanswered = fmt.Errorf("the request was not answered")
 
-// panicked logs a panic of a handler. It answers the request, unless that was done or another goroutine will do it.
+// This method logs a panic of a handler. It also answers the request, unless the request was already answered or another goroutine will
+// answer it.
 func (r *Request) panicked(p any) {
 	r.conn.srv.log.Error("panic in a request", slog.String("client", r.conn.remote.String()),
 		slog.String("opcode", r.Opcode.String()), slog.Any("panic", p), slog.String("stack", string(debug.Stack())))

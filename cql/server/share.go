@@ -17,10 +17,10 @@ const (
 	mostShared = 4 << 10
 )
 
-// ahead holds the messages that a connection has decoded but not handled yet.
+// This type holds the messages that a connection has decoded but not handled yet.
 type ahead struct {
 	*workers.Backlog[wire.Envelope]
-	// last is the message that follows the shared requests. If none could be decoded, err is the decoder's error.
+	// The field "last" is the message that follows the shared requests. If no such message could be decoded, err is the decoder's error.
 	last wire.Envelope
 	err  error
 }
@@ -30,7 +30,8 @@ func (c *Conn) mayShare(n int) bool {
 	if c.compression != wire.NoCompression { // only this goroutine sets the field, so it needs no lock
 		n *= 8
 	}
-	// A rate limit and the refusal of a burst both judge one request after another, so they rule out sharing.
+	// Requests are not shared if there is a rate limit, or if the client has set THROW_ON_OVERLOAD. Both features must decide about the
+	// requests one after another.
 	return n >= backlogBytes && stage(c.stage.Load()) == stageReady && !c.throw && c.srv.rate == nil
 }
 
@@ -83,7 +84,7 @@ func (c *Conn) decodeAhead(e wire.Envelope) *ahead {
 	return a
 }
 
-// helpers describes the goroutines that help a connection with the requests of one read from its socket.
+// This type describes the goroutines that help a connection to handle the requests that one socket read has brought.
 type helpers struct {
 	conn *Conn
 	// in is the read buffer that holds the bodies of the requests.
@@ -91,8 +92,8 @@ type helpers struct {
 	arrived time.Time
 }
 
-// start runs f on a new goroutine. Until f returns, the helper counts as a running request. So the connection neither ends nor overwrites
-// its read buffer.
+// This method runs f on a new helper goroutine. Until f returns, the helper counts as a running request. That keeps the connection from
+// ending, and from overwriting its read buffer.
 func (h *helpers) start(f func()) {
 	c := h.conn
 	h.in.hold()

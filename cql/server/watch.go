@@ -26,8 +26,8 @@ type Watch struct {
 // errLate ends the context of a request that was answered because of its timeout.
 var errLate = errors.New("the request timed out")
 
-// watched is a request that the janitor checks. It is never reused, because its goroutine may continue after the
-// answer.
+// This type represents a request whose timeout the janitor checks. A value of this type is never reused, because the request's goroutine
+// may keep running after the answer was sent.
 type watched struct {
 	context.Context //nolint:containedctx // it is one
 	srv             *Server
@@ -35,7 +35,7 @@ type watched struct {
 	watch           Watch
 	seen            atomic.Int64 // last sign of progress, in the server's coarse time
 	end             atomic.Int32 // unanswered, answered or late
-	// These two pointers form the list of a connection's watched requests. The mutex in Conn.watches guards them.
+	// The fields "next" and "prev" link the list of a connection's watched requests. The mutex in Conn.watches guards both fields.
 	next, prev *watched
 }
 
@@ -112,13 +112,13 @@ func (r *Request) answerLate(err error) {
 	c.left()
 }
 
-// Running is a request that was moved with Go and has not returned.
+// Running describes a request that Request.Go has moved to another goroutine, and that is still running there.
 type Running struct {
 	Task    string
 	Arrived time.Time
 }
 
-// Running returns the requests that were moved with Go and have not returned. It shortens long texts.
+// Running lists the requests that Request.Go has moved to other goroutines, and that are still running. It shortens long texts.
 func (s *Server) Running() (out []Running) {
 	for _, c := range s.all() {
 		c.watches.mu.Lock()

@@ -69,8 +69,8 @@ func (c *Conn) enqueue(out *wire.Output) {
 	}
 }
 
-// unread returns the size with which a queued answer counts against Limits.Memory, in bytes. A small answer counts as 0, because
-// MaxConnBytes already bounds small answers.
+// This function returns how many bytes of a queued answer count against Limits.Memory. A small answer counts as 0, because MaxConnBytes
+// already bounds small answers.
 func unread(out *wire.Output) int64 {
 	if out.Len() <= smallReply {
 		return 0
@@ -85,7 +85,7 @@ func (c *Conn) countLocked(n int) {
 	c.srv.budget.take(int64(n))
 }
 
-// written records that n queued bytes have been written, and wakes the connection's goroutine if that goroutine is waiting for room.
+// This method records that n queued bytes have been written. It wakes the connection's goroutine if that goroutine is waiting for room.
 func (c *Conn) written(n int) {
 	if n == 0 {
 		return
@@ -151,8 +151,8 @@ func (c *Conn) drainQueue() {
 }
 
 // takeQueue empties the write queue. It returns the queued buffers, which are valid until the next call, and the number of bytes counted
-// for them. If the argument is true and the queue is empty, takeQueue also records that the flushing goroutine has ended. The caller holds
-// wmu.
+// for them. If the parameter "last" is true and the queue is empty, takeQueue also records that the flushing goroutine has ended. The
+// caller holds wmu.
 func (c *Conn) takeQueue(last bool) (queue []*wire.Output, n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -40,8 +40,8 @@ type conn struct {
 	rested  time.Time // when Read last waited or yielded; guarded by in.mu
 }
 
-// direction holds the state for reading from a socket or for writing to it. Its field try is a callback that makes the system call. The
-// other fields hold that callback's arguments and results, so that no read or write allocates.
+// This type holds the state of one direction of a socket, either reading or writing. The field "try" is a callback that makes the system
+// call. The other fields hold that callback's arguments and results, so that no read or write allocates.
 type direction struct {
 	mu     sync.Mutex // guards the rest
 	try    func(fd uintptr) (done bool)

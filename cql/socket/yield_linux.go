@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// turn is how long a connection may keep reading before it lets other connections run. A busy client always has its next requests ready,
-// so without this limit it would delay the others. Go polls the other sockets only when a processor is idle, or after 10 ms.
+// This constant is how long a connection may keep reading before it lets other connections run. A busy client always has its next requests
+// ready, so without this limit it would delay other clients. Go polls the other sockets only when a processor is idle, or after 10 ms.
 const turn = 500 * time.Microsecond
 
 // yield gives other goroutines a chance to run if their sockets have become ready. runtime.Gosched alone is not enough, because it does

@@ -78,8 +78,8 @@ func (Murmur3) Share(r Range) float64 { return share(r) }
 // At implements Partitioner. It never returns the lowest token, which belongs to no partition key.
 func (Murmur3) At(r Range, part float64) Token { return Token{Prefix: max(at(r, part, 0), 1)} }
 
-// at returns the 64-bit prefix of a token within r. The second parameter gives the token's position as a fraction of r, between 0 and 1.
-// The third says how many upper bits of the prefix the partitioner leaves unused.
+// This function returns the 64-bit prefix of a token within r. The parameter "part" gives the token's position as a fraction of r, between
+// 0 and 1. The parameter "bits" says how many upper bits of the prefix the partitioner leaves unused.
 func at(r Range, part float64, bits uint) uint64 {
 	mask := uint64(math.MaxUint64) >> bits
 	size := (r.End.Prefix - r.Start.Prefix) & mask
@@ -97,8 +97,8 @@ func share(r Range) float64 {
 	return float64(r.End.Prefix-r.Start.Prefix) / math.MaxUint64
 }
 
-// Hash128 is Cassandra's MurmurHash3 x64 128. It returns both halves as Java longs. Bloom filters use both, tokens only
-// the first. Unlike the published hash, it sign-extends each tail byte before shifting it.
+// Hash128 is Cassandra's MurmurHash3 x64 128. It returns both halves of the hash as Java longs. Bloom filters use both halves, but tokens
+// use only h1s. Unlike the published hash, Hash128 sign-extends each tail byte before shifting that byte.
 func Hash128(data []byte, seed uint64) (h1s, h2s int64) {
 	const c1, c2 = 0x87c37b91114253d5, 0x4cf5ad432745937f
 	h1, h2 := seed, seed

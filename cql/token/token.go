@@ -63,7 +63,7 @@ type Partitioner interface {
 	Random(r *rand.Rand) Token
 	// Share returns the fraction of the ring that r covers, between 0 and 1.
 	Share(r Range) float64
-	// At returns a token within r. The second parameter gives the token's position as a fraction of r, between 0 and 1.
+	// At returns a token within r. The parameter "part" gives the token's position as a fraction of r, between 0 and 1.
 	At(r Range, part float64) Token
 }
 

@@ -37,8 +37,8 @@ func NextElement(rest []byte) (elem, tail []byte, err error) {
 	return elem, tail, nil
 }
 
-// NextField returns the first field of a tuple or UDT and the remaining bytes. The boolean result is false if v has no field left. A value
-// may have fewer fields than its type.
+// NextField splits the next field off the serialized tuple or UDT v, and returns that field and the remaining bytes. The result "more" is
+// false if v has no field left. A value may have fewer fields than its type.
 func NextField(v []byte) (field, tail []byte, more bool, err error) {
 	if len(v) == 0 {
 		return nil, nil, false, nil

@@ -186,7 +186,7 @@ func compareMalformed(a, b []byte, length int) int {
 	return bytes.Compare(a, b)
 }
 
-// compareElements orders collections element by element, and then by the number of elements. For a map, the first parameter holds the key
+// compareElements orders collections element by element, and then by the number of elements. For a map, the slice "types" holds the key
 // type and the value type, which are used in turn.
 func compareElements(types []*Type, a, b []byte) int {
 	nA, restA, errA := Elements(a)

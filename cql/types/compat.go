@@ -49,7 +49,7 @@ func (t *Type) IsCompatibleWith(prev *Type) bool {
 }
 
 // collectionCompatible reports whether the collection type t can replace prev. Set elements and map keys must be compatible and also sort
-// in the same order. In a frozen collection, the given callback checks the type of the list elements or map values. In a non-frozen
+// in the same order. In a frozen collection, the callback "values" checks the type of the list elements or map values. In a non-frozen
 // collection, IsSerializationCompatibleWith checks that type.
 func (t *Type) collectionCompatible(prev *Type, values func(t, prev *Type) bool) bool {
 	if t.Kind != prev.Kind || t.Frozen != prev.Frozen {

@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
-// components returns the types of a CompositeType, or nil for any other type.
+// This method returns the component types if t is a CompositeType, and nil for any other type.
 func (t *Type) components() (all []*Type) {
 	list, ok := strings.CutPrefix(t.Class, marshalPackage+"CompositeType(")
 	if !ok {
@@ -21,9 +21,9 @@ func (t *Type) components() (all []*Type) {
 	return tuple.Elems
 }
 
-// compositeFromString parses values that are separated by colons, such as abc:123. If the last part is "!" or "_", the result is a bound,
-// and the other parts form a prefix. With "!" the bound sorts after all values that have this prefix, and with "_" it sorts before them.
-// Source: org.apache.cassandra.db.marshal.AbstractCompositeType.fromString.
+// compositeFromString parses values that are separated by colons, such as abc:123. If the last part is "!" or "_", the result is a range
+// bound, and the other parts form a prefix. With "!" the bound sorts after all values that have this prefix, and with "_" it sorts before
+// them. Source: org.apache.cassandra.db.marshal.AbstractCompositeType.fromString.
 func compositeFromString(components []*Type, s string) ([]byte, error) {
 	out := []byte{}
 	for i, rest, more := 0, s, s != ""; more; i++ {

@@ -96,8 +96,8 @@ func ParseDuration(s string) (DurationValue, error) {
 	return d, nil
 }
 
-// standard parses a duration in the standard format, which consists of numbers with units, such as 1h30m. The result ok is false if s has
-// another format.
+// This method parses a duration in the standard format, which consists of numbers with units, such as 1h30m. The result "ok" is false if s
+// has another format.
 func (b *durationBuilder) standard(s string) (ok bool, err error) {
 	if s == "" {
 		return false, nil
@@ -147,8 +147,8 @@ func unitAt(s string) (unit, size int) {
 	return unit, size
 }
 
-// iso parses a part of an ISO 8601 duration, such as 1Y2M. Each number is followed by one of the given letters. The letters must appear in
-// the given order, and each at most once.
+// This method parses a part of an ISO 8601 duration, such as 1Y2M. Each number must be followed by a character from the string "letters".
+// The characters must appear in the order of that string, and each at most once.
 func (b *durationBuilder) iso(s, letters string, units []int) (ok bool, err error) {
 	next := 0
 	for s != "" && err == nil {
@@ -167,7 +167,7 @@ func (b *durationBuilder) iso(s, letters string, units []int) (ok bool, err erro
 	return true, err
 }
 
-// alternative parses the alternative ISO 8601 format of a duration, yyyy-mm-ddThh:mm:ss. The numbers need not form a valid date.
+// This method parses the alternative ISO 8601 format of a duration, yyyy-mm-ddThh:mm:ss. The numbers need not form a valid date.
 func (b *durationBuilder) alternative(s string) (ok bool, err error) {
 	const shape = "dddd-dd-ddTdd:dd:dd"
 	if len(s) != len(shape) {

@@ -124,8 +124,8 @@ func valueOr(v []byte, err error) ([]byte, error) {
 	return v, nil
 }
 
-// parseInt parses a signed number that must fit into the given number of bits. The last parameter is the Java type that the error message
-// mentions.
+// parseInt parses a signed number that must fit into the given number of bits. The parameter "name" is the Java type that the error
+// message mentions.
 func parseInt(s string, bits int, name string) (int64, error) {
 	n, err := strconv.ParseInt(s, 10, bits)
 	if err != nil {

@@ -118,8 +118,8 @@ const (
 	// maxTypeDepth is the maximum nesting depth of parsed types, because later code processes them recursively.
 	maxTypeDepth = 64
 	// maxJavaDepth limits the nesting of types that are written as Java class names. The limit is high, because the parser must be able to
-	// read the SSTable header of every type that a schema has ever accepted. Such a header nests more deeply than CQL does: it spells out
-	// user types, and adds wrappers such as FrozenType.
+	// read every type that a schema has ever accepted from an SSTable header. A type nests more deeply in such a header than in CQL. The
+	// header spells out user types, and adds wrappers such as FrozenType.
 	maxJavaDepth = 2048
 )
 
@@ -127,7 +127,7 @@ const (
 type nameParser struct {
 	s string
 	i int
-	// opaque counts how many classes without a CQL name enclose the current position.
+	// This field counts how many classes without a CQL name enclose the current position.
 	opaque int
 }
 
@@ -148,7 +148,8 @@ func (p *nameParser) take(c byte) bool {
 	return false
 }
 
-// word consumes and returns the next word. A word consists of letters, digits, underscores and the characters of the given string.
+// This method consumes and returns the next word. A word consists of letters, digits, underscores and the characters in the string
+// "others".
 func (p *nameParser) word(others string) string {
 	p.skip()
 	start := p.i

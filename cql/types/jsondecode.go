@@ -359,8 +359,8 @@ func (d *jsonDecoder) unit() rune {
 	return n
 }
 
-// closed reads the character after an element of an array or object. It returns false for a comma, and true for the closing bracket or
-// brace. For anything else it records an error and returns true.
+// This method reads the character after an element of an array or object. It returns false for a comma, and true for the closing bracket
+// or brace. For anything else it records an error and returns true.
 func (d *jsonDecoder) closed(mark byte, name string, start int) bool {
 	d.skip()
 	switch {
@@ -378,7 +378,8 @@ func (d *jsonDecoder) closed(mark byte, name string, start int) bool {
 	return true
 }
 
-// endOf reports that the text ends within an array or object that started at byte start.
+// endOf records the error for a text that ends within an array or object. The parameter "start" is the byte offset at which that array or
+// object began.
 func (d *jsonDecoder) endOf(name string, start int) {
 	line, column := d.position(start)
 	d.fail(d.i, "Unexpected end-of-input: expected close marker for %s (start marker at [Source: REDACTED "+

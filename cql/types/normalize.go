@@ -60,7 +60,7 @@ func (t *Type) emptyToNull(v []byte) []byte {
 	return out
 }
 
-// rewrites reports whether the stored form of an element of type t can differ from its input.
+// This method reports whether normalizing can change the bytes of an element of type t.
 func (t *Type) rewrites() bool {
 	switch t.Kind {
 	case Set, Map, Boolean, Varint, Decimal, Inet, Duration:
@@ -71,9 +71,9 @@ func (t *Type) rewrites() bool {
 	return false
 }
 
-// canonical returns a valid value in the form that Cassandra gives it by decoding it and encoding it again. Sets and maps are sorted,
-// numbers have no padding, and IPv4 addresses take four bytes. If nothing changes, the result is v itself. Tuples and UDTs stay unchanged,
-// because Cassandra does not decode their content.
+// This method returns the valid value v in canonical form, which is what Cassandra gets by decoding v and encoding it again. Sets and maps
+// are sorted, numbers have no padding, and IPv4 addresses take four bytes. If nothing changes, the result is v itself. Tuples and UDTs
+// stay unchanged, because Cassandra does not decode their content.
 func (t *Type) canonical(v []byte) []byte {
 	if len(v) == 0 || !t.rewrites() {
 		return v

@@ -64,8 +64,8 @@ func floatDigits(f float64, size int) (digits string, exponent int) {
 	return digits, exponent
 }
 
-// wholeDigits returns the digits of a whole number that a float of the given size represents exactly. It rounds off the
-// last digits if they are below the lowest bit of the mantissa.
+// wholeDigits returns the decimal digits of the whole number n, which is the exact value of a float with "size" bits. It rounds off the
+// last digits if they are finer than the precision of that float's mantissa.
 func wholeDigits(n uint64, size int) (digits string, exponent int) {
 	mantissa := 53
 	if size == 32 {

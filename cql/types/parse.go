@@ -98,7 +98,7 @@ func (p *nameParser) ident() (name string, quoted, ok bool) {
 	return name, false, name != ""
 }
 
-// until returns the text up to the closing quote. A doubled quote stands for one quote in the text.
+// This method returns the text up to the closing quote. A doubled quote stands for one quote in the text.
 func (p *nameParser) until(quote byte) (string, bool) {
 	var b strings.Builder
 	for ; p.i < len(p.s); p.i++ {

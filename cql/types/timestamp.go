@@ -169,9 +169,9 @@ func (c civil) inZone(zone string) (ms int64, ok bool) {
 	return t.UnixMilli(), true
 }
 
-// inLocation interprets a date and a time of day as a wall-clock time in loc. The first parameter holds them as if they were in UTC. If
-// that wall-clock time occurs twice because clocks are set back, inLocation returns the first occurrence. If the time is skipped because
-// clocks are set forward, the result is later by the length of the gap. Source: java.time.ZonedDateTime.ofLocal.
+// inLocation interprets a date and a time of day as a wall-clock time in loc. The parameter "local" holds the date and time as if they
+// were in UTC. If that wall-clock time occurs twice because clocks are set back, inLocation returns the first occurrence. If the time is
+// skipped because clocks are set forward, the result is later by the length of the gap. Source: java.time.ZonedDateTime.ofLocal.
 func inLocation(local time.Time, loc *time.Location) time.Time {
 	if loc == time.UTC {
 		return local
@@ -198,8 +198,8 @@ func inLocation(local time.Time, loc *time.Location) time.Time {
 	return t
 }
 
-// parseZone parses the time zone at the end of a timestamp. An empty text and Z mean UTC. An offset may follow a blank, and the name of a
-// zone must follow a blank.
+// parseZone parses the time zone at the end of a timestamp. An empty text and Z mean UTC. The blank before the zone is optional for an
+// offset, but required for the name of a zone.
 func parseZone(s string) (*time.Location, bool) {
 	name := strings.TrimPrefix(s, " ")
 	switch {

@@ -149,7 +149,7 @@ func (t *Type) validateLength(v []byte) error {
 	return cql.Invalidf(text, len(v))
 }
 
-// validateCollection checks a list, set or map. Null elements are allowed only if the boolean parameter is true.
+// validateCollection checks a list, set or map. Null elements are allowed only if the parameter "nulls" is true.
 func (t *Type) validateCollection(v []byte, nulls bool) error {
 	n, rest, err := Elements(v)
 	if err != nil {

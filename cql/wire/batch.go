@@ -77,8 +77,8 @@ func (b *Batch) readItem(r *Reader, v cql.Version) {
 	b.Items = append(b.Items, it)
 }
 
-// share points each item's Values at its part of b.values, the array that holds the values of all items. It must run after all items are
-// decoded, because that array may be reallocated while it grows.
+// This method sets each item's Values to the item's part of b.values, the array that holds the values of all items. The method must run
+// after all items are decoded, because that array may be reallocated while it grows.
 func (b *Batch) share() {
 	at := 0
 	for i := range b.Items {

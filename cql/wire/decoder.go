@@ -10,8 +10,8 @@ import (
 // DefaultMaxFrame is the default of native_transport_max_frame_size, in bytes.
 const DefaultMaxFrame = 16 << 20
 
-// These constants limit what a client may send. The two body sizes apply until the connection is READY. An oversized frame is skipped if
-// it has at most maxSkip bytes; otherwise the connection is closed.
+// These constants limit what a client may send. The limits maxStartupBody and maxAuthResponseBody apply until the connection is READY. An
+// oversized frame is skipped if it has at most maxSkip bytes; otherwise the connection is closed.
 const (
 	maxStartupBody      = 8 << 10
 	maxAuthResponseBody = 4 << 10
@@ -197,8 +197,8 @@ func (d *Decoder) fromStream(in []byte) (e Envelope, n int, err error) {
 	return e, end, d.open(&e)
 }
 
-// skipBody discards the body of the faulty message with the header h, and returns the fault f. If the body has not arrived completely, it
-// returns ErrMore, and Next returns f once the rest is skipped.
+// skipBody discards the body of the faulty message with the header h, and returns the fault f. If the body has not arrived completely,
+// skipBody returns ErrMore instead. Next then returns f later, once the rest of the body is skipped.
 func (d *Decoder) skipBody(in []byte, h Header, f *Fault) (Envelope, int, error) {
 	end := HeaderSize + int(h.Length)
 	if len(in) >= end {
@@ -208,9 +208,9 @@ func (d *Decoder) skipBody(in []byte, h Header, f *Fault) (Envelope, int, error)
 	return Envelope{}, len(in), d.more(1)
 }
 
-// checkVersion returns a Fault if the next message has a protocol version that is not accepted. Like Cassandra, it needs only the first
-// byte. An old client, or a client of another protocol, may never send a complete header. If the stream id has already arrived, the answer
-// uses it.
+// checkVersion returns a Fault if the next message has a protocol version that is not accepted. Like Cassandra, it needs only the
+// message's first byte, because an old client or a client of another protocol may never send a complete header. If the stream id has
+// already arrived, the Fault includes that id.
 func (d *Decoder) checkVersion(in []byte) *Fault {
 	v := cql.Version(in[0] & 0x7f)
 	if v.Supported() && v >= d.Oldest {
@@ -292,7 +292,7 @@ func directionError(expectResponse bool, o Opcode) *cql.Error {
 	return cql.Protocolf("Wrong protocol direction (expected %s, got %s) for opcode %d (%s)", want, got, int(o), o)
 }
 
-// open decompresses a body and removes a request's custom payload.
+// This method decompresses the body of e. For a request, it also removes the custom payload from the body.
 func (d *Decoder) open(e *Envelope) error {
 	if e.Flags&FlagCompressed != 0 && e.Version < cql.V5 {
 		switch {
@@ -327,8 +327,8 @@ func (d *Decoder) open(e *Envelope) error {
 	return nil
 }
 
-// segment decodes a v5 segment. Its boolean result is true if the segment completes a message that spans several segments. That message is
-// then in d.large.
+// This method decodes a v5 segment. The result "done" is true if the segment completes a message that spans several segments. That message
+// is then in d.large.
 func (d *Decoder) segment(in []byte) (n int, done bool, err error) {
 	lz4 := d.compression == LZ4
 	size := headerSizeOf(lz4)
@@ -440,7 +440,7 @@ func (d *Decoder) gather(part []byte) (done bool, err error) {
 	return len(d.large) == total, nil
 }
 
-// fromLarge returns the message that gather has completed. The caller owns its memory.
+// fromLarge returns the message that Decoder.gather has assembled from several segments. The caller owns the message's memory.
 func (d *Decoder) fromLarge() (Envelope, error) {
 	b := d.large
 	d.large = nil

@@ -88,8 +88,8 @@ func AppendError(dst []byte, v cql.Version, err *cql.Error) []byte {
 	return dst
 }
 
-// timeoutText returns the message for a timeout error. Such an error is sent in place of an error that the client's protocol version
-// lacks. Source: RequestTimeoutException.
+// timeoutText returns the message for a timeout error that replaces another error. That replacement is made if the client's protocol
+// version lacks the original error. Source: RequestTimeoutException.
 func timeoutText(received int) string {
 	return fmt.Sprintf("Operation timed out - received only %d responses.", received)
 }
@@ -134,8 +134,8 @@ func newDetail(code cql.ErrorCode) cql.Detail {
 	return nil
 }
 
-// DecodeError decodes the body of an ERROR. A v4 body only has the number of failed replicas, so they have no
-// addresses. err is set if the body is malformed.
+// DecodeError decodes the body of an ERROR. A v4 body has only the number of failed replicas, so the decoded failures have no addresses.
+// The result err is set if the body is malformed.
 func DecodeError(body []byte, v cql.Version) (e *cql.Error, err error) {
 	r := NewReader(body)
 	e = &cql.Error{Code: cql.ErrorCode(r.Int()), Message: r.String()}

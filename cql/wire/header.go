@@ -131,7 +131,7 @@ type Envelope struct {
 }
 
 // versionError returns the error for a protocol version v that is unsupported, or that is older than the settings allow. Do not change the
-// text for an unsupported version, because the Java, Python and Node.js drivers search for it.
+// text for an unsupported version, because the Java, Python and Node.js drivers look for that text.
 func versionError(v, oldest cql.Version) *cql.Error {
 	if v.Supported() {
 		return cql.Protocolf("Rejecting Protocol Version %s < %s.", v, oldest)

@@ -45,7 +45,7 @@ func NewMetadata(columns []ColumnSpec) *Metadata {
 	return md
 }
 
-// global reports whether all columns have a common keyspace and table.
+// This method reports whether all columns have a common keyspace and table.
 func (md *Metadata) global() bool {
 	return len(md.Columns) > 0 && (md.Keyspace != "" || md.Table != "")
 }
@@ -97,8 +97,8 @@ func AppendRowsMetadata(dst []byte, v cql.Version, md *Metadata, o RowsOptions) 
 	return append(dst, md.columns(v)...)
 }
 
-// columns returns the column descriptions, encoded for protocol version v. If all columns belong to one table, the names of the keyspace
-// and the table come first.
+// This method returns the column descriptions, encoded for protocol version v. If all columns belong to one table, the names of the
+// keyspace and the table come first.
 func (md *Metadata) columns(v cql.Version) []byte {
 	if b := md.encoded[v].Load(); b != nil {
 		return *b

@@ -144,7 +144,7 @@ func (o *Output) AddRaw(b []byte) {
 	o.b = append(o.b, b...)
 }
 
-// Bytes closes the open segment and returns everything collected. It is valid until the next call.
+// Bytes completes the v5 segment that is being filled, and returns all collected bytes. The result is valid until the next call.
 func (o *Output) Bytes() []byte {
 	o.seal()
 	return o.b
@@ -206,8 +206,8 @@ func (o *Output) seal() {
 	o.seg = -1
 }
 
-// split handles an envelope that does not fit into the v5 segment that is being filled. env is the envelope's offset in the buffer. split
-// closes the segment just before that offset, and puts the envelope into one or more segments of its own.
+// This method handles an envelope that does not fit into the v5 segment that is being filled. The parameter env is the envelope's offset
+// in the buffer. The method closes the segment just before that offset, and gives the envelope one or more segments of its own.
 func (o *Output) split(env int) {
 	if o.compression == LZ4 {
 		if env > o.seg {

@@ -119,7 +119,7 @@ func (p *QueryParams) readValues(r *Reader, v cql.Version) {
 	}
 }
 
-// flags returns p.Flags, and adds the flag of each field that has a value. So clients need not set these flags themselves.
+// This method returns p.Flags, plus the flag of each field that has a value. So clients need not set these flags themselves.
 func (p *QueryParams) flags(v cql.Version) QueryFlags {
 	f := p.Flags
 	set := func(on bool, bit QueryFlags) {

@@ -55,8 +55,8 @@ func (r *Reader) missing(what string) {
 	r.Fail(cql.Protocolf("Not enough bytes to read %s", what))
 }
 
-// take returns the next n bytes. If fewer remain, it returns nil and records an error. The string parameter names the missing field in
-// that error.
+// This method returns the next n bytes. If fewer remain, it returns nil and records an error. The parameter "what" names the missing field
+// in that error.
 func (r *Reader) take(n int, what string) []byte {
 	if n < 0 || n > len(r.b)-r.off {
 		r.missing(what)
@@ -190,8 +190,9 @@ func (r *Reader) Value(version cql.Version) Value {
 	return Value{}
 }
 
-// count reads a [short] number of elements, and checks that the rest of the body can hold that many. The integer parameter is the minimum
-// length of one element. The string parameter names an element's first field, for the error message.
+// This method reads a [short] number of elements, and checks that the rest of the body can hold that many. The parameter "size" is the
+// minimum length of one element. The parameter "what" names the field with which each element begins. If the body is too short, the error
+// reports that field as missing.
 func (r *Reader) count(size int, what string) int {
 	n := int(r.Short())
 	if n*size > r.Len() {

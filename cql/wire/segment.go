@@ -57,7 +57,7 @@ func putSegmentHeader(b []byte, h segmentHeader, lz4 bool) {
 }
 
 // decodeSegmentHeader decodes the segment header at the start of b. The header must be complete. An error has Cassandra's text, which
-// begins with the connection's id. The last parameter supplies that id.
+// begins with the connection's id. The parameter "channel" supplies that id.
 func decodeSegmentHeader(b []byte, lz4 bool, channel string) (h segmentHeader, err *cql.Error) {
 	n := headerSizeOf(lz4) - 3
 	var v uint64

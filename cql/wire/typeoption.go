@@ -64,7 +64,7 @@ func appendType(dst []byte, v cql.Version, t *types.Type) []byte {
 	return AppendString(AppendShort(dst, optionCustom), t.JavaName())
 }
 
-// typeText is what the error for an incomplete body calls a missing [option].
+// typeText is the name for a missing [option] in the error about an incomplete body.
 const typeText = "a type option"
 
 // maxTypeDepth is the maximum nesting depth of a type in a peer's message.

@@ -13,14 +13,14 @@ const largeBody = 1 << 20
 // unpackStep is how many bytes are decompressed between two pauses. The pauses let other goroutines run.
 const unpackStep = 256 << 10
 
-// unpacked is a buffer that is being filled with decompressed data.
+// This type is a buffer that is being filled with decompressed data.
 type unpacked struct {
 	b    []byte // has the final length
 	n    int    // bytes written so far
 	last int    // position of the last pause
-	// These two fields describe a match that has not been copied yet. The first says how many bytes back the match's source lies, and the
-	// second is the match's length. The copy is delayed so that consecutive matches with the same offset can be copied as one. A long run
-	// of equal bytes consists of many such matches.
+	// These two fields describe a match that has not been copied yet. The field "offset" says how many bytes back the match's source lies,
+	// and the field "more" is the match's length. The copy is delayed so that consecutive matches with the same offset can be copied as
+	// one. A long run of equal bytes consists of many such matches.
 	offset, more int
 }
 
@@ -33,12 +33,12 @@ func (u *unpacked) yield() {
 	}
 }
 
-// short is the length limit, in bytes, for the fast path that copies a literal or a match of a compressed block. Most literals and matches
-// are that short. If the buffers have room, the fast path always copies exactly this many bytes. The excess bytes are overwritten by the
-// next literal or match.
+// This constant is the length limit, in bytes, for the fast path that copies a literal or a match of a compressed block. Most literals and
+// matches are within the limit. If the buffers have room, the fast path always copies exactly this many bytes. The excess bytes are
+// overwritten by the next literal or match.
 const short = 16
 
-// literal appends the first n bytes of src. ok is false if src is too short or the buffer is full.
+// This method appends the first n bytes of src. The result "ok" is false if src is too short or the buffer is full.
 func (u *unpacked) literal(src []byte, n int) (ok bool) {
 	if u.more > 0 && !u.run() {
 		return false
@@ -59,7 +59,7 @@ func (u *unpacked) literal(src []byte, n int) (ok bool) {
 	return true
 }
 
-// match appends a copy of n earlier bytes. The given offset says how far before the end of the output those bytes begin. Source and
+// This method appends a copy of n earlier bytes. The given offset says how far before the end of the output those bytes begin. Source and
 // destination may overlap. The result is false if the offset is invalid or the buffer is full.
 func (u *unpacked) match(offset, n int) (ok bool) {
 	if u.more > 0 {
@@ -95,8 +95,8 @@ func (u *unpacked) run() (ok bool) {
 // full reports whether the buffer is completely filled.
 func (u *unpacked) full() bool { return (u.more == 0 || u.run()) && u.n == len(u.b) }
 
-// unpackSnappy decompresses the elements of a Snappy block, without its length, into dst, and reports whether they fill
-// it exactly. Source: format_description.txt of Snappy.
+// unpackSnappy decompresses a Snappy block into dst, and reports whether the block fills dst exactly. src holds only the block's elements,
+// without the length that precedes them. Source: format_description.txt of Snappy.
 func unpackSnappy(dst, src []byte) bool {
 	u := unpacked{b: dst}
 	for len(src) > 0 {

@@ -14,9 +14,9 @@ const (
 	helping = 32
 )
 
-// Backlog is a list of work that one goroutine, its owner, has received at once. The owner works through the list from its start, and
-// offers it to a helper goroutine. Go's scheduler runs the helper only if a core is idle. That helper then calls a further helper, and so
-// on. If all cores are busy, the owner does all the work, and has paid for just one goroutine.
+// Backlog is a list of work that one goroutine, the owner, has received at once. The owner works through the list from the front, and
+// starts a helper goroutine that takes items from the same list. Go's scheduler runs the helper only if a core is idle. That helper then
+// starts a further helper, and so on. If all cores are busy, the owner does all the work, and the only extra cost is one goroutine.
 type Backlog[T any] struct {
 	items   []T
 	taken   atomic.Int64
@@ -25,9 +25,9 @@ type Backlog[T any] struct {
 	help    func(*Backlog[T])
 }
 
-// Share returns a Backlog of the given items, which the caller must not change any more. The caller must then call Take until it returns
-// nil. The function start must run its argument on a new goroutine. Each such helper goroutine runs the function help, which takes items
-// for as long as it likes.
+// Share returns a Backlog of the given items, which the caller must not change any more. The caller must then call Take until Take returns
+// nil. The callback "start" must run its argument on a new goroutine. Each such helper goroutine runs the callback "help", which may take
+// as many items as it likes.
 func Share[T any](items []T, start func(func()), help func(*Backlog[T])) *Backlog[T] {
 	b := &Backlog[T]{items: items, start: start, help: help}
 	if len(items) >= WorthSharing {

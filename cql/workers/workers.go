@@ -15,7 +15,8 @@ const restTime = time.Second
 
 // Pool is a pool of goroutines. The zero value is ready. It is safe for concurrent use and must not be copied.
 type Pool struct {
-	// A large machine uses one part for every coresPerPart cores, so that its cores do not all wait for one lock.
+	// The pool is divided into parts, each with its own lock. A large machine uses one part for every coresPerPart cores, so that the
+	// cores do not all wait for one lock.
 	parts   [16]part
 	running sync.WaitGroup
 }
@@ -25,7 +26,7 @@ const coresPerPart = 4
 // Go runs f on a goroutine of the pool. The pool has no size limit; the caller must limit the number of calls.
 func (p *Pool) Go(f func()) {
 	i := 0
-	// The part is drawn at random. With one part for each core, every part would grow to the size that the busiest caller needs.
+	// Choose a part at random. If each core always used its own part, every part would grow to the size that the busiest caller needs.
 	if n := min(percore.Cores()/coresPerPart, len(p.parts)); n > 1 {
 		i = rand.IntN(n)
 	}
@@ -65,7 +66,7 @@ func (c *part) start(f func(), running *sync.WaitGroup) {
 	next <- f
 }
 
-// work runs f and then further functions, until the goroutine is stopped.
+// This method runs f and then further functions, until the goroutine is stopped.
 func (c *part) work(f func()) {
 	next := make(chan func(), 1)
 	for ok := true; ok; f, ok = <-next {
@@ -76,8 +77,8 @@ func (c *part) work(f func()) {
 	}
 }
 
-// rest adds the calling goroutine to the idle list. The goroutine then receives its next function on the given channel. The result is
-// false if the pool has been closed.
+// This method adds the calling goroutine to the idle list. The goroutine then receives its next function on the channel "next". The result
+// is false if the pool has been closed.
 func (c *part) rest(next chan func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +93,7 @@ func (c *part) rest(next chan func()) bool {
 	return true
 }
 
-// look is called at the interval restTime. It stops the goroutines that have been idle for that whole interval.
+// This method is called at the interval restTime. It stops the goroutines that have been idle for that whole interval.
 func (c *part) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,8 +33,8 @@ const (
 	doubleQuote
 )
 
-// listed holds, for each class, the characters that are assigned to that class explicitly. The classes must match Unicode 6.3. For these
-// characters, the right class cannot be derived from today's Unicode categories and scripts.
+// This table lists, for each class, the characters that are assigned to that class explicitly. The classes must match Unicode 6.3. For
+// these characters, the right class cannot be derived from today's Unicode categories and scripts.
 var listed = [...]string{
 	other:        "\u200b\u3006",
 	letter:       "\u05f3\u1885\u1886\u3005\u303b",

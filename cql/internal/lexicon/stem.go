@@ -34,8 +34,10 @@ var stemmers = map[string]func(*snowballstem.Env) bool{
 // HasStems reports whether Stem knows a language.
 func HasStems(language string) bool { return stemmers[language] != nil }
 
-// Stem returns the stem of a word, in a language that HasStems knows. Snowball 2.0 changed how the diaeresis is treated in Russian and
-// French. The library has the older rules, so Stem makes up for that change.
+// Stem returns the stem of a word. HasStems must be true for the language.
+//
+// Snowball 2.0 changed how the diaeresis is treated in Russian and French. The snowballstem library still has the older rules, so Stem
+// applies that change itself.
 func Stem(language, word string) string {
 	marked := word
 	switch language {

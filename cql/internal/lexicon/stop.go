@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// stopList has a line for each language for which Cassandra has a list (source: StopWordFactory): its two letters, and then
-// its words in sorted order. data/LICENSES.txt names the authors.
+// stopList has one line for each language that has stop words in Cassandra (source: StopWordFactory). A line holds the two-letter language
+// code, followed by the stop words in sorted order. data/LICENSES.txt names the authors of the lists.
 //
 //go:embed data/stopwords.txt
 var stopList string

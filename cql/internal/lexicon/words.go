@@ -48,8 +48,8 @@ func Words(s string) iter.Seq[string] {
 	}
 }
 
-// wordEnd scans the word that begins at the given offset. It returns the end of the word, and the offset at which the scan stopped. If it
-// finds only connectors such as underscores, the word is empty and ends where it begins.
+// wordEnd scans the word that begins at the offset "start". It returns the end of the word, and the offset at which the scan stopped. If
+// the scan finds only connectors such as underscores, the word is empty, and "end" equals "start".
 func wordEnd(s string, start int) (end, read int) {
 	// The variable "last" is the class of the previous character. The flag "joined" is true if punctuation ties that character to the one
 	// before it.
