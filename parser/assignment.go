@@ -62,7 +62,7 @@ func (c *cursor) assigned(a *ast.Assignment) (err error) {
 	return err
 }
 
-// combined parses column + term, column - term and column INTEGER.
+// This method parses an assignment's right side of the form "column + term", "column - term" or "column INTEGER".
 func (c *cursor) combined(a *ast.Assignment) (err error) {
 	column, err := c.columnName()
 	if err != nil {
@@ -96,8 +96,8 @@ func (c *cursor) combined(a *ast.Assignment) (err error) {
 	return nil
 }
 
-// wrongColumn returns the error for an assignment whose two columns differ, such as a = b + 1. The given string shows what the right side
-// should look like, and becomes part of the message.
+// wrongColumn returns the error for an assignment whose two columns differ, such as a = b + 1. The parameter "form" shows what the right
+// side should look like, and becomes part of the message.
 func (c *cursor) wrongColumn(form string) error {
 	return c.refuse("Only expressions of the form X = " + form + " are supported.")
 }

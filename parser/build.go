@@ -106,7 +106,7 @@ func (b *builder) insert(s *insertStatement) *ast.Insert {
 	return out
 }
 
-// using returns the parts of a USING clause. If a part is repeated, the last one counts.
+// This function returns the parts of a USING clause. If a part is repeated, the last one counts.
 func using(u *usingClause) (out ast.Using) {
 	if u == nil {
 		return out
@@ -131,7 +131,8 @@ func (b *builder) update(s *updateStatement) *ast.Update {
 	return out
 }
 
-// conditions returns the content of an IF clause: whether it is IF EXISTS, and its conditions. The clause c may be nil.
+// This function returns the content of the IF clause c, which may be nil. The result "exists" is true for IF EXISTS, and "out" holds the
+// clause's conditions.
 func conditions(c *ifClause) (exists bool, out []ast.Condition) {
 	if c == nil {
 		return false, nil
@@ -195,7 +196,7 @@ func (b *builder) addProperty(list []ast.Property, p ast.Property) []ast.Propert
 	return append(list, p)
 }
 
-// long returns the text of an integer, or "" if v is nil. It records an error if the integer does not fit into 64 bits.
+// This method returns the text of the integer v, or "" if v is nil. It records an error if the integer does not fit into 64 bits.
 func (b *builder) long(v *integer, text string) string {
 	if v == nil {
 		return ""
@@ -206,7 +207,7 @@ func (b *builder) long(v *integer, text string) string {
 	return v.Text
 }
 
-// other returns the tree of a statement that is recognised but not supported. The tree holds the statement's text.
+// This method returns the tree of a statement that is recognised but not supported. The tree holds the statement's text.
 func (b *builder) other(s *statement, text string, toks []Token) ast.Statement {
 	last := len(toks) - 1
 	for toks[last].Kind == kindSemicolon {

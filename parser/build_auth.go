@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// access returns the tree of a statement about roles, permissions or identities. It returns nil for any other statement.
+// This method returns the tree of a statement about roles, permissions or identities. It returns nil for any other statement.
 func (b *builder) access(s *statement) ast.Statement {
 	switch {
 	case s.Create != nil && s.Create.Role != nil:
@@ -75,7 +75,7 @@ func (s *listStatement) tree() ast.Statement {
 	return out
 }
 
-// names returns the names of the listed permissions. For ALL, the result is empty.
+// This method returns the names of the listed permissions. For ALL, the result is empty.
 func (p *permissions) names() (out []string) {
 	return lists.Append(nil, p.List, func(one permission) string { return strings.ToUpper(one.Name + one.Others) })
 }
@@ -169,8 +169,8 @@ func texts(in []text) []string {
 	return lists.Map(in, func(t text) string { return t.Text })
 }
 
-// permissions records an error if none of the listed permissions applies to the resource. Source: Parser.g,
-// filterPermissions, and IResource.applicablePermissions.
+// This method records an error if none of the listed permissions applies to the resource. Source: Parser.g, filterPermissions, and
+// IResource.applicablePermissions.
 func (b *builder) permissions(p *permissions, r *resource) {
 	if p.All || r.Function != nil || r.AllFunctions != nil && r.AllFunctions.Keyspace != nil && r.AllFunctions.Keyspace.Name.Name == "system" {
 		return // the planner checks a single function, because errors about the function itself must come first
@@ -182,7 +182,7 @@ func (b *builder) permissions(p *permissions, r *resource) {
 	b.refuse(cql.Syntaxf("Resource type %s does not support any of the requested permissions", class))
 }
 
-// applicable returns the class of a resource and the permissions that can be granted on it.
+// This method returns the class of a resource, and the permissions that can be granted on that resource.
 func (r *resource) applicable() (class, permissions string) {
 	const data = " ALTER DROP SELECT MODIFY AUTHORIZE UNMASK SELECT_MASKED "
 	switch {

@@ -57,8 +57,8 @@ func (c *cursor) expect(k Kind) error {
 	return nil
 }
 
-// unexpected is the error for an unexpected token. Its fields help to imitate the messages of Cassandra's ANTLR parser. The field "from"
-// is the offset at which that parser would have begun to choose between rules. That is at the unexpected token or before it. The field
+// This type is the error for an unexpected token. Its fields help to imitate the messages of Cassandra's ANTLR parser. The field "from" is
+// the offset at which that parser would have begun to choose between rules. That offset is at the unexpected token or before it. The field
 // "want" is the only kind of token that was allowed, or kindEOF if several kinds were allowed.
 type unexpected struct {
 	participle.ParseError
@@ -76,8 +76,8 @@ func (c *cursor) mismatch(k Kind) error {
 // noViable returns the error for a token that fits no rule.
 func (c *cursor) noViable() error { return c.noViableFrom(c.Peek()) }
 
-// noViableFrom returns the error for a next token that fits no rule. The given token is the one at which the parser began to select a
-// rule.
+// noViableFrom returns the error for a next token that fits no rule. The parameter "start" is the token at which the parser began to
+// select a rule.
 func (c *cursor) noViableFrom(start *lexer.Token) error {
 	t := *c.Peek()
 	return &unexpected{participle.ParseError{Msg: "no viable alternative", Pos: t.Pos}, t, start.Pos.Offset, kindEOF}
@@ -121,7 +121,7 @@ func (c *cursor) refuse(text string) error {
 	return c.refusal(refusedText, text)
 }
 
-// enter enters another level of nesting. The caller leaves it with c.depth--.
+// This method enters another level of nesting. The caller leaves that level with c.depth--.
 func (c *cursor) enter() error {
 	if c.depth++; c.depth > 2*maxDepth {
 		return c.refusal(refusedDepth, "nested too deep")
@@ -161,9 +161,11 @@ func nameText(t *lexer.Token) string {
 	return strings.ToLower(written(t))
 }
 
-// follows is called at the end of a rule. It takes the rule's first token, and the set of tokens that may follow the rule. It returns an
-// error unless the next token is in that set. The error says "no viable alternative" instead of naming an expected token, because
-// Cassandra's parser looks one token ahead at the end of such rules.
+// This method is called at the end of a grammar rule. It returns an error unless the next token is in "set", the tokens that may follow
+// the rule. The parameter "start" is the rule's first token.
+//
+// The error says "no viable alternative" instead of naming an expected token. Cassandra's parser words it that way, because it looks one
+// token ahead at the end of such rules.
 func (c *cursor) follows(start *lexer.Token, set *kindSet) error {
 	if k := c.kind(); k != kindEOF && k != kindBroken && !c.among(set) {
 		return c.noViableFrom(start)
@@ -194,8 +196,8 @@ func (c *cursor) literal() *ast.Literal {
 	return &ast.Literal{Kind: l.Kind, Text: l.Text, Slot: slotOf(t)}
 }
 
-// marker parses a bind marker, which is ? or :name. It temporarily stores the marker's offset in the text in the field Index. After the
-// whole statement is parsed, the function "number" replaces these offsets with the real indexes.
+// This method parses a bind marker, which is ? or :name. For now, it stores the marker's text offset in the field Index. After the whole
+// statement is parsed, the function "number" replaces these offsets with the real indexes.
 func (c *cursor) marker() (*ast.Marker, error) {
 	t := c.Next()
 	m := &ast.Marker{Index: t.Pos.Offset}
@@ -210,7 +212,7 @@ func (c *cursor) marker() (*ast.Marker, error) {
 }
 
 // markerKeyspace checks whether a ? marker is used as the keyspace of a function call, as in ?.f(x). Cassandra's grammar has a special
-// error for that. The boolean parameter is true if the marker is a selector, which may be followed by accesses to fields and elements.
+// error for that. The parameter "fields" is true if the marker is a selector, which may be followed by accesses to fields and elements.
 func (c *cursor) markerKeyspace(t *lexer.Token, fields bool) error {
 	mark := c.MakeCheckpoint()
 	if !c.accept(kindDot) {

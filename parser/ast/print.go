@@ -13,7 +13,7 @@ import (
 // printer writes a syntax tree as CQL. Parsing the output gives the same tree, except that Literal.Slot may differ.
 type printer struct {
 	strings.Builder
-	// selecting is set while the printer writes a selector. More names need quotes there than elsewhere.
+	// This flag is set while the printer writes a selector. More names need quotes there than elsewhere.
 	selecting bool
 }
 

@@ -2,7 +2,7 @@ package ast
 
 import "github.com/helenusdb/helenus/cql"
 
-// clauses writes the entries of a WITH clause: WITH before the first, AND before the others.
+// This type writes the entries of a WITH clause. It puts WITH before the first entry, and AND before the others.
 type clauses struct {
 	*printer
 	n int

@@ -17,7 +17,7 @@ const (
 type Role struct {
 	Verb Verb
 	Name string
-	// If is set for IF NOT EXISTS in a CREATE statement, and for IF EXISTS in an ALTER or DROP statement.
+	// The field named If is set for IF NOT EXISTS in a CREATE statement, and for IF EXISTS in an ALTER or DROP statement.
 	If      bool
 	Options RoleOptions // empty for DROP
 }

@@ -27,8 +27,8 @@ type Completer struct {
 	Files bool
 }
 
-// Complete returns the partial word at the cursor, and the choices that may replace it. The two strings are the text before the cursor and
-// the text after it.
+// Complete returns the partial word at the cursor, and the choices that may replace that word. The parameters "before" and "after" hold
+// the text on the two sides of the cursor.
 func (c *Completer) Complete(ctx context.Context, before, after string) (word string, choices []string) {
 	tokens, transaction := statementOf(script.Tokens(before), len(before))
 	if n := len(tokens) - 1; n >= 0 && tokens[n].End == len(before) && tokens[n].Kind != script.Mark {
@@ -58,7 +58,7 @@ func (c *Completer) Complete(ctx context.Context, before, after string) (word st
 }
 
 // statementOf returns the tokens of the last statement, which may be inside a batch or a transaction. It also reports whether that
-// statement is inside a transaction. The integer parameter is the length of the text.
+// statement is inside a transaction. The parameter "end" is the length of the text from which the tokens come.
 func statementOf(tokens []script.Token, end int) (last []script.Token, transaction bool) {
 	from := 0
 	for i, t := range tokens {
@@ -78,8 +78,8 @@ func statementOf(tokens []script.Token, end int) (last []script.Token, transacti
 	return tokens[from:], transaction
 }
 
-// place is the position in a statement at which a word is to be completed. It holds the statement's tokens before that word, and their
-// text. The field "all" holds the tokens on both sides of the cursor.
+// A place is the position in a statement at which a word is to be completed. The field "tokens" holds the statement's tokens before that
+// word, and the field "text" holds the text of those tokens. The field "all" holds the tokens on both sides of the cursor.
 type place struct {
 	*Completer
 	tokens, all []script.Token
@@ -101,8 +101,8 @@ func (p *place) has(word string) bool {
 	return slices.ContainsFunc(p.tokens, func(t script.Token) bool { return t.Is(word) })
 }
 
-// files returns the paths that begin with the given text. The path of a file ends with the closing quote, and the path of a folder ends
-// with a slash.
+// This function returns the paths that begin with the given text. The path of a file ends with the closing quote, and the path of a folder
+// ends with a slash.
 func files(typed string) (paths []string) {
 	folder, prefix := filepath.Split(typed)
 	path := folder

@@ -10,7 +10,7 @@ import (
 	"github.com/helenusdb/helenus/parser"
 )
 
-// keywords returns, in upper case, the keywords that are allowed at this position and begin with the given partial word.
+// This method returns, in upper case, the keywords that are allowed at this position and begin with the given partial word.
 func (p *place) keywords(word string) []string {
 	unwanted := func(k string) bool { return !strings.HasPrefix(k, strings.ToUpper(word)) }
 	var words []string
@@ -81,9 +81,11 @@ func allKeywords() (words []string) {
 	return words
 }
 
-// accepted filters the given keywords, and keeps the ones that can continue the statement. Where a name is allowed, the parser accepts
-// most keywords as names, and suggesting all of them would be useless. At such a position, a keyword is kept only if it acts as a keyword.
-// The test is whether some word can follow it that cannot follow an ordinary name.
+// This method filters the given keywords, and keeps the ones that can continue the statement.
+//
+// Where a name is allowed, the parser accepts most keywords as names, and suggesting all of them would be useless. At such a position, a
+// word is kept only if the parser reads it as a keyword. That is the case if the parser accepts some continuation after this word, but
+// rejects the same continuation after an ordinary name.
 func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })
@@ -99,7 +101,7 @@ func (p *place) accepted(words []string) []string {
 
 const anyName = "x"
 
-// viable reports whether the text is a valid statement, or the beginning of one.
+// This function reports whether the text is a valid statement, or the beginning of one.
 func viable(text string) bool {
 	_, err := parser.Parse(text)
 	return err == nil || strings.HasPrefix(err.Error(), "line 0:-1 ")

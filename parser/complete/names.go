@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client/script"
 )
 
-// names returns the names that may come next in the statement. They are quoted where necessary.
+// This method returns the names that may come next in the statement. The names are quoted where necessary.
 func (p *place) names(ctx context.Context) []string {
 	keyspace, at := "", *p
 	if n := len(p.tokens); n >= 2 && p.follows(".") {
@@ -38,7 +38,7 @@ func (p *place) names(ctx context.Context) []string {
 	return names
 }
 
-// objects returns the kinds of schema objects, such as "table" or "keyspace", whose name may come next in the statement. The kinds are
+// This method returns the kinds of schema objects, such as "table" or "keyspace", whose name may come next in the statement. The kinds are
 // named as in system_schema.
 func (p *place) objects() []string {
 	switch {
@@ -56,7 +56,7 @@ func (p *place) objects() []string {
 	return nil
 }
 
-// columns returns the column names of the statement's table, or nil if a column name cannot come next.
+// This method returns the column names of the statement's table, or nil if a column name cannot come next.
 func (p *place) columns(ctx context.Context) []string {
 	inValues := p.has("VALUES") || p.begins("COPY") && (p.has("FROM") || p.has("TO"))
 	if inValues || p.has("WITH") || !p.follows("SELECT", "DISTINCT", "JSON", "DELETE", "WHERE", "AND", "SET", "IF", "BY", "DROP", "RENAME", "(", ",") {
