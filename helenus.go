@@ -58,13 +58,13 @@ type DB struct {
 	err  error // the result of Close
 }
 
-// fixed lists the settings that Options.Settings must not contain, each with advice on which field of Options to set instead.
+// This map lists the settings that Options.Settings must not contain, each with advice on which field of Options to set instead.
 var fixed = map[string]string{
 	"data_file_directories": "set Options.Dir instead", "rpc_address": "set Options.Address instead", "rpc_interface": "set Options.Address instead",
 	"native_transport_port": "set Options.Address instead",
 }
 
-// options maps the flags of the helenus command to the matching option or setting of this package, for error messages.
+// This map is used for error messages. It translates each flag of the helenus command to the matching option or setting of this package.
 var options = map[string]string{
 	"port": "Options.Address", "listen-address": "Options.Address", "insecure": "Options.Insecure", "data-dir": "Options.Dir",
 	"internode-port": "the setting storage_port", "internode-address": "the setting listen_address",

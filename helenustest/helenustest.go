@@ -44,7 +44,7 @@ func Nodes(n int) Option { return func(o *options) { o.nodes = n } }
 // Setting sets a cassandra.yaml setting on all nodes, as in Setting("authenticator", "PasswordAuthenticator").
 func Setting(name, value string) Option { return func(o *options) { o.settings[name] = value } }
 
-// fixed lists the settings that Start chooses itself, and that a test therefore cannot set with Setting.
+// This map lists the settings that Start chooses itself, and that a test therefore cannot set with Setting.
 var fixed = func() map[string]string {
 	m := map[string]string{}
 	for _, name := range []string{
@@ -60,11 +60,11 @@ var fixed = func() map[string]string {
 type Cluster struct {
 	nodes []*Node
 	t     testing.TB
-	// ended is set when the test has ended. No failure may be reported to t after that.
+	// This flag is set when the test has ended. No failure may be reported to t after that.
 	ended atomic.Bool
 }
 
-// failed fails the test if err is not nil, unless the test has already ended.
+// This method fails the test if err is not nil, unless the test has already ended.
 func (c *Cluster) failed(what string, err error) {
 	if err != nil && !c.ended.Load() {
 		c.t.Errorf("helenustest: %s: %v", what, err)
