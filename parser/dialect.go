@@ -38,24 +38,24 @@ func (*six) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// six reports whether the dialect is 6.0. It is false at the end of the text.
+// This method reports whether the dialect is 6.0. It returns false if the cursor is at the end of the text.
 func (c *cursor) six() bool { return c.Peek().Pos.Column >= modeSix }
 
 // inTransaction reports whether the text is a transaction. It is false at the end of the text.
 func (c *cursor) inTransaction() bool { return c.Peek().Pos.Column == modeTransaction }
 
-// behindAny holds the keywords that may follow any grammar rule in the dialect 6.0. They extend each rule's own set of following tokens,
-// which is written for the dialect 5.0.
+// behindAny holds the keywords that may follow any grammar rule in the dialect 6.0. Each rule also has its own set of tokens that may
+// follow it, but those sets cover only the dialect 5.0.
 var behindAny = kinds("LIKE IS NOT USING WITH")
 
-// among reports whether the next token is in the given set, or begins a clause that only the dialect 6.0 has.
+// This method reports whether the next token is in the given set, or begins a clause that only the dialect 6.0 has.
 func (c *cursor) among(set *kindSet) bool {
 	k := c.kind()
 	return set.has(k) || c.six() && (behindAny.has(k) || c.Peek().Value == "#CHECK" || c.Peek().Value == "#BYPASS") ||
 		c.inTransaction() && (k >= kindEQ && k <= kindNEQ || c.Peek().Value == "#THEN")
 }
 
-// acceptWord consumes the next token if it is one of addedWords.
+// acceptWord consumes the next token if it is the given word, which must be an entry of addedWords.
 func (c *cursor) acceptWord(word string) bool { return c.Peek().Value == word && c.accept(kindIdent) }
 
 // acceptNot consumes the word NOT and the keyword k if they are the next two tokens and the dialect is 6.0. It reports whether it consumed
@@ -65,7 +65,7 @@ func (c *cursor) acceptNot(k Kind) bool {
 }
 
 // addedRestriction parses the restrictions on a column that the dialect 6.0 adds: BETWEEN, NOT IN, NOT CONTAINS and the operator ":". The
-// boolean result is false if none of them follows.
+// result "added" is false if no such restriction follows.
 func (c *cursor) addedRestriction(r *ast.Relation) (added bool, err error) {
 	switch {
 	case c.acceptWord("#BETWEEN"):

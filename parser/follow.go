@@ -8,7 +8,8 @@ type kindSet [4]uint64
 // has reports whether k is in the set.
 func (s *kindSet) has(k Kind) bool { return s[k/64]&(1<<(k%64)) != 0 }
 
-// kinds returns a set of token kinds. The text spells the tokens, separated by blanks, and may include the word EOF.
+// This function returns the set of the token kinds that the text lists. The text holds keywords and punctuation marks, separated by
+// blanks, and may include the word EOF.
 func kinds(text string) *kindSet {
 	set := new(kindSet)
 	for word := range strings.FieldsSeq(text) {

@@ -125,7 +125,7 @@ type noteStatement struct {
 
 var noteTargets = map[string]struct {
 	on, form string
-	// names is the number of parts in the object's name, including the keyspace.
+	// The field "names" is the number of parts in the object's name, including the keyspace.
 	names int
 }{
 	"KEYSPACE": {"KEYSPACE", "keyspace", 1}, "COLUMNFAMILY": {"TABLE", "[keyspace.]table", 2}, "TYPE": {"TYPE", "[keyspace.]type", 2},

@@ -15,7 +15,7 @@ const (
 	columnWord
 )
 
-// keyword is a keyword in upper case. Error messages name it with the prefix K_.
+// This type describes one keyword. The word is stored in upper case, and error messages show it with the prefix K_.
 type keyword struct {
 	word  string
 	class wordClass
@@ -279,8 +279,8 @@ func (t *wordTable) kind(word string) Kind {
 	return kindIdent
 }
 
-// equalUpper reports whether the first string equals the second, ignoring case. The first string must consist of letters, digits and
-// underscores, and the second must be in upper case. Both must have the same length.
+// equalUpper reports whether "word" equals "upper", ignoring case. The string "word" must consist of letters, digits and underscores, and
+// "upper" must be in upper case. Both strings must have the same length.
 func equalUpper(word, upper string) bool {
 	for i := 0; i < len(word); i++ {
 		c := word[i]

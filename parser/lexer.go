@@ -38,8 +38,8 @@ type scanner struct {
 	err   *lexError
 }
 
-// lexError says where and why the lexer stopped. For the class placedError, the client gets msg with the line and column added. For the
-// other classes, msg is the complete message. The class boundError reports an exceeded limit instead of a syntax error.
+// lexError says where and why the lexer stopped. If its class is placedError, the client gets msg with the line and column added. With any
+// other class, msg is the complete message. The class boundError means that a limit was exceeded, and is not a syntax error.
 type lexError struct {
 	offset int
 	msg    string
@@ -130,8 +130,8 @@ func (s *scanner) at(i int) byte {
 	return 0
 }
 
-// fail stops the scanner with an error in ANTLR's wording. The message quotes the character at the given offset, and puts the two given
-// strings around it.
+// This method stops the scanner with an error in ANTLR's wording. The message consists of the string "before", the character at the given
+// offset in quotes, and the string "after".
 func (s *scanner) fail(offset int, before, after string) Kind {
 	char := "<EOF>"
 	if offset < len(s.text) {
@@ -158,8 +158,8 @@ func (s *scanner) noViable(offset int) Kind {
 	return s.fail(offset, "no viable alternative at character ", "")
 }
 
-// mismatch reports a wrong character. The string parameter describes the expected character in ANTLR's words. ANTLR says "set null" if
-// several characters were allowed.
+// This method stops the scanner with an error about a wrong character. The parameter "want" describes the expected character in ANTLR's
+// words. ANTLR says "set null" if several characters were allowed.
 func (s *scanner) mismatch(offset int, want string) Kind {
 	return s.fail(offset, "mismatched character ", " expecting "+want)
 }
@@ -241,7 +241,7 @@ func tooDeep(offset int) *lexError {
 	return &lexError{offset, "statement is nested deeper than " + strconv.Itoa(maxDepth) + " levels", placedError}
 }
 
-// simple maps the bytes that are complete tokens to their kinds.
+// This array gives the token kind for each character that is a complete token by itself.
 var simple = [128]Kind{
 	'?': kindMarker, ';': kindSemicolon, '(': kindLParen, ')': kindRParen, '[': kindLBracket, ']': kindRBracket,
 	'{': kindLBrace, '}': kindRBrace, ',': kindComma, ':': kindColon, '*': kindStar, '/': kindSlash, '%': kindPercent,
@@ -288,8 +288,8 @@ func (s *scanner) token(start int) Kind {
 	return s.noViable(start)
 }
 
-// pair scans an operator of one or two characters. If the first character is followed by the given byte, the token has two characters and
-// gets the kind "double". Otherwise it has one character and gets the kind "single".
+// This method scans an operator of one or two characters. If the character after the one at "start" equals the parameter "second", the
+// token has two characters and gets the kind "double". Otherwise the token has one character and gets the kind "single".
 func (s *scanner) pair(start int, second byte, double, single Kind) Kind {
 	if s.at(start+1) == second {
 		s.pos = start + 2
@@ -353,7 +353,7 @@ func (s *scanner) dollars(start int) Kind {
 	return s.mismatch(last, "'$'")
 }
 
-// word scans a name, a keyword, a UUID that begins with a letter, an ISO duration or expr(.
+// This method scans a name, a keyword, a UUID that begins with a letter, an ISO duration, or the token "expr(".
 func (s *scanner) word(start int) Kind {
 	text, c := s.text, s.text[start]
 	end, seen := start+1, classes[c]

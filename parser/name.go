@@ -71,8 +71,8 @@ func (n *roleName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "role names", false)
 }
 
-// parse parses the name. The boolean parameter says whether the name may have a keyspace. A bind marker in place of the name causes an
-// error. The string parameter is what that error calls such names, for example "table names".
+// This method parses the name. The parameter "dotted" says whether the name may have a keyspace. A bind marker in place of the name causes
+// an error. The parameter "what" describes the kind of name in that error, for example "table names".
 func (n *qualified) parse(lex *lexer.PeekingLexer, what string, dotted bool) (err error) {
 	c := cursor{PeekingLexer: lex}
 	if !isName(c.kind()) && c.kind() != kindMarker {
@@ -133,7 +133,8 @@ func (n *userTypeName) Parse(lex *lexer.PeekingLexer) error {
 	return err
 }
 
-// userName is the name in CREATE USER. It must not be a keyword or quoted, and keeps its capitals.
+// userName is the grammar rule for the name in CREATE USER. The name must not be a keyword or be in double quotes. It is not converted to
+// lower case.
 type userName struct{ Name string }
 
 // Parse implements participle.Parseable.
@@ -141,7 +142,7 @@ func (n *userName) Parse(lex *lexer.PeekingLexer) error {
 	return n.parse(lex, "Quoted strings are are not supported for user names and USER is deprecated, please use ROLE")
 }
 
-// parse parses the name. If the name is in double quotes, parse returns an error with the given text.
+// This method parses the name. If the name is in double quotes, the method returns an error whose message is the parameter "refusal".
 func (n *userName) parse(lex *lexer.PeekingLexer, refusal string) error {
 	c := cursor{PeekingLexer: lex}
 	switch c.kind() {

@@ -2,8 +2,8 @@ package parser
 
 import "strings"
 
-// number scans a token that begins with a digit, or with a minus sign and a digit. The two parameters are the offset of the token and the
-// offset of its first digit. The token can be an integer, a float, a duration, a hexadecimal number or a UUID.
+// This method scans a token that begins with a digit, or with a minus sign and a digit. The parameter "start" is the offset of the token,
+// and "first" is the offset of the token's first digit. The token can be an integer, a float, a duration, a hexadecimal number or a UUID.
 func (s *scanner) number(start, first int) Kind {
 	negative := first > start
 	if !negative {
@@ -38,8 +38,8 @@ func (s *scanner) number(start, first int) Kind {
 	return kindInteger
 }
 
-// floatLikeUUID tells a float such as 2293751e-2 from the start of a UUID, and returns true for the float. The text at the given offset
-// must begin with eight hexadecimal digits and a dash.
+// floatLikeUUID reports whether a token that begins like a UUID is really a float, such as 2293751e-2. The text at the offset "first" must
+// begin with eight hexadecimal digits and a dash.
 func (s *scanner) floatLikeUUID(first int) bool {
 	if digitRun(s.text[first:]) != 7 || s.at(first+7)|0x20 != 'e' {
 		return false
@@ -98,7 +98,8 @@ func (s *scanner) exponent(start, first, e int, mayUUID bool) Kind {
 	return s.float(start, end)
 }
 
-// power scans an exponent from its letter e and returns its end, or -1 if it has no digits.
+// This method scans the exponent whose letter e is at the given offset. It returns the offset at which the exponent ends, or -1 if the
+// exponent has no digits.
 func (s *scanner) power(e int) int {
 	end := e + 1
 	if c := s.at(end); c == '+' || c == '-' {
@@ -111,7 +112,8 @@ func (s *scanner) power(e int) int {
 	return end + digitRun(s.text[end:])
 }
 
-// loop reports an exponent without digits. The message is the one that ANTLR gives when a repetition matches nothing.
+// This method stops the scanner with the error for an exponent without digits. The message is the one that ANTLR gives when a repetition
+// matches nothing.
 func (s *scanner) loop(offset int) Kind {
 	return s.fail(offset, "required (...)+ loop did not match anything at character ", "")
 }
@@ -190,8 +192,8 @@ func (s *scanner) uuid(start int) Kind {
 	return kindUUID
 }
 
-// isoPeriod scans an ISO 8601 duration after its letter P. The first result is the offset at which the longest valid duration ends. The
-// second result is the offset of an incomplete part, or -1 if there is none.
+// isoPeriod scans an ISO 8601 duration after its letter P. The result "stop" is the offset at which the longest valid duration ends. The
+// result "bad" is the offset of an incomplete part, or -1 if there is none.
 func isoPeriod(text string, i int) (stop, bad int) {
 	if !strings.HasPrefix(text[i:], "T") {
 		if n := digitRun(text[i:]); n > 0 && strings.HasPrefix(text[i+n:], "W") {
@@ -204,9 +206,9 @@ func isoPeriod(text string, i int) (stop, bad int) {
 	return isoUnits(text, i+1, "HMS")
 }
 
-// isoUnits scans one or more parts of an ISO 8601 duration, such as 1Y2M. Each part is a number followed by a letter. The last parameter
-// lists the allowed letters, in the order in which they must appear. The first result is the offset at which the scan ended. The second
-// result is the offset of an error, or -1 if there is none.
+// isoUnits scans one or more parts of an ISO 8601 duration, such as 1Y2M. Each part is a number followed by a letter. The parameter
+// "units" lists the allowed letters, in the order in which they must appear. The result "stop" is the offset at which the scan ended. The
+// result "bad" is the offset of an error, or -1 if there is none.
 func isoUnits(text string, i int, units string) (stop, bad int) {
 	for first := true; ; first = false {
 		n := digitRun(text[i:])

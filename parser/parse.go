@@ -125,7 +125,7 @@ func literals(text string, toks []Token) []Literal {
 	return out
 }
 
-// number sets the indexes of a statement's markers according to their offsets, and returns their names.
+// This function numbers the bind markers of a statement in the order in which they appear in the text. It returns the markers' names.
 func number(s ast.Statement) []string {
 	var markers []*ast.Marker
 	ast.Walk(s, func(e ast.Expr) {
@@ -144,7 +144,7 @@ func number(s ast.Statement) []string {
 	return names
 }
 
-// shaped reports whether the tree refers to literals only by their indexes, and never depends on their texts.
+// This function reports whether the syntax tree refers to literals only by their indexes, and never depends on the literals' texts.
 func shaped(s ast.Statement) bool {
 	switch s.(type) {
 	case *ast.Select, *ast.Insert, *ast.Update, *ast.Delete, *ast.Batch, *ast.Transaction, *ast.Use, *ast.Truncate, *ast.Describe:

@@ -99,7 +99,7 @@ func (c *cursor) constantMap() (keys, values []string, err error) {
 	return keys, values, nil
 }
 
-// constantText returns the text of a constant; ok is false for null.
+// constantText returns the text of a constant. It returns false if e is null or is not a constant.
 func constantText(e ast.Expr) (string, bool) {
 	l, ok := e.(*ast.Literal)
 	if !ok || l.Kind == ast.NullLiteral {

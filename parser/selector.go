@@ -36,8 +36,8 @@ func (s *selectClause) parse(c *cursor) (err error) {
 	return err
 }
 
-// optional tries to consume the given keyword and then to parse the text after it with the given callback. It reports whether both
-// succeeded. If not, it leaves the cursor unchanged.
+// This method tries to consume the keyword "word", and then to parse the following text with the callback "parse". It reports whether both
+// steps succeeded. If not, it leaves the cursor unchanged.
 func (c *cursor) optional(word Kind, parse func() error) bool {
 	if c.kind() != word {
 		return false
@@ -137,8 +137,8 @@ func (c *cursor) selectedSign() (ast.Expr, error) {
 	return c.modified(base)
 }
 
-// modified parses the field accesses, element accesses and slices that follow a selector. They may be incomplete, or be followed by a
-// token that cannot follow a selector. In both cases modified leaves the cursor unchanged, and returns the given selector as it is.
+// This method parses the field accesses, element accesses and slices that follow the selector "base". If they are incomplete, the method
+// leaves the cursor unchanged and returns "base" itself. It does the same if the token after them is not allowed after a selector.
 func (c *cursor) modified(base ast.Expr) (ast.Expr, error) {
 	mark := c.MakeCheckpoint()
 	e, err := c.modifiers(base)
@@ -185,7 +185,8 @@ func (c *cursor) modifiers(base ast.Expr) (ast.Expr, error) {
 	}
 }
 
-// part parses the text within the brackets after a collection. That text is either a key or a range, such as "a..b", "a.." or "..b".
+// This method parses the text within the brackets after a collection. That text is either a key or a range, such as "a..b", "a.." or
+// "..b".
 func (c *cursor) part(of ast.Expr) (ast.Expr, error) {
 	var from, to ast.Expr
 	var err error

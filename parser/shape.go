@@ -79,14 +79,14 @@ func Shape(text string, dst []byte, lits []Literal, tab *ram.Tab) ([]byte, []Lit
 // copies of both. Shape charges in advance, for chargeEvery tokens at a time.
 const shapeBytes, chargeEvery = 96, 1024
 
-// numberList follows the tokens of a statement to find lists of numbers.
+// numberList detects lists of numbers while Shape goes through the tokens of a statement.
 type numberList struct {
 	from             int // the offset in Shape's output just after the list's opening bracket; 0 outside of a list
 	integers, floats bool
 }
 
-// see must be called for each token, before Shape appends the token to its output. At the end of a list that mixes integers and floats,
-// see rewrites that list in the output. Every number but the first then has the placeholder $N.
+// This method must be called for each token, before Shape appends the token to its output. At the end of a list that mixes integers and
+// floats, the method rewrites that list in the output. Every number but the first then has the placeholder $N.
 func (l *numberList) see(kind Kind, shape []byte) {
 	switch kind {
 	case kindInteger:

@@ -1,9 +1,9 @@
 package parser
 
-// SplitBatch splits the text of a batch into pieces, so that the plan of each piece can be cached separately. It returns the text of the
-// batch without its statements, and the text of each statement. The text must look like a batch with at least two statements, and must
-// have no ? marker. Otherwise no statements are returned. SplitBatch does not check the syntax: the batch is valid only if all pieces
-// parse.
+// SplitBatch splits the text of a batch into pieces, so that the plan of each piece can be cached separately. The result "empty" is the
+// text of the batch without its statements, and "statements" holds the text of each statement. The input must look like a batch with at
+// least two statements, and must have no ? marker. Otherwise no statements are returned. SplitBatch does not check the syntax: the batch
+// is valid only if all pieces parse.
 func SplitBatch(text string) (empty string, statements []string) {
 	s, err := newScanner(text)
 	if err != nil {

@@ -70,8 +70,8 @@ func (c *cursor) term() (ast.Expr, error) {
 }
 
 // sumGoesOn reports whether the next token is a plus or minus that continues the current term. In "SET c = v + c", the plus belongs to the
-// assignment and not to the term v. In that case the plus is followed by a column name, and then by a comma or WHERE. Cassandra's parser
-// also looks at these two tokens, in every term.
+// assignment and not to the term v. Such a plus is recognised by the two tokens after it: a column name, and then a comma or WHERE.
+// Cassandra's parser makes the same test in every term.
 func (c *cursor) sumGoesOn() (bool, error) {
 	if c.kind() != kindPlus {
 		return c.kind() == kindMinus, nil
@@ -106,7 +106,7 @@ func (c *cursor) binary(left ast.Expr, operand func(*cursor) (ast.Expr, error), 
 // signedFactor parses a product of terms.
 func (c *cursor) signedFactor() (ast.Expr, error) { return c.factor((*cursor).sign) }
 
-// factor parses a product. The given callback parses each operand.
+// This method parses operands that are joined by *, / or %. The callback "operand" parses each of them.
 func (c *cursor) factor(operand func(*cursor) (ast.Expr, error)) (ast.Expr, error) {
 	left, err := operand(c)
 	for n := 1; err == nil && (c.kind() == kindStar || c.kind() == kindSlash || c.kind() == kindPercent); n++ {
@@ -164,8 +164,8 @@ func (c *cursor) simple() (ast.Expr, error) {
 	return nil, c.noViable()
 }
 
-// items parses a comma-separated list, from the opening token to the given closing token. The given callback parses each element. The list
-// can be empty.
+// This method parses a comma-separated list, from the opening token to the token of the kind "closing". The callback "item" parses each
+// element. The list can be empty.
 func (c *cursor) items(item func(*cursor) (ast.Expr, error), closing Kind) ([]ast.Expr, error) {
 	c.Next()
 	var out []ast.Expr
@@ -319,7 +319,7 @@ func (c *cursor) udt() (ast.Expr, error) {
 	}
 }
 
-// setOrMap parses {}, {a, b} or {k: v}. The first entry decides between a set and a map. The given callback parses each element.
+// setOrMap parses {}, {a, b} or {k: v}. The first entry decides between a set and a map. The callback "item" parses each element.
 func (c *cursor) setOrMap(item func(*cursor) (ast.Expr, error)) (ast.Expr, error) {
 	c.Next()
 	if c.accept(kindRBrace) {

@@ -15,8 +15,8 @@ func beginsTransaction(text string, toks []Token) bool {
 	return len(toks) > 1 && toks[0].Kind == wordKind("BEGIN") && strings.EqualFold(text[toks[1].Start:toks[1].End], "transaction")
 }
 
-// transactionRoot is the top grammar rule for a transaction. Its field is optional, which makes the parser library report the error of the
-// alternative that got furthest into the text.
+// transactionRoot is the top grammar rule for a transaction. The field Statement is optional, which makes the parser library report the
+// error of the alternative that got furthest into the text.
 type transactionRoot struct {
 	Statement *transactionStatement `parser:"( @@ ';'* )?"`
 }
@@ -115,7 +115,7 @@ func (*hasFrom) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// references is the rule for a transaction's SELECT without FROM, which lists values from the rows that LET has read.
+// This type is the grammar rule for a transaction's SELECT without FROM. Such a SELECT lists values from the rows that LET has read.
 type references struct{ list []*ast.Reference }
 
 // Parse implements participle.Parseable.
@@ -135,7 +135,7 @@ func (r *references) Parse(lex *lexer.PeekingLexer) error {
 	return nil
 }
 
-// comesBefore looks ahead for a token of either of the two given kinds. It reports whether the first kind occurs before the second.
+// comesBefore looks ahead and reports whether a token of kind k occurs before any token of the kind "end".
 func (c *cursor) comesBefore(k, end Kind) bool {
 	defer c.LoadCheckpoint(c.MakeCheckpoint())
 	for c.kind() != k && c.kind() != end && c.kind() != kindEOF {
@@ -169,7 +169,8 @@ func (c *cursor) referenceFollows() bool {
 	return c.inTransaction() && c.ahead(1) != kindLParen
 }
 
-// written parses a value of INSERT or SET: a term or, in a transaction, a reference.
+// This method parses a value that INSERT or SET writes. The value is a term or, in a transaction, a reference to a row that a LET has
+// read.
 func (c *cursor) written() (ast.Expr, error) {
 	switch {
 	case !c.referenceFollows():
@@ -185,7 +186,7 @@ func (c *cursor) written() (ast.Expr, error) {
 //	test = reference ( comparison term | IS [ NOT ] NULL ) | term comparison reference
 type test struct{ ast.Test }
 
-// mirrored maps each operator to its mirror image, which gives the same result when the operands are swapped. For example, < becomes >.
+// This map gives each operator's mirror image, which has the same result when the operands are swapped. For example, < becomes >.
 var mirrored = map[ast.Operator]ast.Operator{ast.EQ: ast.EQ, ast.NEQ: ast.NEQ, ast.LT: ast.GT, ast.LE: ast.GE, ast.GT: ast.LT, ast.GE: ast.LE}
 
 // Parse implements participle.Parseable.
@@ -252,7 +253,7 @@ func (b *builder) transaction(s *transactionStatement, text string) *ast.Transac
 	return out
 }
 
-// places converts offsets in a text to lines and columns. The offsets must come in ascending order, so that one pass over the text is
+// This type converts offsets in a text to lines and columns. The offsets must come in ascending order, so that one pass over the text is
 // enough.
 type places struct {
 	text             string

@@ -69,8 +69,8 @@ func (c *cursor) typeName() (*ast.TypeName, error) {
 	return c.userType()
 }
 
-// given formats the name of a native type or Java class for an error message. The message is Cassandra's refusal of frozen<> around such a
-// type.
+// This function formats the name of a native type or Java class for an error message. With that message, Cassandra rejects frozen<> around
+// such a type.
 func given(t *ast.TypeName) string {
 	if t.Class == "" || strings.Contains(t.Class, ".") {
 		return t.String()
@@ -78,7 +78,7 @@ func given(t *ast.TypeName) string {
 	return (&ast.TypeName{Class: "org.apache.cassandra.db.marshal." + t.Class}).String()
 }
 
-// parameters parses a type with parameters, name<type, ...>. The two integers are the minimum and the maximum number of type parameters.
+// This method parses a type with parameters, name<type, ...>. The type must have at least "low" and at most "high" parameters.
 func (c *cursor) parameters(low, high int) (*ast.TypeName, error) {
 	t, err := c.openParameters()
 	for err == nil {

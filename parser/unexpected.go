@@ -35,8 +35,8 @@ func (u *unexpected) answer(text string, toks []Token) error {
 	return syntaxError(msg)
 }
 
-// longestMessage is the maximum length of a message in bytes. It may contain the statement, and the protocol allows at
-// most 65535 bytes.
+// longestMessage is the maximum length of an error message in bytes. A limit is needed because a message may quote the statement, and the
+// protocol allows at most 65535 bytes.
 const longestMessage = 1 << 15
 
 // syntaxError returns a SyntaxException. It shortens a message that is too long.
@@ -47,7 +47,7 @@ func syntaxError(message string) *cql.Error {
 	return cql.Syntaxf("%s", message)
 }
 
-// tokenAt returns the index of the token at offset, or len(toks) after the last.
+// tokenAt returns the index of the token at the given offset, or len(toks) if the offset is after the last token.
 func tokenAt(toks []Token, offset int) int {
 	return sort.Search(len(toks), func(i int) bool { return int(toks[i].Start) >= offset })
 }
@@ -58,7 +58,7 @@ func (u *unexpected) atEnd() bool { return u.Msg == behindStatement }
 // behindStatement is the message for a token after a complete statement.
 const behindStatement = "expected the end"
 
-// expected returns the name of the token kind as it appears after the word "expecting" in an error message.
+// This method returns the name of the token kind as it appears after the word "expecting" in an error message.
 func (k Kind) expected() string {
 	switch {
 	case k >= firstKeyword:
@@ -69,9 +69,9 @@ func (k Kind) expected() string {
 	return "'" + k.String() + "'"
 }
 
-// described converts an error of the parser library participle into an *unexpected. The library considers only the last alternative of a
-// rule, so its message names a single expected token. Cassandra's parser names no token where several are allowed. In those places the
-// conversion drops the expected token.
+// This function converts an error of the parser library participle into an *unexpected. The library considers only the last alternative of
+// a rule, so its message always names a single expected token. Where several tokens are allowed, Cassandra's parser names none. In those
+// places the conversion drops the expected token.
 func described(e *participle.UnexpectedTokenError, toks []Token) *unexpected {
 	u := &unexpected{participle.ParseError{Pos: e.Unexpected.Pos}, e.Unexpected, e.Unexpected.Pos.Offset, kindEOF}
 	at := tokenAt(toks, u.from)
@@ -103,7 +103,7 @@ func (k Kind) opensMany() bool {
 	return false
 }
 
-// describes reports whether k is DESCRIBE or DESC. In Cassandra's grammar, a single rule covers everything after these keywords.
+// This method reports whether k is DESCRIBE or DESC. In Cassandra's grammar, a single rule covers everything after these keywords.
 func (k Kind) describes() bool {
 	switch k.String() {
 	case "DESCRIBE", "DESC":
@@ -112,8 +112,9 @@ func (k Kind) describes() bool {
 	return false
 }
 
-// wanted returns the kind of token that the parser library participle expected, or kindEOF if that is unknown. The argument is
-// participle's description of the expected input, which begins with either a quoted word or the name of a grammar rule.
+// This function returns the kind of token that the parser library participle expected, or kindEOF if that is unknown. The parameter
+// "grammar" is participle's description of the expected input. That description begins with either a quoted word or the name of a grammar
+// rule.
 func wanted(grammar string) Kind {
 	if word, ok := strings.CutPrefix(grammar, `"`); ok {
 		word, _, _ = strings.Cut(word, `"`)

@@ -68,9 +68,10 @@ func (s *scope) prepareBatch(st *ast.Batch) (*Plan, error) {
 	return p, nil
 }
 
-// JoinBatch assembles the plan of a batch from plans that were made separately. It takes the plan of the same batch without any
-// statements, the plan of each statement, and the value for BatchPlan.Slots. JoinBatch returns nil if the batch is invalid, or if it uses
-// bind markers or user functions. It also returns nil if a statement has USING TIMEOUT or involves masked columns.
+// JoinBatch assembles the plan of a batch from plans that were made separately. The parameter "empty" is the plan of the same batch
+// without any statements. The parameter "statements" holds the plan of each statement, and "slots" becomes BatchPlan.Slots. JoinBatch
+// returns nil if the batch is invalid, or if the batch uses bind markers or user functions. It also returns nil if a statement has USING
+// TIMEOUT or involves masked columns.
 func JoinBatch(empty *Plan, statements []*Plan, slots []int) *Plan {
 	head, ok := empty.Body.(*BatchPlan)
 	if !ok || len(empty.Markers) > 0 {
@@ -101,7 +102,7 @@ func (p *Plan) noteTable(i int, t *schema.Table) {
 	p.Table = t
 }
 
-// CheckBatch returns an error if the given statements cannot be combined in a batch. The boolean parameter is true if the batch has a
+// CheckBatch returns an error if the given statements cannot be combined in a batch. The parameter "timestamp" is true if the batch has a
 // USING TIMESTAMP of its own. Source: BatchStatement.validate.
 func CheckBatch(kind cql.BatchKind, list []*ModificationPlan, timestamp bool) error {
 	var conditional, counter, other, virtual, real, own bool

@@ -20,7 +20,8 @@ const (
 	smallValue = 256
 )
 
-// chargeJoined charges the memory for joining several values into one. The last parameter says how many copies of the result will exist.
+// chargeJoined charges the memory for joining several values into one. The parameter "copies" says how many copies of the result will
+// exist.
 func (env *Env) chargeJoined(values [][]byte, copies int) error {
 	n := 0
 	for _, v := range values {

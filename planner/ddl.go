@@ -10,13 +10,13 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// SchemaPlan is the body of a statement that changes the schema. The function Change has no side effects. The owner of the schema calls it
-// on the newest snapshot, so that the statement's checks and its change are atomic.
+// SchemaPlan is the body of a statement that changes the schema. The function Change has no side effects. The component that owns the
+// schema calls Change on the newest snapshot, so that the statement's checks and its change are atomic.
 type SchemaPlan struct {
 	Change func(*schema.Snapshot, *schema.Env) (schema.Result, error)
 
-	// The following fields let the method Guarded plan the statement again, which is needed because guardrails can remove properties from
-	// it.
+	// The following fields let the method Guarded plan the statement again. That is needed because guardrails can remove properties from
+	// the statement.
 	statement ast.Statement
 	keyspace  string
 	env       PrepareEnv

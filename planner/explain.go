@@ -70,8 +70,8 @@ func (p *SelectPlan) indexes() (names []string) {
 	return names
 }
 
-// explaining returns the plan of EXPLAIN, given the plan of the SELECT that it explains. EXPLAIN requires the same permissions as that
-// SELECT.
+// This method returns the plan of an EXPLAIN statement. The parameter "of" is the plan of the explained SELECT. EXPLAIN requires the same
+// permissions as that SELECT.
 func (s *scope) explaining(of *Plan, analyze bool) *Plan {
 	p, body := *of, *of.Body.(*SelectPlan)
 	body.Explained, body.Analyze = of, analyze

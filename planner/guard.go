@@ -72,7 +72,7 @@ func (p *SelectPlan) GuardRead(g *guardrail.Guard, cl cql.Consistency) error {
 	return nil
 }
 
-// intersects reports whether rows are filtered on several columns whose values may differ between replicas. Source:
+// This method reports whether rows are filtered on several columns whose values may differ between replicas. Source:
 // RowFilter.isMutableIntersection.
 func (r *Restrictions) intersects() bool {
 	static := slices.ContainsFunc(r.other, func(x *restriction) bool { return x.columns[0].Kind == schema.Static })

@@ -60,8 +60,8 @@ func (c *schemaGuard) use(r guardrail.Rule, used bool) {
 	}
 }
 
-// before checks the guardrails that can be checked before the schema change is computed. It returns the statement without the properties
-// that the guardrails ignore.
+// This method checks the guardrails that can be checked before the schema change is computed. It returns the statement without the
+// properties that the guardrails say to ignore.
 func (c *schemaGuard) before(st ast.Statement) ast.Statement {
 	switch st := st.(type) {
 	case *ast.CreateKeyspace:
@@ -115,7 +115,7 @@ func (c *schemaGuard) before(st ast.Statement) ast.Statement {
 	return st
 }
 
-// after checks the guardrails that depend on the computed schema change.
+// This method checks the guardrails that depend on the computed schema change.
 func (c *schemaGuard) after(st ast.Statement, change schema.Change) {
 	switch change := change.(type) {
 	case *schema.PutKeyspace:
@@ -166,7 +166,7 @@ func (c *schemaGuard) changedTable(st ast.Statement, t *schema.Table) {
 	}
 }
 
-// counts returns the numbers of user keyspaces and of their tables and views.
+// This method returns the number of user keyspaces, and the number of tables and views in those keyspaces.
 func (c *schemaGuard) counts() (keyspaces, tables int) {
 	keyspaces, tables = c.snap.Keyspaces.Len(), c.snap.ByID.Len()
 	for name := range schema.SystemKeyspaces() {
@@ -177,7 +177,7 @@ func (c *schemaGuard) counts() (keyspaces, tables int) {
 	return keyspaces, tables
 }
 
-// properties checks the guardrails for table properties. It returns the given properties without the ones that the guardrails say to
+// This method checks the guardrails for table properties. It returns the given properties without the ones that the guardrails say to
 // ignore. It must run before the other checks, because it overwrites c.err.
 func (c *schemaGuard) properties(with []ast.Property) []ast.Property {
 	var names, ignored []string
@@ -186,7 +186,7 @@ func (c *schemaGuard) properties(with []ast.Property) []ast.Property {
 	return slices.DeleteFunc(slices.Clone(with), func(p ast.Property) bool { return slices.Contains(ignored, p.Name) })
 }
 
-// definitions checks new properties and columns. Like Cassandra, it does not consider a TTL that the table already has.
+// This method checks the guardrails for new properties and columns. Like Cassandra, it does not consider a TTL that the table already has.
 func (c *schemaGuard) definitions(with []ast.Property, columns []ast.ColumnDef) {
 	expires := slices.ContainsFunc(properties(with), func(p schema.Property) bool {
 		return p.Name == "default_time_to_live" && strings.Trim(p.Value, "+-0") != ""

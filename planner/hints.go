@@ -53,7 +53,7 @@ func (h indexHints) allowed(t *schema.Table) *schema.Table {
 	return withIndexes(t, func(x *schema.Index) bool { return !slices.Contains(h.excluded, x) })
 }
 
-// withIndexes returns a copy of t that has only the indexes that the given callback accepts. The copy is only for planning.
+// withIndexes returns a copy of t that has only the indexes that the callback "keep" accepts. The copy is only for planning.
 func withIndexes(t *schema.Table, keep func(*schema.Index) bool) *schema.Table {
 	copied := *t
 	copied.Indexes = lists.Filter(t.Indexes, keep)
@@ -95,8 +95,8 @@ func (s *scope) applyHints(p *SelectPlan, h indexHints, where []ast.Relation, o 
 	return nil
 }
 
-// uses reports whether the statement uses the index x. There is a special case for a statement that gives its partition key. A classic
-// secondary index then counts as used if any index supports one of the restrictions.
+// This method reports whether the statement uses the index x. There is a special case for a statement that specifies its partition key. A
+// classic secondary index then counts as used if any index supports one of the restrictions.
 func (p *SelectPlan) uses(x *schema.Index) bool {
 	w := p.Where
 	switch {

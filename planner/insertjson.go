@@ -20,8 +20,8 @@ type JSONInsert struct {
 	Columns []*schema.Column
 	// Unset is true for DEFAULT UNSET: columns that the JSON text omits remain unchanged. Otherwise those columns become null.
 	Unset bool
-	// base is the number of bind markers. The values decoded from the JSON text follow the bound values in Env.Values, so the value of
-	// Columns[i] is at index base + i.
+	// This field is the number of bind markers. The values decoded from the JSON text follow the bound values in Env.Values, so the value
+	// of Columns[i] is at index base + i.
 	base int
 }
 

@@ -114,15 +114,15 @@ const (
 	defaultPasswordHash = "$2a$10$UO3e0EfTJxiChI2NQlrFl.P5peNpk9wWQ73ZdQ/dzUIDHtqB03brG"
 )
 
-// errDefaultPassword is returned if the default account could be used from other machines.
+// errDefaultPassword is returned if other machines could log in to the default account with its default password.
 var errDefaultPassword = cql.Invalidf("the role cassandra has its default password: change it (ALTER ROLE cassandra WITH PASSWORD = '..') " +
 	"while the node listens on loopback only, or set superuser_password")
 
 // EnsureSuperuser creates the default account if there are no roles. It returns an error if this account has its default password, unless
-// the boolean parameter allows that. The caller passes true if clients can connect only from this machine, or if the operator has allowed
+// the parameter "loopback" is true. The caller passes true if clients can connect only from this machine, or if the operator has allowed
 // the default password.
 //
-// The boolean result is false if other nodes that hold the roles did not answer. The caller must then try again later. Source:
+// The result "done" is false if other nodes that hold the roles did not answer. The caller must then try again later. Source:
 // CassandraRoleManager.setupDefaultRole.
 func (m *Manager) EnsureSuperuser(ctx context.Context, loopback bool) (done bool, err error) {
 	err = m.ensureSuperuser(ctx, loopback)
@@ -152,8 +152,8 @@ func (m *Manager) ensureSuperuser(ctx context.Context, loopback bool) error {
 	if (!ok || r.SaltedHash == defaultPasswordHash) && !loopback {
 		return errDefaultPassword
 	}
-	// The account is written with timestamp 0. Other nodes may hold later changes of it, and a node that starts alone must not overwrite
-	// them.
+	// The account is written with timestamp 0. Other nodes may hold later changes to the account, and a node that starts alone must not
+	// overwrite those changes.
 	if !ok {
 		_, err = m.own.ask(ctx, "INSERT INTO system_auth.roles (role, is_superuser, can_login, salted_hash) VALUES (?, true, true, ?) USING TIMESTAMP 0",
 			[]byte(defaultSuperuser), []byte(defaultPasswordHash))

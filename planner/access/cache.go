@@ -36,7 +36,8 @@ type cache[V any] struct {
 type entry[V any] struct {
 	value *V
 	read  time.Time
-	// wanted marks an entry that should be reloaded. It is set when the entry is used although it is older than the update interval.
+	// This flag marks an entry that should be reloaded. The flag is set when the entry is used after it has become older than the update
+	// interval.
 	wanted atomic.Bool
 }
 
@@ -127,9 +128,9 @@ func (c *cache[V]) invalidate(names ...string) {
 	}
 }
 
-// amend changes system_auth and updates the cache in place, so that the entries need not be read again. The first callback writes to
-// system_auth, and the second is then applied to each cached entry. If the write fails, amend clears the cache instead. It also clears the
-// cache if another change or an invalidation ran concurrently, because the order of the two is then unknown.
+// This method changes system_auth and updates the cache in place, so that the entries need not be read again. The callback "change" writes
+// to system_auth, and the callback "edit" is then applied to each cached entry. If the write fails, the method clears the cache instead.
+// It also clears the cache if another change or an invalidation ran concurrently, because the order of the two is then unknown.
 func (c *cache[V]) amend(change func() error, edit func(V) V) error {
 	epoch := c.epoch.Load()
 	err := change()

@@ -17,7 +17,8 @@ type anyCache interface {
 	setPolicy(auth.CachePolicy)
 }
 
-// caches returns all caches. The caches that an auth.Cache constant names come first, and each constant is the index of its cache.
+// This method returns all caches. The caches that have a constant of type auth.Cache come first, and that constant is the cache's index in
+// the result.
 func (m *Manager) caches() []anyCache {
 	return []anyCache{m.profiles, m.permissions, m.credentials, m.identities, m.networks}
 }

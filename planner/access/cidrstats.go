@@ -15,7 +15,7 @@ type cidrStats struct {
 	mu       sync.Mutex // guards the fields below
 	accesses map[verdict]int64
 	logged   map[visitor]bool
-	// since is the start time of the current one-minute window. The map "logged" holds the accesses that were logged in that window.
+	// This field is the start time of the current one-minute window. The map "logged" holds the accesses that were logged in that window.
 	since time.Time
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/planner/exec"
 )
 
-// own is the executor for the node's internal CQL statements, which read and write system_auth. Values are always passed as bound values,
-// never in the text.
+// This type executes the node's internal CQL statements, which read and write system_auth. Values are always passed as bound values, never
+// in the text.
 type own struct {
 	w        exec.Writer
 	modifier *exec.Modifier
@@ -65,8 +65,8 @@ func (o *own) ask(ctx context.Context, text string, values ...[]byte) ([][][]byt
 	return rows, err
 }
 
-// anywhere calls the given function with the consistency level cl. If cl is a local level and this data center has too few replicas, it
-// tries again with ONE or QUORUM across all data centers.
+// This function calls the callback "run" with the consistency level cl. If cl is a local level and this data center has too few replicas,
+// it tries again with ONE or QUORUM across all data centers.
 //
 // The second try is needed because the default replication of system_auth ignores data centers. So a data center may have no replicas
 // until the operator has changed the replication and the data have moved. The second try is safe, because a quorum of all replicas

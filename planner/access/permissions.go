@@ -58,8 +58,9 @@ func names(p auth.Permissions) []byte {
 	return types.AppendTexts(nil, list)
 }
 
-// grant gives a role permissions on a resource. It updates the cached permissions instead of clearing them. A role is granted permissions
-// on each table that it creates. If it creates many tables, clearing the cache would reload all those permissions after each new table.
+// This method gives a role permissions on a resource. It updates the cached permissions instead of clearing them, because a role is
+// granted permissions on each table that it creates. If a role created many tables, clearing the cache would cause all those permissions
+// to be reloaded after each new table.
 func (m *Manager) grant(ctx context.Context, role string, on auth.Resource, p auth.Permissions) error {
 	return m.permissions.amend(func() error { return m.storeGrant(ctx, role, on, p) }, func(g grantSet) grantSet {
 		if g.roles[role] {
@@ -146,7 +147,7 @@ func (c *call) exists(r auth.Resource) (bool, error) {
 	return !above || r.BeanExists(), nil
 }
 
-// change executes GRANT and REVOKE of permissions. Source: PermissionsManagementStatement, GrantPermissionsStatement,
+// This method executes GRANT and REVOKE of permissions. Source: PermissionsManagementStatement, GrantPermissionsStatement,
 // RevokePermissionsStatement.
 func (c *call) change(st *ast.Grant, on auth.Resource, p auth.Permissions) ([]string, error) {
 	p &= on.Applicable()
@@ -254,8 +255,8 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 	return nil
 }
 
-// covers reports whether the first resource equals r. If the boolean parameter is true, an ancestor of r counts too. The result is always
-// true if r is "".
+// This function reports whether the resource "on" equals r. If the parameter "above" is true, "on" may also be an ancestor of r. The
+// result is always true if r is "".
 func covers(on, r auth.Resource, above bool) bool {
 	if r == "" || on == r {
 		return true

@@ -35,8 +35,8 @@ func (m *Manager) Admit(ctx context.Context, user string, from netip.Addr) error
 	return m.admitAddress(ctx, p, from)
 }
 
-// allows reports whether the role can log in from at least one of the given places, which are data centers or CIDR groups. The first
-// parameter lists the places that the role is restricted to. If that list is empty, every place is allowed.
+// This method reports whether the role can log in from at least one of "places", which are data centers or CIDR groups. The parameter
+// "list" holds the places that the role is restricted to. If "list" is empty, every place is allowed.
 func (p *profile) allows(list []string, places ...string) bool {
 	return p.canLogin && (len(list) == 0 || slices.ContainsFunc(places, func(s string) bool { return slices.Contains(list, s) }))
 }
@@ -100,7 +100,7 @@ func (c *call) checkPlaces(o *ast.RoleOptions) error {
 
 func setText(names []string) string { return "[" + strings.Join(cql.HashSetOrder(names), ", ") + "]" }
 
-// storePlaces stores the restrictions in CREATE ROLE or ALTER ROLE.
+// storePlaces stores the data centers and CIDR groups to which a CREATE ROLE or ALTER ROLE statement restricts the role.
 func (c *call) storePlaces(st *ast.Role) (err error) {
 	defer c.Forget()
 	o, created := &st.Options, st.Verb == ast.Create

@@ -35,8 +35,8 @@ func (m *Manager) role(ctx context.Context, name string) (r role, ok bool, err e
 	return r, true, err
 }
 
-// rolesOf returns the named role, followed by the roles that have been granted to it directly. If the boolean parameter is true, the roles
-// that it inherits indirectly follow too. Dropped roles are left out.
+// rolesOf returns the named role, followed by the roles that have been granted to it directly. If the parameter "all" is true, the
+// indirectly inherited roles follow too. Dropped roles are left out.
 func (m *Manager) rolesOf(ctx context.Context, name string, all bool) ([]role, error) {
 	first, ok, err := m.role(ctx, name)
 	if err != nil || !ok {
@@ -73,7 +73,7 @@ func (m *Manager) hasRole(ctx context.Context, name string) (bool, error) {
 	return len(rows) > 0, err
 }
 
-// isMember reports whether the first role is a direct or indirect member of the second. A role also counts as a member of itself.
+// isMember reports whether the role "member" is a direct or indirect member of the role "of". A role also counts as a member of itself.
 func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error) {
 	if may, err := m.mayHaveMember(ctx, of, member); !may || err != nil {
 		return false, err
@@ -85,10 +85,10 @@ func (m *Manager) isMember(ctx context.Context, member, of string) (bool, error)
 // fewMembers is a limit for mayHaveMember, which stops searching once it has read this many direct and indirect members of a role.
 const fewMembers = 32
 
-// mayHaveMember is a cheap test for whether the first role has the second as a direct or indirect member. It searches the members of the
-// first role. That often saves the caller from reading all roles that were granted to the second, which may be many. A result of false is
-// certain. A result of true may be wrong: the first role may have too many members to check, or a failed statement may have left a stale
-// row in role_members.
+// mayHaveMember is a cheap test for whether "member" is a direct or indirect member of "role". It searches the members of "role". That
+// often saves the caller from reading all roles that were granted to "member", which may be many. A result of false is certain. A result
+// of true may be wrong for two reasons: "role" may have too many members to check, or a failed statement may have left a stale row in
+// role_members.
 func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool, error) {
 	below := []string{role}
 	for i := 0; i < len(below); i++ {
@@ -169,7 +169,7 @@ func (m *Manager) readGranted(ctx context.Context, name string) (*grantSet, erro
 	return &all, err
 }
 
-// readable reports whether a table is one that every role may read. Drivers need these tables. Source:
+// This function reports whether r is a table that every role may read. Drivers need these tables. Source:
 // ClientState.READABLE_SYSTEM_RESOURCES.
 func readable(r auth.Resource) bool {
 	switch r.Keyspace() {
@@ -181,8 +181,8 @@ func readable(r auth.Resource) bool {
 	return false
 }
 
-// may reports whether the permission p is granted on a resource or on one of its parents. A grant on ALL KEYSPACES does not cover the
-// system keyspaces.
+// This method reports whether the permission p is granted on a resource or on one of the resource's parents. A grant on ALL KEYSPACES does
+// not cover the system keyspaces.
 func (r *rights) may(p auth.Permission, on auth.Resource) bool {
 	if r.superuser {
 		return true
@@ -234,7 +234,7 @@ func (r *rights) check(n auth.Need) error {
 	return nil
 }
 
-// unreadable returns the error for a role whose permissions cannot be read. Such a role is denied everything.
+// This function returns the error for a role whose permissions cannot be read. Such a role is denied everything.
 func unreadable(err error) error {
 	return cql.Unauthorizedf("Unable to perform authorization of permissions: %s", err)
 }
@@ -245,9 +245,9 @@ func (m *Manager) Superuser(ctx context.Context, user string) bool {
 	return err == nil && r.superuser
 }
 
-// Unmask reports whether a role may see the masked columns of a table without their masks. The last parameter lists the masked columns
-// that the statement has conditions on. If that list is not empty, the role needs UNMASK or SELECT_MASKED, and Unmask returns an error if
-// it has neither. Source: SelectStatement.authorize.
+// Unmask reports whether a role may see the masked columns of a table without their masks. The parameter "tested" lists the masked columns
+// that the statement has conditions on. If that list is not empty, Unmask returns an error unless the role has the permission UNMASK or
+// SELECT_MASKED. Source: SelectStatement.authorize.
 func (m *Manager) Unmask(ctx context.Context, user string, t *schema.Table, tested []string) (bool, error) {
 	if !m.o.Authorize {
 		return true, nil

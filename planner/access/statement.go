@@ -24,7 +24,7 @@ type call struct {
 	rights rights
 }
 
-// Run executes a statement about roles, permissions or identities. The string parameter names the logged-in role, and is "" without a
+// Run executes a statement about roles, permissions or identities. The parameter "user" names the logged-in role, and is "" without a
 // login. As in Cassandra, Run checks the permissions first, and then whether the objects exist.
 func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, sink exec.Sink) (exec.Result, error) {
 	c := &call{Manager: m, ctx: ctx, user: user}
@@ -57,7 +57,7 @@ func (m *Manager) Run(ctx context.Context, user string, p *planner.AccessPlan, s
 	return exec.Result{Warnings: warnings}, err
 }
 
-// may returns an error if the caller lacks a permission on a role. Source: AuthorizationStatement.checkPermission.
+// This method returns an error if the logged-in user lacks the permission p on a role. Source: AuthorizationStatement.checkPermission.
 func (c *call) may(p auth.Permission, on auth.Resource) error {
 	if c.o.Authorize && !c.rights.may(p, on) {
 		return cql.Unauthorizedf("User %s does not have sufficient privileges to perform the requested operation", c.user)
@@ -296,7 +296,7 @@ func (c *call) changeMember(st *ast.Member) error {
 	return c.setMember(st.Role, st.Member, true)
 }
 
-// setMember adds a member to a role if the boolean parameter is true, and otherwise removes the member.
+// setMember adds a member to a role if the parameter "is" is true, and otherwise removes the member.
 func (c *call) setMember(role, member string, is bool) error {
 	defer c.Forget()
 	list := func(text string) error {

@@ -60,8 +60,8 @@ func (m *Modifier) BatchText(ctx context.Context, p *planner.BatchPlan, env *pla
 	return m.batch(ctx, p.Kind, list, p.Timestamp, env, o, sink)
 }
 
-// batch executes the statements of a batch. The planner.Term parameter is the USING TIMESTAMP clause of the whole batch, or nil if there
-// is none.
+// This method executes the statements of a batch. The parameter "timestamp" is the USING TIMESTAMP clause of the whole batch, or nil if
+// there is none.
 func (m *Modifier) batch(
 	ctx context.Context, kind cql.BatchKind, list []batchStatement, timestamp planner.Term, env *planner.Env, o *Options,
 	sink Sink,
@@ -121,7 +121,7 @@ func (m *Modifier) BatchSizes(kind cql.BatchKind) latency.Distribution {
 }
 
 // checkBatch returns an error if the statements cannot be combined in a batch of this kind. It also returns any error that a statement's
-// plan has deferred until execution. The boolean parameter is true if the batch has a USING TIMESTAMP clause.
+// plan has deferred until execution. The parameter "timestamp" is true if the batch has a USING TIMESTAMP clause.
 func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error {
 	plans := make([]*planner.ModificationPlan, len(list))
 	for i := range list {
@@ -138,8 +138,8 @@ func checkBatch(kind cql.BatchKind, list []batchStatement, timestamp bool) error
 	return nil
 }
 
-// batched adds the changes of one statement of a batch to st. The changes get the timestamp ts, unless the statement has a USING TIMESTAMP
-// clause.
+// This method adds the changes of one statement of a batch to st. The changes get the timestamp ts, unless the statement has a USING
+// TIMESTAMP clause.
 func (st *writeState) batched(s batchStatement, ts int64) (err error) {
 	st.env = s.env
 	if s.plan.JSON != nil {

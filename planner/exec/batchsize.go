@@ -57,8 +57,8 @@ func (m *Modifier) checkSize(st *writeState, kind cql.BatchKind) (warnings []str
 
 func over(n, limit int) bool { return limit > 0 && n > limit }
 
-// batchSize returns the size of a batch as Cassandra computes it. That computation is skipped for a batch that is certainly below the
-// limits, and the result is then 0. The batch's encoded size is enough to tell, because Cassandra's figure is at most maxGrowth times the
+// batchSize returns the size of a batch as Cassandra computes it. If the batch is certainly below the limits, batchSize skips the
+// computation and returns 0. It decides that from the batch's encoded size, because Cassandra's figure is at most maxGrowth times the
 // encoded size.
 func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	encoded, size := 0, 0
@@ -79,8 +79,8 @@ func batchSize(ms []request.Mutation, limits BatchLimits) int {
 	return size
 }
 
-// maxGrowth says how much larger Cassandra's figure for the size of a mutation can be than the mutation's encoded size in Helenus. It is a
-// factor. For example, Cassandra counts 20 bytes for a cell without a value, which Helenus encodes in 7 bytes.
+// maxGrowth is the largest factor by which the size of a mutation, as Cassandra computes it, can exceed the mutation's encoded size in
+// Helenus. For example, Cassandra counts 20 bytes for a cell without a value, which Helenus encodes in 7 bytes.
 const maxGrowth = 8
 
 // These constants are the overheads, in bytes, that Cassandra adds to the values when it computes the size of a mutation. Source: dataSize

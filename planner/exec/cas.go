@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// conditional executes a single modification with an IF clause.
+// This method executes a single INSERT, UPDATE or DELETE that has an IF clause.
 func (m *Modifier) conditional(
 	ctx context.Context, p *planner.ModificationPlan, env *planner.Env, o *Options, sink Sink,
 ) (Result, error) {
@@ -100,19 +100,20 @@ type casRequest struct {
 	static *rowCondition
 	// rows holds the conditions on regular rows, in clustering order.
 	rows []*rowCondition
-	// exists is true if a statement has IF EXISTS or IF NOT EXISTS. The result then shows all columns.
+	// This flag is true if a statement has IF EXISTS or IF NOT EXISTS. The result then shows all columns.
 	exists bool
-	// shown lists the columns that have conditions, in the order of the statements. The result shows them if a condition is not met.
+	// This field lists the columns that have conditions, in the order of the statements. The result shows these columns if a condition is
+	// not met.
 	shown      []*schema.Column
 	statements []casStatement
-	// reads lists the clusterings of the rows that must be read because an operation depends on their stored values.
+	// This field lists the clusterings of the rows that must be read because an operation depends on their stored values.
 	reads [][][]byte
 	// updatesRows says that a statement writes regular rows. updatesStatic says that a statement writes static columns.
 	updatesRows, updatesStatic bool
 	// found holds the rows that were read for the last call of Decide.
 	found readRows
-	// warned is the number of guardrail warnings that existed before the first call of Decide. Each call drops any warnings beyond that
-	// number, so that a repeated Paxos round does not produce duplicates.
+	// This field is the number of guardrail warnings that existed before the first call of Decide. Each call drops any warnings beyond
+	// that number, so that a repeated Paxos round does not produce duplicates.
 	warned int
 }
 
@@ -185,8 +186,8 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	return c.addConditions(p, env, clustering, static)
 }
 
-// addConditions adds the conditions of a statement. They apply to the row with the given clustering, or to the static row if the boolean
-// parameter is true.
+// addConditions adds the conditions of a statement. They apply to the row with the given clustering, or to the static row if the parameter
+// "static" is true.
 func (c *casRequest) addConditions(p *planner.ModificationPlan, env *planner.Env, clustering [][]byte, static bool) error {
 	if len(p.If.Columns) == 0 {
 		c.exists = true
@@ -229,8 +230,8 @@ func (c *casRequest) show(col *schema.Column) {
 	c.shown = append(c.shown, col)
 }
 
-// condition returns the entry that collects the conditions on a row or on the static row. It creates the entry if there is none, and
-// reports whether it did.
+// This method returns the entry that collects the conditions on a row or on the static row. It creates the entry if there is none, and
+// then sets isNew.
 func (c *casRequest) condition(clustering [][]byte, static bool) (r *rowCondition, isNew bool) {
 	if static {
 		if c.static == nil {
@@ -300,8 +301,8 @@ func (c *casRequest) Decide(current row.Iterator, ballot int64) (ms []request.Mu
 	return st.mutations(), true, nil
 }
 
-// conditionalStatement adds the changes of a statement whose conditions are met. The changes get the ballot's timestamp, whatever the
-// statement specifies.
+// conditionalStatement adds the changes of a statement whose conditions are met. The changes get the timestamp of the Paxos ballot, even
+// if the statement specifies another one.
 func (st *writeState) conditionalStatement(s casStatement, key []byte, before map[string]readRows) error {
 	p, t := s.plan, s.target
 	if t == nil {
@@ -321,7 +322,7 @@ func (st *writeState) conditionalStatement(s casStatement, key []byte, before ma
 	return st.change(p, key, t)
 }
 
-// holds reports whether the rows that were read meet all conditions.
+// This method reports whether the rows that were read meet all conditions.
 func (c *casRequest) holds() (bool, error) {
 	if c.static != nil {
 		if ok, err := c.static.holds(c.found.static); err != nil || !ok {

@@ -13,7 +13,7 @@ import (
 // errUnsetCondition is the error for an unset value in a condition.
 var errUnsetCondition = cql.Invalidf("Invalid 'unset' value in condition")
 
-// holds reports whether a row meets the condition. The argument is nil if the row does not exist. Source:
+// This method reports whether the row "found" meets the condition. That row is nil if it does not exist. Source:
 // org.apache.cassandra.cql3.conditions.ColumnCondition.Bound.appliesTo.
 func (c *boundCondition) holds(found *row.Row) (bool, error) {
 	current, err := c.current(found)
@@ -77,7 +77,8 @@ func (c *boundCondition) values() ([][]byte, error) {
 	return types.AllElements(v, 1)
 }
 
-// current returns the value that the condition tests, nil for null. A multi-cell collection or user type is serialized.
+// This method returns the stored value that the condition tests, or nil for null. A multi-cell collection or user type is returned in
+// serialized form.
 func (c *boundCondition) current(found *row.Row) ([]byte, error) {
 	if c.Access == planner.ElementOf {
 		return c.element(found)
@@ -127,8 +128,8 @@ func (c *boundCondition) element(found *row.Row) ([]byte, error) {
 	return planner.ElementAt(c.Column.Type, v, key)
 }
 
-// compare applies the operator to two values. The first is the stored value, and the second is the right side of the condition. A nil
-// slice stands for null.
+// This method applies the operator op to two values. The parameter "current" is the stored value, and "value" is the right side of the
+// condition. A nil slice stands for null.
 func (c *boundCondition) compare(op request.Op, current, value []byte) (bool, error) {
 	if value == nil {
 		switch op {

@@ -21,8 +21,8 @@ func (c *casRequest) looksAt(col *schema.Column) bool {
 }
 
 // foundRows returns the result rows for a write whose conditions are not met. Each row has the values of the given columns. The result
-// consists of the rows that have conditions and that exist. If there is no such row, the result is the static row, provided that it has a
-// value to show.
+// consists of the existing rows that the conditions refer to. If there is no such row, the result is the static row, provided that the
+// static row has a value to show.
 func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 	found := c.found.rows
 	if len(c.rows) > 0 {

@@ -24,8 +24,8 @@ var describeSpecs = []planner.Spec{
 var errDescribeChanged = cql.Invalidf("The schema has changed since the previous page of the DESCRIBE statement result. " +
 	"Please retry the DESCRIBE statement.")
 
-// Describe executes DESCRIBE. The string parameter is the session's current keyspace, or "" if there is none. The paging state consists of
-// the schema version and the number of rows already returned. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
+// Describe executes DESCRIBE. The parameter "current" is the session's current keyspace, or "" if there is none. The paging state consists
+// of the schema version and the number of rows already returned. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
 func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current string, o *Options, sink Sink) (Result, error) {
 	def := p.Def
 	def.Current = current
@@ -89,7 +89,8 @@ func describeStart(state []byte, snap *schema.Snapshot, n int) (int, error) {
 	return int(start), nil
 }
 
-// describeCluster executes DESCRIBE CLUSTER. With a keyspace in use, the result includes the owners of token ranges.
+// describeCluster executes DESCRIBE CLUSTER. The parameter "ranges" is true if the session has a current keyspace. The result then
+// includes the owners of the token ranges.
 func describeCluster(info ClusterInfo, ranges bool, sink Sink) error {
 	spec := func(name string, t *types.Type) planner.Spec {
 		return planner.Spec{Keyspace: "system", Table: "describe", Name: name, Type: t}

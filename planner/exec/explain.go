@@ -18,9 +18,9 @@ import (
 
 // Router is a Reader that can report which replicas a read would go to. EXPLAIN uses it.
 type Router interface {
-	// Route describes how rd would be read at the consistency level cl. The first result is the number of partitions or token ranges to
-	// read. The second says how many replicas are asked for each of them, and the third says how many replicas each has. The last result
-	// is true if this node answers alone.
+	// Route describes how rd would be read at the consistency level cl. The result "units" is the number of partitions or token ranges to
+	// read. For each unit, "replicas" is the number of replicas that hold it, and "asked" is how many of them the read would ask. The
+	// result "local" is true if this node answers alone.
 	Route(rd *request.Read, cl cql.Consistency) (units, asked, replicas int, local bool)
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
-// guardTimestamp checks the value of USING TIMESTAMP against the guardrails for timestamps. The last parameter is the request's default
-// timestamp.
+// guardTimestamp checks the value of USING TIMESTAMP against the guardrails for timestamps. The parameter "standard" is the request's
+// default timestamp.
 func guardTimestamp(p *planner.ModificationPlan, env *planner.Env, standard int64) error {
 	if env.Guard == nil || p.Timestamp == nil {
 		return nil

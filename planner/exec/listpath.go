@@ -9,14 +9,14 @@ import (
 // These constants are times of version 1 UUIDs, which count units of 100 ns since 1582.
 const (
 	unixEpoch = 0x01b21dd213814000
-	// referenceTime is 2010-01-01. It serves as a mirror for the cell paths of prepended list elements: a write that happens some time
-	// after referenceTime gets a path that lies the same time before it. So later prepends sort first. Source:
+	// referenceTime is 2010-01-01. It serves as a mirror for the cell paths of prepended list elements. If a prepend happens n units after
+	// referenceTime, its path gets the time n units before referenceTime. So later prepends sort first. Source:
 	// org.apache.cassandra.cql3.Lists.PrecisionTime.
 	referenceTime = 1262304000000*10000 + unixEpoch
 )
 
-// listPath returns the cell path of a new list element. The path sorts after all existing paths, or before them if the argument is true. A
-// conditional write derives the path from its ballot. The list then follows the order of the Paxos rounds, even if the nodes' clocks
+// listPath returns the cell path of a new list element. The path sorts after all existing paths, or before them if "front" is true. A
+// conditional write derives the path from its Paxos ballot. The list then follows the order of the Paxos rounds, even if the nodes' clocks
 // differ. Source: org.apache.cassandra.cql3.statements.CQL3CasRequest.CASUpdateParameters.
 func (st *writeState) listPath(front bool) (id schema.UUID) {
 	if !st.conditional {
@@ -32,7 +32,7 @@ func (st *writeState) listPath(front bool) (id schema.UUID) {
 	}
 	setTime(&id, t)
 	// Store the element's position in the UUID's last eight bytes. Each of these bytes is compared as a signed number, so flip its sign
-	// bit. The first of them holds the UUID's variant, so the position uses only the other seven.
+	// bit. The byte id[8] holds the UUID's variant, so the position uses only the other seven.
 	const signs, low = 0x8080808080808080, 1<<56 - 1
 	binary.BigEndian.PutUint64(id[8:], place&low^signs)
 	return id

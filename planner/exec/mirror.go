@@ -20,14 +20,14 @@ type Mirror interface {
 	// OriginDecides reports whether the rows in this cluster may still be incomplete. If so, no write may depend on these rows. The
 	// origin, which is the cluster being migrated from, then tests all conditions.
 	OriginDecides() bool
-	// Write sends w to the origin (the cluster being migrated from), and calls the given callback to apply w in this cluster. The cluster
+	// Write sends w to the origin (the cluster being migrated from), and calls the callback "here" to apply w in this cluster. The cluster
 	// that currently answers the clients gets the write first. For a conditional write, the callback also fills in w.Statements.
 	Write(ctx context.Context, w *Mirrored, here func() error) error
 	// EarliestBallot returns a lower bound for the timestamp of the next conditional write in the cluster being migrated from. It returns
 	// 0 if no bound is known.
 	EarliestBallot() int64
 	// Decide runs a conditional write at the origin (the cluster being migrated from) and returns the origin's result. If the origin has
-	// applied the write, Decide calls the given callback to apply it in this cluster too. The callback may be nil.
+	// applied the write, Decide calls the callback "here" to apply the write in this cluster too. The callback may be nil.
 	Decide(ctx context.Context, w *Mirrored, here func() error) (columns []string, rows [][][]byte, err error)
 }
 
@@ -122,8 +122,8 @@ func (j joinedFields) Eval(env *planner.Env) (out []byte, unset bool, err error)
 }
 
 // fixAll evaluates the given operations and adds them to s, the statement that a live migration sends to its origin cluster. It returns
-// the operations to run in this cluster, with the same values. As long as this cluster's rows may be incomplete, operations that depend on
-// stored values run only at the origin.
+// the operations to run in this cluster, which use the same evaluated values. As long as this cluster's rows may be incomplete, operations
+// that depend on stored values run only at the origin.
 func (st *writeState) fixAll(list []planner.Operation, s *Statement) (here []planner.Operation, err error) {
 	for _, o := range list {
 		a := Assignment{Kind: o.Kind, Column: o.Column, Field: o.Field}
@@ -279,9 +279,8 @@ func (m *Modifier) mirroredCAS(ctx context.Context, c *casRequest, o *Options, s
 // atOrigin runs a conditional write during a live migration, while the origin cluster still tests the conditions. It passes the origin's
 // result to the sink, with this client's masks applied.
 //
-// It also applies the write in this cluster, with a timestamp just before the origin's timestamp. It cannot leave that to the migration's
-// later comparison of both clusters. That comparison reads through CQL, which shows neither deletions nor row markers, so it could miss
-// the write.
+// It also applies the write in this cluster, with a timestamp just before the origin's timestamp. The migration later compares both
+// clusters, but that comparison could miss the write. It reads through CQL, which shows neither deletions nor row markers.
 func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink Sink) error {
 	ballot := to.EarliestBallot()
 	c.st.again(c.env, ballot)

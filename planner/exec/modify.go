@@ -115,8 +115,8 @@ func checkWriteLevel(t *schema.Table, cl cql.Consistency) error {
 	return nil
 }
 
-// writeState holds the working memory for executing a modification. Values of this type are pooled. So that the pool keeps no other
-// objects alive, a writeState drops its references when an execution ends. Only references to tables remain.
+// writeState holds the working memory for executing a modification. Values of this type are pooled. When an execution ends, the writeState
+// drops its references to other objects, so that the pool does not keep them alive. Only references to tables remain.
 type writeState struct {
 	w        Writer
 	overflow OverflowPolicy
@@ -129,7 +129,7 @@ type writeState struct {
 	timestamp int64
 	// conditional is true if the request's default timestamp comes from a Paxos ballot or from a transaction.
 	conditional bool
-	// elements counts the list elements that a conditional write has added. listPath uses the count to keep them in order.
+	// This field counts the list elements that a conditional write has added. listPath uses the count to keep the elements in order.
 	elements uint64
 	// transaction says that the writes belong to a BEGIN TRANSACTION statement, or are conditional writes on a transactional table.
 	transaction bool
@@ -142,11 +142,11 @@ type writeState struct {
 	rows        [][][]byte
 	fields      [2]byte
 	index       map[partitionID]*partition
-	// built is the part of the request's memory account that covers the mutations, and the rows that were read before the write.
+	// This field is the part of the request's memory account that covers the mutations, and the rows that were read before the write.
 	built ram.Tab
-	// mirrored is true during a live migration. The changes are then also recorded as statements, to be sent to the origin cluster. The
-	// flag "blind" is true while this cluster's rows may still be incomplete. Everything that depends on stored rows is then left to the
-	// origin.
+	// The flag "mirrored" is true during a live migration. The changes are then also recorded as statements, to be sent to the origin
+	// cluster. The flag "blind" is true while this cluster's rows may still be incomplete. Everything that depends on stored rows is then
+	// left to the origin.
 	mirrored, blind bool
 	statements      []Statement
 }
@@ -169,7 +169,7 @@ func (st *writeState) begin(ctx context.Context, env *planner.Env, cl cql.Consis
 	st.built = env.Memory.Account().Tab()
 }
 
-// again discards the changes collected so far, and begins a new attempt. The writes of that attempt use the given ballot as their
+// This method discards the changes collected so far, and begins a new attempt. The writes of that attempt use the given ballot as their
 // timestamp.
 func (st *writeState) again(env *planner.Env, ballot int64) {
 	ctx, level := st.ctx, st.level
@@ -243,7 +243,8 @@ type partitionID struct {
 	key   string
 }
 
-// indexed finds or creates the changes to a partition through a map. It is used when there are too many partitions for a linear search.
+// This method returns the collected changes to a partition, and creates the entry if there is none. It looks the partition up in a map,
+// and is used when there are too many partitions for a linear search.
 func (st *writeState) indexed(t *schema.Table, key []byte) *partition {
 	if len(st.index) == 0 {
 		st.index = make(map[partitionID]*partition)

@@ -28,14 +28,15 @@ type writeParams struct {
 	latest int64
 	// before is a map of the rows that were read ahead of the write, for the operations that depend on stored values.
 	before map[string]readRows // by partition key
-	// pending is a working copy of the current row. Each list operation is applied to this copy, so that later operations of the statement
-	// see its effect. The copy exists only if an operation reads a list that an earlier operation changes.
+	// This field is a working copy of the current row. Each list operation is applied to this copy, so that later operations of the
+	// statement see the changed list. The copy exists only if an operation reads a list that an earlier operation changes.
 	pending *row.Row
-	// refused is the first error that an added cell has caused, such as a broken constraint or guardrail.
+	// This field is the first error that an added cell has caused, such as a broken constraint or guardrail.
 	refused error
 }
 
-// times evaluates the USING clause, and sets p.timestamp and p.ttl. The last parameter is the default for a clause without a timestamp.
+// This method evaluates the USING clause, and sets p.timestamp and p.ttl. The parameter "timestamp" is the default for a statement without
+// USING TIMESTAMP.
 func (p *writeParams) times(m *planner.ModificationPlan, env *planner.Env, timestamp int64) (err error) {
 	if p.timestamp, err = timestampOf(m.Timestamp, env, timestamp); err != nil {
 		return err
@@ -47,7 +48,7 @@ func (p *writeParams) times(m *planner.ModificationPlan, env *planner.Env, times
 	return err
 }
 
-// timestampOf evaluates USING TIMESTAMP. It returns the given default if the clause is missing or its value is unset. Source:
+// timestampOf evaluates USING TIMESTAMP. It returns the parameter "standard" if the clause is missing or its value is unset. Source:
 // Attributes.getTimestamp.
 func timestampOf(term planner.Term, env *planner.Env, standard int64) (int64, error) {
 	if term == nil {
@@ -109,9 +110,9 @@ const (
 // expiryTail ends both the error and the warning about a TTL that reaches beyond the latest possible expiry.
 const expiryTail = "this limitation is fixed. See CASSANDRA-14092 and CASSANDRA-14227 for more details."
 
-// checkExpiry applies the OverflowPolicy if a TTL ends after the latest possible expiry: it returns an error or adds a warning. The last
-// parameter is inserted into the message before the word "ttl". It is "default " for the table's default TTL, and empty for the
-// statement's own TTL.
+// checkExpiry applies the OverflowPolicy if a TTL ends after the latest possible expiry: it returns an error or adds a warning. The
+// parameter "which" is inserted into the message before the word "ttl". Its value is "default " for the table's default TTL, and empty for
+// the statement's own TTL.
 func (p *writeParams) checkExpiry(m *planner.ModificationPlan, ttl int32, which string) error {
 	if end := p.now + int64(ttl); ttl == 0 || p.capped(end) == end || p.st.overflow == OverflowCapNoWarn {
 		return nil
@@ -158,7 +159,7 @@ func (p *writeParams) expiry() int64 {
 	return p.capped(p.now + int64(p.ttl))
 }
 
-// capped limits a time in Unix seconds to the latest possible expiry.
+// This method limits a time in Unix seconds to the latest possible expiry.
 func (p *writeParams) capped(second int64) int64 {
 	if second <= row.LastExpiry {
 		return second

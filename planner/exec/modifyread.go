@@ -83,7 +83,8 @@ func rowSlices(t *schema.Table, clusterings [][][]byte) []row.Slice {
 	return slices
 }
 
-// keep copies the static row and the first rows of the iterator's current partition. The integer parameter limits the number of rows.
+// This method copies the static row and the first rows of the iterator's current partition. It copies at most "limit" rows besides the
+// static row.
 func (st *writeState) keep(it row.Iterator, limit int) (kept readRows, err error) {
 	if s := it.Static(); s != nil {
 		if kept.static, err = st.clone(s); err != nil {
@@ -109,7 +110,7 @@ func (st *writeState) clone(r *row.Row) (*row.Row, error) {
 	return r.Clone(), nil
 }
 
-// stored returns the current cells of an operation's column, including changes by earlier operations of the statement.
+// This method returns the current cells of an operation's column, including changes by earlier operations of the statement.
 func (p *writeParams) stored(o *planner.Operation, key []byte, clustering [][]byte) []row.Cell {
 	if r := p.storedRow(o, key, clustering); r != nil {
 		return r.CellsOf(o.Column.ID)

@@ -19,7 +19,7 @@ type target struct {
 	clusterings [][][]byte
 	slices      []row.Slice
 	all         bool
-	// none is a flag that is set if the statement changes nothing, because it has an IN without values.
+	// This flag is set if the statement changes nothing, because it has an IN without values.
 	none bool
 	// refusal is a deferred error. The statement fails with it as soon as it tries to change a partition.
 	refusal error
@@ -84,12 +84,12 @@ func (st *writeState) manyRows(t *target) error {
 		return err
 	}
 	for _, c := range list {
-		// A compact table allows a row to lack its last clustering values. They become null.
+		// A compact table allows a row to lack its last clustering values. The missing values become null.
 		if len(c) < len(p.Table.Clustering) && !p.Where.FullClustering() {
 			c = append(slices.Clip(c), make([][]byte, len(p.Table.Clustering)-len(c))...)
 		}
 		if len(c) < len(p.Table.Clustering) {
-			// A tuple from a bind marker specifies a range of rows if it has fewer values than there are columns.
+			// If a bind marker supplies a tuple with fewer values than there are columns, the tuple specifies a range of rows.
 			if !p.Rows() {
 				return cql.Invalidf("Invalid null value in condition for column %s", p.Table.Clustering[len(c)].Name)
 			}

@@ -37,11 +37,11 @@ const maxPagingState = 1 << 18
 type page struct {
 	key        []byte
 	clustering [][]byte // nil if the partition is complete
-	// unread says that no row of the partition has been returned yet. Only Cassandra issues such a state, for a statement that lists
+	// This flag is true if no row of the partition has been returned yet. Only Cassandra issues such a state, for a statement that lists
 	// several partition keys.
 	unread bool
-	// These fields count the rows that may still be returned. The first is the count for LIMIT, and the second is the count for PER
-	// PARTITION LIMIT in this partition. Each is -1 if the statement has no such limit.
+	// These fields count the rows that may still be returned. The field "remaining" is the count for LIMIT, and inPartition is the count
+	// for PER PARTITION LIMIT in this partition. Each is -1 if the statement has no such limit.
 	remaining, inPartition int
 }
 

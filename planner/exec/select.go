@@ -23,7 +23,7 @@ const maxPageBytes = 16 << 20
 // maxPooled is the maximum length of a buffer that is reused.
 const maxPooled = 1 << 20
 
-// selecting holds the state for executing a SELECT. It is pooled and reset after each execution.
+// This type holds the state for executing a SELECT. Its values are pooled, and are reset after each execution.
 type selecting struct {
 	plan    *planner.SelectPlan
 	table   *schema.Table
@@ -62,11 +62,11 @@ type selecting struct {
 	json    []byte
 	group   group
 	sorted  []sortRow
-	// These fields serve a vector search. The first is the query vector. The second is the lowest similarity that was still good enough
-	// when the sort buffer was last trimmed to the limit. It is nil before the first trim.
+	// These fields serve a vector search. The field "query" is the query vector. The field "farthest" is the lowest similarity among the
+	// rows that remained when the sort buffer was last trimmed to the limit. It is nil before the first trim.
 	query, farthest []byte
-	// These fields track memory that is charged to the request. The first covers the scratch buffer. The second covers the rows that are
-	// kept for sorting, and the current group.
+	// These fields track memory that is charged to the request. The field "fetched" covers the scratch buffer. The field "kept" covers the
+	// current group and the rows that are held for sorting.
 	fetched, kept ram.Tab
 	// sortedBytes is the memory taken by the rows that are kept for sorting. trimmedBytes is the value that sortedBytes had just after
 	// those rows were last trimmed to the limit.
@@ -210,9 +210,9 @@ func (s *selecting) run(ctx context.Context, x Reader) (res Result, err error) {
 	return res, err
 }
 
-// limits evaluates LIMIT and PER PARTITION LIMIT. If LIMIT is not greater than the page size, the result is a single page, and any paging
-// state from the client is ignored. Otherwise, on later pages, the remaining count in the paging state replaces the statement's LIMIT.
-// Source: SelectStatement.execute, AbstractQueryPager.restoreState.
+// This method evaluates LIMIT and PER PARTITION LIMIT. If LIMIT is not greater than the page size, the result is a single page, and any
+// paging state from the client is ignored. Otherwise, on later pages, the remaining count in the paging state replaces the statement's
+// LIMIT. Source: SelectStatement.execute, AbstractQueryPager.restoreState.
 func (s *selecting) limits() error {
 	var err error
 	if s.limit, err = evalLimit(s.plan.Limit, s.env); err != nil {
@@ -334,7 +334,7 @@ func (s *selecting) readsStatics() bool {
 	})
 }
 
-// hints sets the row limits of rd, so that replicas can stop after the last row that the statement will use.
+// This method sets the row limits of rd, so that replicas can stop after the last row that the statement will use.
 func (s *selecting) hints(rd *request.Read) {
 	if s.plan.Group != nil || s.plan.Nearest != nil {
 		return

@@ -92,8 +92,8 @@ func (s *selecting) makeRoom(f *planner.Fetch, cells []row.Cell) error {
 	return err
 }
 
-// built returns the value that the caller has just appended to s.scratch. The argument is the result of that append, and becomes the new
-// s.scratch.
+// This method returns the value that the caller has just appended to s.scratch. The parameter "grown" is the result of that append, and
+// becomes the new s.scratch.
 func (s *selecting) built(grown []byte) []byte {
 	v := grown[len(s.scratch):len(grown):len(grown)]
 	s.scratch = grown
@@ -169,7 +169,7 @@ func (s *selecting) appendTime(dst []byte, what planner.What, c *row.Cell) (out 
 	return binary.BigEndian.AppendUint64(dst, uint64(c.Timestamp)), true
 }
 
-// single returns the writetime or TTL of a single cell, or nil.
+// This method returns the writetime or TTL of a single cell, or nil if the cell has none.
 func (s *selecting) single(what planner.What, c *row.Cell) []byte {
 	dst, ok := s.appendTime(s.scratch, what, c)
 	if !ok {
@@ -178,7 +178,7 @@ func (s *selecting) single(what planner.What, c *row.Cell) []byte {
 	return s.built(dst)
 }
 
-// times returns the writetimes or TTLs of a multi-cell column or a part of it. Source: Selectable.WritetimeOrTTL,
+// This method returns the writetimes or TTLs of a multi-cell column, or of a part of that column. Source: Selectable.WritetimeOrTTL,
 // ColumnTimestamps.
 func (s *selecting) times(f *planner.Fetch, cells []row.Cell) ([]byte, error) {
 	t := f.Column.Type
@@ -214,8 +214,8 @@ func (s *selecting) times(f *planner.Fetch, cells []row.Cell) ([]byte, error) {
 	return s.timeList(f.What, t, cells, in), nil
 }
 
-// sliced returns a predicate on cell paths. The predicate is true for the paths within the collection slice that f selects. If f selects
-// no slice, all paths match.
+// This method returns a predicate on cell paths. The predicate is true for the paths within the collection slice that f selects. If f
+// selects no slice, all paths match.
 func (s *selecting) sliced(f *planner.Fetch, t *types.Type) (func(path []byte) bool, error) {
 	if f.Part != planner.PartSlice {
 		return func([]byte) bool { return true }, nil

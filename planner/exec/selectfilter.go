@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// filterHere makes the coordinator apply some filters itself, so that no replica looks them up in an index. The callback selects these
-// filters. They are moved from s.read to s.ownFilters.
+// filterHere makes the coordinator apply some filters itself, so that no replica looks them up in an index. The callback "take" selects
+// these filters. They are moved from s.read to s.ownFilters.
 func (s *selecting) filterHere(take func(*request.Filter) bool) {
 	rd := &s.read
 	var left []request.Filter

@@ -11,18 +11,19 @@ import (
 // group is the current group of rows. It copies all data, because a row becomes invalid when the next one is read.
 type group struct {
 	open bool
-	// any is a flag that is set once the group has at least one row.
+	// This flag is set once the group has at least one row.
 	any bool
-	// first is a copy of the values in the group's first row. When the group is closed, the results of the aggregates are stored here too.
+	// This field is a copy of the values in the group's first row. When the group is closed, the results of the aggregates are stored here
+	// too.
 	first planner.Input
-	// by is the value that the function in the GROUP BY clause returned for the group's first row.
+	// This field is the value that the function in the GROUP BY clause returned for the group's first row.
 	by     []byte
 	states []function.Accumulator
 	args   [][]byte
 	// largest[i] is how many bytes have been charged to the memory account for the i-th aggregate. That is the size of its largest
 	// argument so far (see chargeArgument).
 	largest []int
-	// last is the position of the group's last row. The paging state is made from this position.
+	// This field is the position of the group's last row. The paging state is made from this position.
 	last position
 	buf  []byte
 	// started holds the clustering of the group's first row.
@@ -150,8 +151,8 @@ func (s *selecting) groupedRows(it row.Iterator) ([]byte, error) {
 // oneGroup reports whether the statement aggregates all rows into one.
 func (s *selecting) oneGroup() bool { return s.plan.Group != nil && s.plan.Group.Everything }
 
-// merge adds the aggregates of the given group to g. The two must be parts of the same group, read from different token ranges. The given
-// part must come from the later range.
+// This method adds the aggregates of the group "later" to g. The two must be parts of the same group, read from different token ranges.
+// The range of "later" must come after the range of g.
 func (g *group) merge(later *group) {
 	if !g.any && later.any {
 		g.keepFirst(later.first.Values)
@@ -258,12 +259,12 @@ func (s *selecting) addRow(key []byte, r *row.Row) error {
 	return nil
 }
 
-// smallArgument is a size in bytes. An aggregate's argument of at most this size is not charged to the memory account. The plan's own
-// charge already allows that much for each aggregate's state.
+// smallArgument is a size in bytes. If an aggregate's argument is no larger than this, it is not charged to the memory account. The memory
+// that is charged for the plan already includes that much for each aggregate's state.
 const smallArgument = 256
 
 // chargeArgument charges the memory account for one argument of the i-th aggregate, because an aggregate such as min or max may keep a
-// copy of it. Each aggregate is charged only for its largest argument.
+// copy of its argument. Each aggregate is charged only for its largest argument.
 func (s *selecting) chargeArgument(i, size int) error {
 	g := &s.group
 	if g.largest == nil {
@@ -290,8 +291,8 @@ func (g *group) keepFirst(values [][]byte) {
 	}
 }
 
-// closeGroup computes the aggregates of the open group and emits its row. The boolean result is true if the page or the whole result ends
-// with this row. In that case the first result is the paging state, or nil if no page follows.
+// closeGroup computes the aggregates of the open group and emits the group's row. The result "end" is true if the page or the whole query
+// ends with this row. In that case "state" is the paging state, or nil if no page follows.
 func (s *selecting) closeGroup() (state []byte, end bool, err error) {
 	g := &s.group
 	g.open, g.first.Empty = false, !g.any

@@ -15,7 +15,7 @@ import (
 )
 
 // roundBytes is how many bytes of result rows one round of a parallel range scan aims to produce. A round is divided into token ranges
-// that different cores read. A core gives up its range if it has buffered more than this.
+// that different cores read. A core abandons its range if it has buffered more than roundBytes.
 const roundBytes = 1 << 20
 
 // piece is one token range of a parallel range scan, which an otherwise idle core reads. Each piece runs its own execution of the SELECT.
@@ -26,17 +26,17 @@ type piece struct {
 	s               *selecting
 	env             planner.Env
 	opts            Options
-	// These two fields track the piece's share of the request's memory. The first is charged for the values that the piece evaluates, and
-	// the second for the rows that it buffers.
+	// These two fields track the piece's share of the request's memory. The field "values" is charged for the values that the piece
+	// evaluates. The field "rows" is charged for the rows that the piece buffers.
 	values, rows ram.Tab
 	tally        request.Tally
-	// unwanted is set when the round is over, and cancels the read.
+	// This flag is set when the round is over. Setting it cancels the read.
 	unwanted atomic.Bool
 	// claimed is set by the first goroutine that decides to read the piece.
 	claimed atomic.Bool
-	// ended is a channel that is closed when a borrowed core has finished reading the piece. The fields below are valid from then on.
+	// This channel is closed when a borrowed core has finished reading the piece. The fields below are valid from then on.
 	ended chan struct{}
-	// whole is true if the piece was read to its end without an error.
+	// This flag is true if the piece was read to its end without an error.
 	whole bool
 
 	columns int
@@ -145,7 +145,7 @@ func (p *piece) Row(cells [][]byte) error {
 	return nil
 }
 
-// each calls f with each row that the piece has buffered, in order.
+// This method calls f with each row that the piece has buffered, in order.
 func (p *piece) each(f func(cells [][]byte) error) error {
 	cells, data := make([][]byte, p.columns), p.data
 	if data == nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// rows reads rows up to the end of the page and returns the next paging state.
+// This method reads rows up to the end of the page, and returns the paging state for the next page.
 func (s *selecting) rows(it row.Iterator) ([]byte, error) {
 	if s.limit == 0 {
 		return nil, nil
@@ -105,8 +105,8 @@ func (s *selecting) openPartition(it row.Iterator) {
 	}
 }
 
-// staticRow reports whether a partition without rows should yield one result row with its static columns. That requires that the statement
-// does not restrict the rows, and that no earlier page has returned rows of the partition.
+// staticRow reports whether a partition without rows should yield one result row with its static columns. It should if the statement does
+// not restrict the rows, and no earlier page has returned rows of the partition.
 func (s *selecting) staticRow(it row.Iterator) bool {
 	if !s.plan.StaticRow || it.Static() == nil {
 		return false
@@ -125,9 +125,9 @@ func (s *selecting) fullAt(rows, bytes int) bool {
 	return rows >= s.pageSize || rows >= s.limit || s.pageSize != noLimit && bytes >= maxPageBytes
 }
 
-// next returns the paging state for the position after row r, or nil if there are no more pages. A nil r means the static row. If the
-// statement lists its partition keys, the result ends with the partition of the last key. A range scan gets a next page unless it has
-// reached its LIMIT, because only another read could show that nothing is left.
+// This method returns the paging state for the position after row r, or nil if there are no more pages. A nil r means the static row. If
+// the statement lists its partition keys, there are no more pages once the partition of the last key is complete. A range scan gets a next
+// page unless it has reached its LIMIT, because only another read could show that nothing is left.
 func (s *selecting) next(key []byte, r *row.Row) []byte {
 	if s.limit != noLimit && s.emitted >= s.limit {
 		return nil

@@ -14,8 +14,8 @@ func (s *selecting) mergesPartitions() bool {
 	return s.plan.Sort != nil && s.plan.Nearest == nil && s.plan.Group == nil
 }
 
-// bytes returns two sizes. The first is the total length of the row's values. The second is the memory that a copy of the row takes,
-// including overhead.
+// This method returns two sizes in bytes. The result "values" is the total length of the row's values. The result "all" is the memory that
+// a copy of the row takes, including overhead.
 func (r sortRow) bytes() (values, all int) {
 	for _, c := range r {
 		values = min(values+len(c), ram.Huge)
@@ -81,7 +81,7 @@ func (s *selecting) emitSorted() error {
 	return nil
 }
 
-// compareRows orders two rows by the plan's sort keys. Null comes first in stored order.
+// compareRows orders two rows by the plan's sort keys. Null sorts before all other values, unless the sort key reverses the stored order.
 func (s *selecting) compareRows(a, b sortRow) int {
 	for i := range s.plan.Sort {
 		k := &s.plan.Sort[i]

@@ -31,9 +31,9 @@ type Cores interface {
 const (
 	// fewRows is the number of rows below which a scan is not split, because reading them takes less time than starting another core.
 	fewRows = 500
-	// growth limits how fast the rounds of a parallel scan grow. Each round may cover at most this many times the token range that the
-	// page has read so far. The number of rows in a round is predicted from that range, and a larger step would make the prediction
-	// unreliable.
+	// This constant limits how fast the rounds of a parallel scan grow. A round's token range may be at most this many times as wide as
+	// the range that the page has read so far. The number of rows in a round is predicted from the range already read, and a larger step
+	// would make the prediction unreliable.
 	growth        = 16
 	piecesPerCore = 4
 )
@@ -68,11 +68,11 @@ type splitScan struct {
 	split *request.Split
 	// rest is the part of the scan that has not been read yet.
 	rest request.Read
-	// These three fields are token prefixes, in ascending order. The first is the start of the page. The other two are the inclusive
-	// bounds of the range that has not been read yet.
+	// These three fields are token prefixes, in ascending order. The page starts at "first". The range that has not been read yet runs
+	// from "at" to "last", inclusive.
 	first, at, last uint64
 	tally           request.Tally
-	// alone is a flag that is set once a piece has been discarded. The rest of the page is then read without other cores.
+	// This flag is set once a piece has been discarded. The rest of the page is then read without other cores.
 	alone bool
 }
 
@@ -187,8 +187,8 @@ func (c *splitScan) readOwn(ctx context.Context, width uint64) ([]byte, error) {
 	return c.readAndConsume(ctx, c.x, &own, c.cl)
 }
 
-// fits reports whether all rows of a buffered piece can be added to the page. The piece must have been read without an error, and must
-// neither fill the page nor exceed the limit on tombstones.
+// This method reports whether all rows of a buffered piece can be added to the page. The piece must have been read without an error, and
+// must neither fill the page nor exceed the limit on tombstones.
 func (c *splitScan) fits(p *piece) bool {
 	limit := c.split.MaxTombstones
 	return p.whole && !c.fullAt(c.emitted+p.s.emitted, c.bytes+p.s.bytes) && (limit == 0 || c.tally.Tombstones+p.tally.Tombstones <= limit)

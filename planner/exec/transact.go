@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// explicit holds the state of a BEGIN TRANSACTION statement while it executes.
+// This type holds the state of a BEGIN TRANSACTION statement while the statement executes.
 type explicit struct {
 	*transaction
 	plan *planner.TransactionPlan
@@ -89,14 +89,14 @@ func (x *explicit) checkLevels(o *Options) error {
 	return g.Levels(guardrail.ReadLevels, o.Consistency)
 }
 
-// unmask sets x.env.Unmask for the values that are evaluated next. It takes the masks of one table, which may be nil. The values are shown
-// without masks if the client has the UNMASK permission on that table.
+// This method sets x.env.Unmask for the values that are evaluated next. The parameter m holds the masks of one table, and may be nil. The
+// values are shown without masks if the client has the UNMASK permission on that table.
 func (x *explicit) unmask(m *planner.Masks) {
 	x.env.Unmask = m != nil && slices.Contains(x.env.Unmasked, m.Table)
 }
 
-// open evaluates the clauses of a LET or of the SELECT. It returns the execution state with its read prepared, and the keys of the
-// partitions to read. There are no keys if the WHERE clause can match no row.
+// This method evaluates the clauses of a LET or of the SELECT. It returns the execution state s, whose read request is prepared, and the
+// keys of the partitions to read. There are no keys if the WHERE clause can match no row.
 func (x *explicit) open(p *planner.Plan) (s *selecting, keys [][]byte, err error) {
 	x.unmask(p.Masks)
 	s = newSelecting(p, x.env, &x.unpaged, x.sink)
@@ -143,8 +143,8 @@ func (x *explicit) addSelect() error {
 	return nil
 }
 
-// decide runs one attempt of the transaction. It evaluates the references to the LETs, sends the result to the sink, and adds the writes
-// if the IF clause holds. The argument holds one iterator for each partition of the SELECT.
+// This method runs one attempt of the transaction. It evaluates the references to the LETs, sends the result to the sink, and adds the
+// writes if the IF clause holds. The parameter "selected" holds one iterator for each partition of the SELECT.
 func (x *explicit) decide(selected []row.Iterator) (err error) {
 	for i, source := range x.plan.Sources {
 		if x.env.Referenced[i], err = x.value(source); err != nil {
@@ -233,7 +233,7 @@ func (x *explicit) answer(selected []row.Iterator) (err error) {
 	return x.sink.Row(cells)
 }
 
-// holds evaluates one test of the IF clause. A comparison with a stored null is always false. Only IS NULL matches a null.
+// This method evaluates one test of the IF clause. A comparison with a stored null is always false. Only IS NULL matches a null.
 func (x *explicit) holds(t *planner.Test) (bool, error) {
 	current, err := t.Of.Stored(x.env)
 	if err != nil {

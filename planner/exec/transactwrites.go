@@ -67,8 +67,8 @@ func checkTransactional(t *schema.Table, o *Options) error {
 	return nil
 }
 
-// refuseTimestamp returns an error if a write to a transactional table has USING TIMESTAMP, unless the value is unset. The first parameter
-// is that clause, or nil if there is none.
+// refuseTimestamp returns an error if a write to a transactional table has USING TIMESTAMP, unless the timestamp's value is unset. The
+// parameter "term" is that clause, or nil if there is none.
 //
 // Deviation: Cassandra accepts the timestamp, which can hide the writes of later transactions.
 func refuseTimestamp(term planner.Term, env *planner.Env, t *schema.Table) error {
@@ -197,15 +197,15 @@ func ofPartition(rd *request.Read, key []byte) *request.Read {
 	return &one
 }
 
-// sharedReads limits the search for an earlier read of the same row, with which a new read could be merged. transaction.keep looks at no
-// more than this many earlier reads.
+// sharedReads limits how many earlier reads the method transaction.keep examines. That method looks for an earlier read of the same row,
+// so that it can merge a new read into it.
 const sharedReads = 16
 
-// keep adds the read request rd to the transaction, and returns its position in t.kept. Each attempt of the transaction copies the rows
-// that the request returns, up to the given limit.
+// This method adds the read request rd to the transaction, and returns the request's position in t.kept. Each attempt of the transaction
+// copies the rows that the request returns, up to the given limit.
 //
 // An earlier request may select the same single row, as when a transfer tests a balance and then changes it. In that case the columns of
-// rd are added to the earlier request, and the position of that request is returned.
+// rd are added to the earlier request, and the position of the earlier request is returned.
 func (t *transaction) keep(rd *request.Read, limit int) int {
 	for i, old := range t.Reads[:min(len(t.Reads), sharedReads)] {
 		if sameRow(old, rd) {
@@ -231,8 +231,8 @@ func sameRow(a, b *request.Read) bool {
 		(len(a.Table.Clustering) == 0 || !a.Table.HasStatics() && slices.EqualFunc(a.Slices[0].Start.Values, b.Slices[0].Start.Values, bytes.Equal))
 }
 
-// run executes the transaction. Each attempt first copies the rows of the reads that are listed in t.kept. It then calls the given
-// callback with the iterators of the remaining reads.
+// This method executes the transaction. Each attempt first copies the rows of the reads that are listed in t.kept. The attempt then calls
+// the callback "decide" with the iterators of the remaining reads.
 func (t *transaction) run(ctx context.Context, cl cql.Consistency, decide func(others []row.Iterator) error) (Result, error) {
 	warned, charged := t.env.Guard.Mark(), t.env.Memory.Mark()
 	t.Decide = func(rows []row.Iterator, timestamp int64) (_ []request.Mutation, err error) {
@@ -296,7 +296,7 @@ type writtenCell struct {
 	column     schema.ColumnID
 }
 
-// cellWriter records the statement that changes a cell. Its boolean field is true if the change only appends or prepends elements to a
+// cellWriter records the statement that changes a cell. The field "extends" is true if the change only appends or prepends elements to a
 // list.
 type cellWriter struct {
 	write   *boundWrite

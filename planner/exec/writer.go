@@ -12,12 +12,12 @@ import (
 // Writer is the interface to the cluster for statements that modify something.
 type Writer interface {
 	Reader
-	// Write applies the mutations as one change, and returns when consistency level cl is reached. The cql.WriteType is what a failure
-	// reports: WriteSimple, WriteBatch, WriteUnloggedBatch or WriteCounter. With WriteBatch, either all mutations are eventually applied,
-	// or none. After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
+	// Write applies the mutations as one change, and returns when consistency level cl is reached. The parameter "kind" is the write type
+	// that a failure reports: WriteSimple, WriteBatch, WriteUnloggedBatch or WriteCounter. With WriteBatch, either all mutations are
+	// eventually applied, or none. After Write returns, the caller reuses the memory of ms, so a Writer must copy what it still needs.
 	Write(ctx context.Context, ms []request.Mutation, kind cql.WriteType, cl cql.Consistency) error
-	// CAS executes a conditional change. The first consistency level applies to the Paxos round, and the second to the write that commits
-	// the change.
+	// CAS executes a conditional change. The consistency level "serial" applies to the Paxos round, and the level "commit" applies to the
+	// write that commits the change.
 	CAS(ctx context.Context, c CAS, serial, commit cql.Consistency) (applied bool, err error)
 	// Transact runs a transaction on transactional tables, and returns when its writes have reached consistency level cl. An error of
 	// t.Decide is returned unchanged.
@@ -26,8 +26,8 @@ type Writer interface {
 	Truncate(ctx context.Context, t *schema.Table) error
 	// Schema returns the newest schema.
 	Schema() *schema.Snapshot
-	// ApplySchema calls the given callback with the newest schema, makes the callback's result the new schema, and notifies other clients.
-	// No other schema change can intervene. An error from the callback is returned unchanged.
+	// ApplySchema calls the callback "change" with the newest schema, makes the callback's result the new schema, and notifies other
+	// clients. No other schema change can intervene. An error from the callback is returned unchanged.
 	ApplySchema(ctx context.Context, change func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error)
 	// Timestamp returns a unique timestamp in Unix microseconds, which is greater than all earlier results. It returns the given time if
 	// possible, and otherwise a later one.
@@ -38,8 +38,8 @@ type Writer interface {
 	LatestExpiry() int64
 	// Describe returns the content of DESCRIBE CLUSTER.
 	Describe() ClusterInfo
-	// SchemaVersion returns the version of a schema that clients and other nodes see. While a node runs an older release, this is the
-	// version that the older release computes.
+	// SchemaVersion returns the version under which clients and other nodes see the given schema. While any node runs an older release,
+	// this is the version that the older release computes.
 	SchemaVersion(*schema.Snapshot) schema.UUID
 }
 
@@ -56,7 +56,7 @@ type ClusterInfo struct {
 type CAS interface {
 	// Read returns a read of a single partition.
 	Read() *request.Read
-	// Decide tests the conditions on the rows that were read, and returns the mutations to write. The boolean result is false if the
+	// Decide tests the conditions on the rows that were read, and returns the mutations to write. The result "applied" is false if the
 	// conditions are not met. The ballot is the time of the Paxos proposal in microseconds, and becomes the timestamp of all writes.
 	Decide(current row.Iterator, ballot int64) (ms []request.Mutation, applied bool, err error)
 }

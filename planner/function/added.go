@@ -24,8 +24,8 @@ func Added(ks, name string, args []Arg, receiver *types.Type) ([]*Function, erro
 	case "octet_length":
 		all := lists.Append(nil, measured, func(t *types.Type) *Function { return measure(name, t, func(v []byte) int { return len(v) }) })
 		if len(args) == 1 && args[0].Type == types.TTinyint {
-			// A hex constant such as 0x0102 has the default type tinyint, so it cannot be told from a real tinyint here. The overload for
-			// blob accepts both.
+			// A hex constant such as 0x0102 has the default type tinyint, so this code cannot distinguish it from a real tinyint. The
+			// overload for blob accepts both.
 			return all[:1], nil
 		}
 		return all, nil
@@ -66,11 +66,12 @@ func Length(text []byte) int {
 
 // quantity describes the units of the values that format_bytes or format_time prints.
 type quantity struct {
-	// units is sorted from the largest unit to the smallest. The field "base" is the unit of a value for which the call names no unit.
+	// The slice "units" is sorted from the largest unit to the smallest. The field "base" is the unit to assume if the call names no unit
+	// for its value.
 	units []unit
 	base  unit
-	// above says how to print a value that equals exactly one of the next larger unit, such as 1024 bytes. If the flag is set, the value
-	// stays in the smaller unit.
+	// This flag says how to print a value that is exactly the size of the next larger unit, such as 1024 bytes. If the flag is set, the
+	// value stays in the smaller unit.
 	above   bool
 	unknown string
 }
@@ -127,8 +128,8 @@ func amount(t *types.Type, v []byte) (int64, error) {
 	return n, nil
 }
 
-// format prints the quantity n. If two unit symbols are given, the first is the unit of n and the second is the unit to print. If only one
-// is given, it is the unit to print. If none is given, a unit that fits n is chosen.
+// This method prints the quantity n. The slice "symbols" holds up to two unit symbols. With two, symbols[0] is the unit of n and
+// symbols[1] is the unit to print. A single symbol is the unit to print. With no symbol, a unit that fits n is chosen.
 func (q *quantity) format(n float64, symbols [][]byte) ([]byte, error) {
 	from, to := q.base, q.base
 	for _, u := range slices.Backward(q.units) {

@@ -63,8 +63,8 @@ func setScale(d types.BigDecimal, scale int32) types.BigDecimal {
 	return types.BigDecimal{Unscaled: divideHalfUp(d.Unscaled, pow10(-diff)), Scale: scale}
 }
 
-// whole returns the integer part of d. If that integer would end in more than maxShift zeros, it is too expensive to build, and the result
-// is 0. That is still correct for callers that keep only the low bits, because these bits are all zero.
+// This function returns the integer part of d. If that integer would end in more than maxShift zeros, building it would be too expensive,
+// so the function returns 0. That result is still correct for callers that keep only the low bits, because those bits are all zero.
 func whole(d types.BigDecimal) *big.Int {
 	switch {
 	case d.Scale == 0:
@@ -80,7 +80,7 @@ func whole(d types.BigDecimal) *big.Int {
 	return new(big.Int).Quo(d.Unscaled, pow10(int64(d.Scale)))
 }
 
-// rounded returns d, rounded to at most the given number of significant digits.
+// This function returns d, rounded to at most the given number of significant digits.
 func rounded(d types.BigDecimal, precision int) types.BigDecimal {
 	for {
 		drop := digits(d.Unscaled) - precision
@@ -117,8 +117,8 @@ func addDecimals(a, b types.BigDecimal) types.BigDecimal {
 // placeOf returns the power of ten at which the first digit of d stands, such as 0 for 7 and 2 for 345.
 func placeOf(d types.BigDecimal) int64 { return int64(digits(d.Unscaled)) - 1 - int64(d.Scale) }
 
-// addZero adds two numbers, at least one of which is zero. The result is the other number, converted to the given scale. Its scale is
-// lower if the number would otherwise have more than maxDigits digits.
+// addZero adds two numbers, at least one of which is zero. The result is the other number, converted to the given scale. A lower scale is
+// used if the result would otherwise have more than maxDigits digits.
 func addZero(a, b types.BigDecimal, scale int32) types.BigDecimal {
 	other := a
 	if a.Unscaled.Sign() == 0 {

@@ -13,8 +13,8 @@ type factory struct {
 	params []param
 	// optional is the number of optional parameters at the end.
 	optional int
-	// make returns the function for the given argument types, which have already been validated. The last parameter is the type that the
-	// context expects for the result, and may be nil.
+	// This callback returns the function for the given argument types, which have already been validated. The parameter "receiver" is the
+	// type that the context expects for the result, and may be nil.
 	make func(name string, args []*types.Type, receiver *types.Type) (*Function, error)
 }
 
@@ -22,9 +22,9 @@ type factory struct {
 type param struct {
 	// name is the parameter as printed in the signature, such as "any" or "numeric_set_or_list".
 	name string
-	// want describes the required argument for error messages, such as "a map argument".
+	// This field describes the required argument for error messages, such as "a map argument".
 	want string
-	// fixed is the parameter's type, or nil if it depends on the argument.
+	// This field is the parameter's type, or nil if the type depends on the argument.
 	fixed *types.Type
 	// fallback is the type to use if the argument has no type of its own. If fallback is nil, such an argument is an error.
 	fallback *types.Type
@@ -32,8 +32,8 @@ type param struct {
 	// parameter. If the flag "always" is set, it gets that type in every case.
 	sameAs int
 	always bool
-	// vectorOf makes a literal such as [a, b] count as a vector for this parameter, and gives the vector's element type. If it is nil, the
-	// literal counts as a list.
+	// vectorOf, if set, makes a literal such as [a, b] count as a vector for this parameter. It is then the vector's element type. If
+	// vectorOf is nil, the literal counts as a list.
 	vectorOf *types.Type
 	// accepts reports whether a type is allowed; nil allows all.
 	accepts func(t *types.Type) bool
@@ -94,8 +94,8 @@ func (f *factory) create(name string, args []Arg, receiver *types.Type) (*Functi
 	return f.make(name, found, receiver)
 }
 
-// vectorLiteral returns the type of a vector literal with n items, as an argument of a function. The last parameter is the type that the
-// context expects for the function's result, or nil. Cassandra wrongly gives that type to the vector, and then refuses the call.
+// vectorLiteral returns the type of a vector literal with n items, as an argument of a function. The parameter "receiver" is the type that
+// the context expects for the function's result, or nil. Cassandra wrongly gives that type to the vector, and then refuses the call.
 // vectorLiteral does the same. Source: FunctionParameter.vector.
 func vectorLiteral(elem *types.Type, n int, receiver *types.Type) (*types.Type, error) {
 	switch {

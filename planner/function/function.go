@@ -29,7 +29,8 @@ type Function struct {
 	Name   string
 	Args   []*types.Type
 	Return *types.Type
-	// User is set for a user-defined function or aggregate, which is run through the type Calls. The fields Call and New are then nil.
+	// User is set for a user-defined function or aggregate. Such a function is run by a value of type Calls, and the fields Call and New
+	// are nil.
 	User *User
 	// Call computes the value of a scalar function. It is nil for an aggregate. It takes one value for each parameter of the function. The
 	// result may share memory with those values. Errors are *cql.Error.

@@ -26,8 +26,7 @@ func jsonFactories() map[string]*factory {
 	return map[string]*factory{"to_json": to, "tojson": to, "from_json": from, "fromjson": from}
 }
 
-// makeFromJSON returns the function from_json for one result type. That type is the last parameter, and is the type that the call's
-// context expects.
+// makeFromJSON returns the function from_json for the result type "receiver", which is the type that the call's context expects.
 func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function, error) {
 	if receiver == nil {
 		return nil, cql.Invalidf("%s() cannot be used in the selection clause of a SELECT statement", name)
@@ -58,7 +57,7 @@ func makeFromJSON(name string, _ []*types.Type, receiver *types.Type) (*Function
 func PrintedSize(t *types.Type, v []byte) int { return 2 * t.Measure(v).JSON }
 
 // DecodedSize estimates the memory for decoding a JSON text into values. A user type takes memory even for the fields that a JSON object
-// omits. So the caller passes the largest number of fields that such a type has.
+// omits. So the parameter "fields" gives the largest number of fields in any user type that the text may contain.
 func DecodedSize(text []byte, fields int) int {
 	const itemBytes, objectBytes = 96, 512
 	items := bytes.Count(text, []byte(",")) + bytes.Count(text, []byte("["))

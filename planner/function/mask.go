@@ -102,7 +102,7 @@ func maskedValue(t *types.Type) []byte {
 	return []byte{}
 }
 
-// partialMask returns the factory for mask_inner if the argument is true, and otherwise for mask_outer. Both functions take a text and two
+// partialMask returns the factory for mask_inner if "inner" is true, and otherwise for mask_outer. Both functions take a text and two
 // counts of characters, one for the start of the text and one for its end. mask_outer replaces those characters with a padding character.
 // mask_inner replaces all the other characters. Source: PartialMaskingFunction.
 func partialMask(inner bool) *factory {

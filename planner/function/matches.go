@@ -26,8 +26,8 @@ const maxPauses, bytesPerPause = 5000, 256
 
 var errTooManySteps = errors.New("it takes too many steps")
 
-// Matches reports whether a whole text matches a regular expression. The callback, which may be nil, returns an error once the request has
-// timed out.
+// Matches reports whether a whole text matches a regular expression. The callback "overdue", which may be nil, returns an error once the
+// request has timed out.
 func Matches(v, pattern []byte, memory *ram.Tab, overdue func() error) (bool, error) {
 	p, err := matcher()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// These variables index the native functions by name. The first holds the functions with fixed types, under both their old and their new
-// spellings. The second holds the factories for the functions whose types depend on the arguments.
+// These variables index the native functions by name. The variable "natives" has the functions with fixed types, under both their old and
+// their new spellings. The variable "factories" has the factories for the functions whose types depend on the arguments.
 var (
 	natives   = sync.OnceValue(nativeFunctions)
 	factories = nativeFactories()

@@ -48,7 +48,7 @@ func decode(t *types.Type, v []byte) number {
 	return x
 }
 
-// long is Java's longValue: integers keep their low 64 bits; floats are truncated and limited to the range.
+// This method implements Java's longValue. Integers keep their low 64 bits. Floats are truncated, and limited to the range of an int64.
 func (x number) long() int64 {
 	switch x.kind {
 	case types.Varint:
@@ -61,7 +61,8 @@ func (x number) long() int64 {
 	return x.i
 }
 
-// narrow converts x to 32 bits, like Java's intValue. To convert a float to a short or a byte, Java takes the low bits of this result.
+// This method converts x to 32 bits, like Java's intValue. To convert a float to a short or a byte, Java takes the low bits of this
+// result.
 func (x number) narrow() int32 {
 	if x.kind == types.Float || x.kind == types.Double {
 		return int32(saturate(x.f, math.MinInt32, math.MaxInt32))

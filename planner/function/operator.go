@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// arithmetic implements a binary operator, with one function for each kind of number. The function for decimals can fail. Its second
-// result is the text of the error, or "" on success.
+// This type implements a binary arithmetic operator, with one function for each kind of number. The function in the field "decimal" can
+// fail. Its result "what" is the text of the error, or "" on success.
 type arithmetic struct {
 	name, sign string
 	long       func(a, b int64) int64
@@ -153,7 +153,7 @@ func (op *arithmetic) failure(a, b *types.Type, what string) error {
 	return cql.FunctionError("system", op.name, []string{a.String(), b.String()}, text)
 }
 
-// apply computes the result of the operation. The string result is the text of an error, or "" on success.
+// This method computes the result of the operation. The result "what" is the text of an error, or "" on success.
 func (op *arithmetic) apply(ret *types.Type, a, b number, size int) (v []byte, what string) {
 	switch {
 	case ret.Kind == types.Varint:
@@ -237,7 +237,7 @@ func negate(t *types.Type, v []byte) []byte {
 	return appendInteger(t, -x.i)
 }
 
-// temporal returns the operator that adds a duration to a timestamp or date, or subtracts it.
+// This function returns the operator that adds a duration to a timestamp or date, or subtracts the duration from it.
 func temporal(name string, sign int64, t *types.Type) *Function {
 	op := &arithmetic{name: name, sign: operators[name]}
 	return scalar(name, list(t, types.TDuration), t, func(args [][]byte) ([]byte, error) {

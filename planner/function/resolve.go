@@ -48,9 +48,9 @@ const Negation = "_negate"
 func CastName(t *types.Type) string { return "cast_as_" + t.Kind.String() }
 
 // Resolve returns the function that a call refers to. ks is the keyspace that the call names, or "". For operators and casts, ks is
-// "system", which gives them their own error messages. The function's name must be in lower case unless it was quoted. The *types.Type is
-// the type that the context expects for the result, or nil. The remaining arguments are the user-defined functions with that name, which
-// are considered before the native ones.
+// "system", which gives them their own error messages. The function's name must be in lower case unless it was quoted. The parameter
+// "receiver" is the type that the context expects for the result, or nil. The parameter "users" lists the user-defined functions with that
+// name, which are considered before the native ones.
 //
 // If the name is unknown, the result is nil without an error. Any other problem is an InvalidRequest with Cassandra's text.
 //
@@ -79,7 +79,7 @@ func Resolve(ks, name string, args []Arg, receiver *types.Type, users ...*Functi
 	return bestMatch(ks, name, candidates, args, receiver)
 }
 
-// checkArgs checks that the arguments fit f. It is used if f is the only function with the name in the call.
+// checkArgs checks that the arguments fit f. It is used if no other function has the name that the call uses.
 func checkArgs(f *Function, args []Arg) error {
 	if len(args) != len(f.Args) {
 		return cql.Invalidf("Invalid number of arguments in call to function %s: %d required but %d provided",
@@ -151,9 +151,9 @@ func bestMatch(ks, name string, candidates []*Function, args []Arg, receiver *ty
 		"use type casts to disambiguate", full, signatures(fitting))
 }
 
-// ofReceiver chooses among several overloads of an operator that all fit, as happens if both operands are constants. The context expects a
-// certain type for the result, and ofReceiver returns the overload that takes two operands of this type. It returns nil if there is no
-// such overload, or if an operand is a bind marker.
+// ofReceiver chooses among several overloads of an operator that all fit, as happens if both operands are constants. The parameter
+// "receiver" is the type that the context expects for the result. ofReceiver returns the overload that takes two operands of this type. It
+// returns nil if there is no such overload, or if an operand is a bind marker.
 func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function {
 	if receiver == nil || args[0].Marker || args[1].Marker {
 		return nil

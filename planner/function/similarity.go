@@ -36,7 +36,7 @@ func similarityFactories() map[string]*factory {
 	}
 }
 
-// Similarity returns a similarity function for vectors of floats. The parameter is the suffix of the CQL function's name: "cosine",
+// Similarity returns a similarity function for vectors of floats. The parameter "name" is the suffix of the CQL function's name: "cosine",
 // "euclidean" or "dot_product".
 func Similarity(name string) func(a, b []byte) float32 {
 	f := map[string]func(a, b []float32) float32{"cosine": cosine, "euclidean": euclidean, "dot_product": dotProduct}[name]

@@ -23,8 +23,8 @@ type UserSettings struct {
 
 // Request is the request in which user functions are called.
 type Request interface {
-	// Pause is called regularly during a long function call, and may let other work run first. The argument is the time that the function
-	// call has taken so far. If Pause returns an error, the call is aborted.
+	// Pause is called regularly during a long function call, and may let other work run first. The parameter "ran" is the time that the
+	// function call has taken so far. If Pause returns an error, the function call is aborted.
 	Pause(ran time.Duration) error
 	// Resume says that a call which has paused is over.
 	Resume()
@@ -110,8 +110,9 @@ type User struct {
 	compile      func() (*java.Program, error)
 
 	mu sync.Mutex // guards program, and lets one request compile at a time
-	// program is the compiled body, which takes about 40 bytes for each byte of source. Because of that size, it is held through a weak
-	// pointer. It stays in memory only while requests use it, and its size is charged to their memory accounts.
+	// This field is the compiled body, which takes about 40 bytes for each byte of source. Because of that size, the body is held through
+	// a weak pointer. The body stays in memory only while requests use it, and its size is charged to the memory accounts of those
+	// requests.
 	program weak.Pointer[java.Program]
 }
 

@@ -171,8 +171,8 @@ func defineSpan() {
 	c.def("int getNano()", c.methods["toNanosPart"][0].run)
 }
 
-// defineSpanReaders adds two methods to Duration for the unit u. For hours, they are toHours and toHoursPart. The first counts all hours
-// in the duration. The second counts only the hours that remain after the full days.
+// defineSpanReaders adds two methods to Duration for the unit u. For hours, they are toHours and toHoursPart. toHours counts all hours in
+// the duration. toHoursPart counts only the hours that remain after the full days.
 func defineSpanReaders(u *timeUnit) {
 	cSpan.def("long to"+u.name+"()", func(m *machine, a args) value {
 		if m.step(20); u.length < time.Second {

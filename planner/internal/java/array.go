@@ -62,7 +62,7 @@ func (a *array) get(i int) value {
 	return value{o: a.refs[i]}
 }
 
-// at returns element i. Unlike the method get, it throws a Java exception if i is out of range.
+// This method returns element i. Unlike the method "get", it throws a Java exception if i is out of range.
 func (a *array) at(i int64) value { return a.get(checkIndex(cArrayIndex, int(i), a.len())) }
 
 func (a *array) store(at int64, v value) {

@@ -140,7 +140,7 @@ func (m *machine) roundDigits(d *decimal, precision, mode int) *decimal {
 	return d
 }
 
-// stripZeros removes the trailing zeros of d by lowering its scale. The last parameter is the minimum scale, at which the removal stops.
+// stripZeros removes the trailing zeros of d by lowering its scale. The removal stops when the scale reaches the parameter "least".
 func (m *machine) stripZeros(d *decimal, least int64) *decimal {
 	if d.Unscaled.Sign() == 0 {
 		return m.newDecimal(d.Unscaled, least)
@@ -218,8 +218,8 @@ func (m *machine) exactDecimal(f float64) *decimal {
 	return m.newDecimal(new(big.Int).Mul(r.Num(), m.power(big.NewInt(5), scale)), scale)
 }
 
-// roundingMode returns argument i as a rounding mode. The boolean parameter is true if the Java method takes the mode as an int, and false
-// if it takes a RoundingMode.
+// roundingMode returns argument i as a rounding mode. The parameter "number" is true if the Java method takes the mode as an int, and
+// false if it takes a RoundingMode.
 func (a args) roundingMode(i int, number bool) int {
 	if !number {
 		return as[*enum](a[i].o).ordinal

@@ -195,7 +195,7 @@ func defineBox(k kind) {
 	}
 }
 
-// extreme returns the implementation of max if sign is 1, and of min if sign is -1.
+// This function returns the implementation of the Java method max if sign is 1, and of min if sign is -1.
 func extreme(k kind, sign int) builtin {
 	return func(_ *machine, a args) value {
 		switch {

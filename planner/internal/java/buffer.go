@@ -12,8 +12,8 @@ var (
 	cOverflow  = declare("java.nio.BufferOverflowException : RuntimeException")
 )
 
-// buffer is a big-endian ByteBuffer. It covers a part of a backing array. The byte slice is the covered part, so its length is the
-// buffer's capacity. The offset says where that part begins in the array.
+// This type is a big-endian ByteBuffer. It covers a part of the backing array "whole". The field "bytes" is the covered part, so its
+// length is the buffer's capacity. The field "offset" says where that part begins in the array.
 type buffer struct {
 	whole                   *array
 	bytes                   []byte
@@ -70,8 +70,8 @@ func (b *buffer) take(n int, short *class) []byte {
 	return b.bytes[b.position-n : b.position]
 }
 
-// place returns the n bytes that a get or put method of ByteBuffer accesses. If the Java call passes an index, the bytes begin there.
-// Otherwise they begin at the buffer's position, which is then advanced.
+// This method returns the n bytes that a get or put method of ByteBuffer accesses. If the Java call passes an index, the bytes begin
+// there. Otherwise they begin at the buffer's position, which is then advanced.
 func (b *buffer) place(n int, index args, short *class) []byte {
 	if len(index) == 0 {
 		return b.take(n, short)

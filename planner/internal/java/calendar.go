@@ -47,7 +47,8 @@ var clockFields = [fieldZoneOffset][2]int64{
 // reformYear is the year of the Gregorian reform. Ten days were dropped from it, so its weeks and months follow special rules.
 const reformYear = 1582
 
-// weekRule says how weeks are counted. Its two fields are Java's firstDayOfWeek, with 1 for Sunday, and Java's minimalDaysInFirstWeek.
+// weekRule says how weeks are counted. The field "first" is Java's firstDayOfWeek, with 1 for Sunday. The field "least" is Java's
+// minimalDaysInFirstWeek.
 type weekRule struct{ first, least int64 }
 
 var americanWeeks = weekRule{1, 1}
@@ -56,7 +57,7 @@ var americanWeeks = weekRule{1, 1}
 // Sunday.
 func onOrBefore(day, weekday int64) int64 { return day - floorMod(day+5-weekday, 7) }
 
-// firstWeek returns the day on which week 1 of a year or month begins. The argument is the first day of that year or month.
+// firstWeek returns the day on which week 1 of a year or month begins. The parameter "start" is the first day of that year or month.
 func (r weekRule) firstWeek(start int64) int64 {
 	day := onOrBefore(start+6, r.first)
 	if day-start >= r.least {
@@ -65,7 +66,7 @@ func (r weekRule) firstWeek(start int64) int64 {
 	return day
 }
 
-// weekIn returns the number of the given day's week within a year or month. The second argument is the first day of that year or month.
+// weekIn returns the number of the given day's week within a year or month. The parameter "start" is the first day of that year or month.
 // Days before the first week are in week 0.
 func (r weekRule) weekIn(day, start int64) int64 { return floorDiv(day-r.firstWeek(start), 7) + 1 }
 
@@ -131,8 +132,8 @@ type calendar struct {
 	// stale is true if fields have been set and millis has not been recomputed from them yet.
 	stale bool
 	// These two flags track a quirk of Java's Calendar, which sometimes computes the time in milliseconds but only some of the fields. The
-	// first flag is true in that state. The second flag is true if the time zone was changed in that state. If a field is set after such a
-	// change, Java combines it with fields that were never computed.
+	// flag "partial" is true in that state. The flag "unsure" is true if the time zone was changed in that state. If a field is set after
+	// such a change, Java combines that field with fields that were never computed.
 	partial, unsure bool
 }
 
@@ -181,7 +182,7 @@ func (x *calendar) set(field int, v int64) {
 	x.fields[field], x.stamps[field], x.stale = v, x.calls+1, true
 }
 
-// complete applies the fields that were set, and returns the date.
+// This method recomputes the calendar's time from the fields that were set, and returns the resulting date.
 func (x *calendar) complete() civil {
 	if !x.stale {
 		return x.setMillis(x.millis)
@@ -212,7 +213,7 @@ func (x *calendar) or(field int, otherwise int64) int64 {
 	return x.fields[field]
 }
 
-// deciding returns the field that determines the day. Several fields can name a day, and the most recently set one wins.
+// This method returns the field that determines the day. Several fields can name a day, and the most recently set one wins.
 func (x *calendar) deciding() int {
 	s := &x.stamps
 	inMonth, count, inYear := x.both(fieldMonthWeek, fieldWeekday), x.both(fieldWeekdayCount, fieldWeekday), x.both(fieldWeek, fieldWeekday)

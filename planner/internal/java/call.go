@@ -89,8 +89,8 @@ func (c *compiler) creation(n *syntax.New) *expr {
 	return c.invocation(n, f, nil, args)
 }
 
-// choose returns the most specific method for the arguments, or nil. It first tries without boxing, then with boxing, and then with
-// variable arguments. The receiver is nil for a constructor whose type arguments must be inferred. Source: JLS 15.12.2.
+// This function returns the most specific method for the arguments, or nil. It first tries without boxing, then with boxing, and then with
+// variable arguments. The parameter "receiver" is nil for a constructor whose type arguments must be inferred. Source: JLS 15.12.2.
 func choose(at syntax.Node, all []*method, receiver *typ, typeArgs []*typ, args []*expr) *candidate {
 	for phase := range 3 {
 		var fitting []*candidate
@@ -181,8 +181,8 @@ func (in *inference) bindNamed(t *typ, given []*typ) []*typ {
 	return given
 }
 
-// infer binds the type variables in a parameter's type, so that the type matches the argument's type. The first boolean is true if the
-// argument's type is itself a type argument, which must not be widened.
+// This method binds the type variables in the parameter type "param", so that it matches the argument type "arg". The flag "exact" is true
+// if "arg" is itself a type argument, which must not be widened.
 func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	switch {
 	case arg.kind == kNull || arg.kind == kOpen:
@@ -206,8 +206,8 @@ func (in *inference) infer(param, arg *typ, exact, loose bool) {
 	}
 }
 
-// invocation compiles a call of the method f. The third parameter is the expression for the receiver, or nil if the call names a class
-// instead.
+// This method compiles a call of the Java method f. The parameter "of" is the expression for the receiver, or nil if the call names a
+// class instead.
 func (c *compiler) invocation(at syntax.Node, f *candidate, of *expr, given []*expr) *expr {
 	c.throws(at, f.throws)
 	c.vet(at, f, given)

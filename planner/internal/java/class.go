@@ -35,10 +35,11 @@ type method struct {
 	static, varargs bool
 	params          []*typ
 	result          *typ
-	// throws is the checked exception that the method declares, or nil.
+	// This field is the checked exception that the method declares, or nil.
 	throws *class
 	run    builtin
-	// vet, if not nil, checks a pattern at compile time. It is called with the first String argument, if that argument is a constant.
+	// This callback, if not nil, checks a pattern at compile time. It is called with the Java call's first String argument, if that
+	// argument is a constant.
 	vet func(m *machine, pattern *str)
 }
 
@@ -48,7 +49,7 @@ type builtin func(m *machine, a args) value
 
 var (
 	classes []*class
-	// named maps the full name of each class to the class. A class that needs no import is also listed under its simple name.
+	// This map finds a class by its full name. A class that needs no import is also listed under its simple name.
 	named = map[string]*class{}
 )
 
@@ -65,7 +66,7 @@ func declare(header string) *class {
 	return c
 }
 
-// imported reports whether a user function can refer to the class by its simple name. Source: JavaSourceUDF.txt.
+// This method reports whether a user function can refer to the class by its simple name. Source: JavaSourceUDF.txt.
 func (c *class) imported() bool {
 	in := strings.TrimSuffix(c.name, c.simple)
 	return in == "java.lang." || in == "java.util." || slices.Contains([]*class{cByteBuffer, cTuple, cUDT, cContext}, c)
@@ -175,7 +176,7 @@ func (all methods) vetted(vet func(m *machine, pattern *str)) {
 	}
 }
 
-// generic returns the type of the class with its own type variables as arguments, such as List<E>.
+// This method returns the type of the class with its own type variables as arguments, such as List<E>.
 func (c *class) generic() *typ {
 	args := lists.Append(nil, c.params, func(p string) *typ { return &typ{kind: kVariable, name: p} })
 	return c.of(args...)

@@ -40,7 +40,8 @@ func (it *iterator) held(visit func(object)) int {
 // natural order.
 type comparator struct {
 	reversed bool
-	// part selects the key or the value of a map entry for the comparison. If it is nil, the objects themselves are compared.
+	// This function selects the key or the value of a map entry for the comparison. If the function is nil, the objects themselves are
+	// compared.
 	part  func(e *entry) object
 	inner *comparator
 }

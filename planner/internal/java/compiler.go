@@ -21,13 +21,13 @@ type compiler struct {
 	// scratch evaluates constant expressions at compile time.
 	scratch *machine
 
-	// reachable is true if execution can reach the point in the code that is being compiled. The next field holds the variables that are
-	// definitely assigned at that point. Source: JLS 14.21 and 16.
+	// The flag "reachable" is true if execution can reach the point in the code that is being compiled. The field "assigned" holds the
+	// variables that are definitely assigned at that point. Source: JLS 14.21 and 16.
 	reachable bool
 	assigned  varSet
 	// targets holds the enclosing statements that a break or continue can refer to, outermost first.
 	targets []*target
-	// thrown lists the checked exceptions that the code may throw, from the start of the innermost try block up to the current point.
+	// This field lists the checked exceptions that the code may throw, from the start of the innermost try block up to the current point.
 	thrown []thrown
 	// weight counts the compiled expressions. Each iteration of a loop is charged one interpreter step for each expression in the loop.
 	weight int
@@ -53,7 +53,7 @@ type thrown struct {
 // varSet is an immutable set of variables, each identified by the number of its slot.
 type varSet struct{ bits *big.Int }
 
-// everything is the set of all variables. At an unreachable point, every variable counts as assigned.
+// This is the set of all variables. At an unreachable point, every variable counts as assigned.
 var everything = varSet{big.NewInt(-1)}
 
 func (s varSet) has(slot int) bool    { return s.bits.Bit(slot) == 1 }
@@ -138,7 +138,7 @@ func namedType(name string) *typ {
 	return nil
 }
 
-// throws records that the code being compiled may throw an exception of the given class. Unchecked exceptions are not recorded.
+// This method records that the code being compiled may throw an exception of the given class. Unchecked exceptions are not recorded.
 func (c *compiler) throws(at syntax.Node, class *class) {
 	if class != nil && !class.extends(cRuntimeException) && !class.extends(cError) {
 		c.thrown = append(c.thrown, thrown{class, at})

@@ -50,8 +50,8 @@ func (c *compiler) cast(at syntax.Node, e *expr, t *typ) *expr {
 	return nil
 }
 
-// checked wraps e in a run-time check that throws ClassCastException if the value does not have the static type of e. Type erasure makes
-// such values possible.
+// This function wraps e in a run-time check that throws ClassCastException if the value does not have the static type of e. Type erasure
+// makes such values possible.
 func checked(e *expr) *expr {
 	t, eval := e.t.erased(), e.eval
 	if t == tObject || !t.isReference() {

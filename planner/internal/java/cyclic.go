@@ -92,7 +92,7 @@ func (x *cyclic) compare(_ *machine, o object) int {
 	return int(x.number - other.number)
 }
 
-// adjusting is a TemporalAdjuster. It moves a date and time in UTC to another date.
+// This interface is Java's TemporalAdjuster. An adjuster moves a date and time in UTC to another date.
 type adjusting interface{ adjust(t time.Time) time.Time }
 
 func (x *cyclic) adjust(t time.Time) time.Time {

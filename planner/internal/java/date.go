@@ -85,8 +85,8 @@ func (m *machine) location(name string) *time.Location {
 	return l
 }
 
-// civil is a date and time in the calendar of java.util, which is Julian before 15 October 1582. Months count from 0, and year 0 is 1 BC.
-// A value that is out of range carries over into the next larger unit.
+// This type is a date and time in the calendar of java.util, which is Julian before 15 October 1582. Months count from 0, and year 0 is 1
+// BC. A value that is out of range carries over into the next larger unit.
 type civil struct {
 	year, month, day int64
 	// millis is the time since midnight.
@@ -96,9 +96,9 @@ type civil struct {
 // firstGregorianDay is 15 October 1582, in days since 1970.
 const firstGregorianDay = -141427
 
-// ruled maps an instant to the time at which the UTC offset of zone l must be looked up, so that the offset matches Java's TimeZone. From
-// 1900 on, that is the instant itself. For earlier instants, Java uses the zone's present standard offset. The result is then a date of
-// the current year that is outside summer time.
+// This function helps to find the UTC offset that Java's TimeZone gives an instant in zone l. It returns a time that has this offset. From
+// 1900 on, the result is the instant itself. For earlier instants, Java uses the zone's present standard offset. The result is then a date
+// of the current year that is outside summer time.
 func ruled(millis int64, l *time.Location) time.Time {
 	const year1900 = -2_208_988_800_000
 	if millis >= year1900 {
@@ -153,8 +153,8 @@ func (c civil) yearDay() int64 { return c.days() - civil{year: c.year, day: 1}.d
 // yearOfEra returns the year within its era. Years BC are positive too: 1 BC is 1, and 2 BC is 2.
 func (c civil) yearOfEra() int64 { return max(c.year, 1-c.year) }
 
-// fromLocal converts a local time in zone l to an instant. Both are in milliseconds since 1970. A local time that a change of the clocks
-// skips or repeats is taken as standard time.
+// fromLocal converts a local time in zone l to an instant. Both are in milliseconds since 1970. When the clocks change, some local times
+// are skipped or repeated. Such a time is taken as standard time.
 func fromLocal(local int64, l *time.Location) int64 {
 	if after := offsetAt(local+dayMillis, l); offsetAt(local-after, l) == after {
 		return local - after

@@ -167,7 +167,7 @@ func (r *dateReader) word(w string) bool {
 	return ok
 }
 
-// number parses an integer, and reads at most the given number of characters. The returned length is 0 if there is no number.
+// This method parses an integer of at most "width" characters. The returned length is 0 if there is no number.
 func (r *dateReader) number(width int) (n int64, length int) {
 	for length < min(width, len(r.rest)) && (r.rest[length] >= '0' && r.rest[length] <= '9' || length == 0 && r.rest[0] == '-') {
 		length++
@@ -179,8 +179,8 @@ func (r *dateReader) number(width int) (n int64, length int) {
 	return narrow(kInt, n), length
 }
 
-// read parses the text for one pattern element, and reports whether the text matched. The boolean parameter is true if another number
-// follows without a separator.
+// This method parses the text for one pattern element, and reports whether the text matched. The parameter "abuts" is true if another
+// number follows without a separator.
 func (r *dateReader) read(p datePart, abuts bool) bool {
 	if p.count == 0 {
 		rest, ok := strings.CutPrefix(r.rest, string(rune(p.letter)))

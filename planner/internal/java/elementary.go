@@ -5,7 +5,7 @@ import "math"
 // Go's elementary functions can be off by several units in the last place: Log10(1000) is below 3. Java's functions are within one unit,
 // and nearly always return the nearest double. So this file computes them with twice the precision, and then rounds the result.
 
-// wide is a number with twice the precision of a double. Its value is hi + lo, and hi is that value rounded to a double.
+// This type is a number with twice the precision of a double. Its value is hi + lo, and hi is that value rounded to a double.
 type wide struct{ hi, lo float64 }
 
 var (
@@ -106,7 +106,7 @@ func angle(y, x wide) float64 {
 	return t + y.mul(cos).sub(x.mul(sin)).hi/(x.hi*cos.hi+y.hi*sin.hi)
 }
 
-// moderate reports whether x can be multiplied by a number of similar size without overflow or underflow.
+// This function reports whether x can be multiplied by a number of similar size without overflow or underflow.
 func moderate(x float64) bool { return math.Abs(x) > 1e-140 && math.Abs(x) < 1e140 }
 
 // elementary returns the one-argument functions of java.lang.Math by name. Special and extreme arguments are passed to Go's own functions.

@@ -154,8 +154,8 @@ func (c *compiler) expr(n syntax.Node) *expr {
 	return nil
 }
 
-// literal compiles a literal. The boolean parameter is true if a minus sign precedes the literal. That matters for the lowest int and the
-// lowest long, whose digits are out of range without the minus.
+// This method compiles a literal. The parameter "negated" is true if a minus sign precedes the literal. That matters for the lowest int
+// and the lowest long, whose digits are out of range without the minus.
 func (c *compiler) literal(n *syntax.Literal, negated bool) *expr {
 	text := strings.ReplaceAll(strings.ToLower(n.Text), "_", "")
 	switch n.Kind {

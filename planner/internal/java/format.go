@@ -227,7 +227,7 @@ func (s *specifier) fraction(m *machine, d *decimal, negative bool) units {
 	return s.signed(m, negative, "", whole, fraction+exponent)
 }
 
-// signed assembles a formatted number. It adds the sign, the thousands separators and the leading zeros that the flags ask for.
+// This method assembles a formatted number. It adds the sign, the thousands separators and the leading zeros that the flags ask for.
 func (s *specifier) signed(m *machine, negative bool, prefix, whole, rest string) units {
 	switch {
 	case negative && s.has("("):

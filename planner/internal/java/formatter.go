@@ -55,12 +55,12 @@ var (
 	).parts})
 )
 
-// printing is the state of one call of DateTimeFormatter.format.
+// This type is the state of one call of DateTimeFormatter.format.
 type printing struct {
 	*formatter
 	m    *machine
 	what temporal
-	// in is the time zone to print. It is nil if the value has no zone, or only an offset.
+	// This field is the time zone to print. It is nil if the value has no zone, or only an offset.
 	in  *zone
 	out units
 }

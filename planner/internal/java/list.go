@@ -28,15 +28,15 @@ type list struct {
 	of     *class
 	access access
 	items  []object
-	// This is how often the list's size has changed, like Java's modCount. A sublist stores the count of its underlying list, as of the
-	// last time that it looked.
+	// This field counts how often the list's size has changed, like Java's modCount. In a sublist, it is the count of the underlying list
+	// at the time when the sublist last checked that count.
 	changes int
 	// singleton is true for Collections.singletonList. Java lets that list be sorted, while sorting any other non-empty unmodifiable list
 	// throws an exception.
 	singleton bool
 
 	parent *list
-	// These two fields locate a sublist: its start index in the parent list, and its length.
+	// These two fields locate a sublist: "offset" is its start index in the parent list, and n is its length.
 	offset, n int
 	whole     bool // the view shows all of its parent
 	// depth is the length of the chain of parents.
@@ -169,7 +169,7 @@ func (l *list) iterate() *iterator {
 	}
 }
 
-// position returns the index i, or throws if i is out of range. The second parameter is 1 to also allow the position after the last
+// This method returns the index i, or throws if i is out of range. The parameter "beyond" is 1 to also allow the position after the last
 // element, and otherwise 0.
 func (l *list) position(i, beyond int) int {
 	if l.root().access == fixedSize && l.parent == nil {
@@ -271,7 +271,7 @@ func defineLists() {
 }
 
 func defineDeque() {
-	// end returns a method that reads the first or the last element.
+	// This function returns a Java method that reads the first or the last element of a list.
 	end := func(last, removes, throws bool) builtin {
 		return func(m *machine, a args) value {
 			l, i := a[0].o.(*list), 0

@@ -55,9 +55,9 @@ type machine struct {
 	began, resume time.Time
 	ran           time.Duration
 
-	// These three fields count memory in bytes. The first estimates the memory in use: it is the second field plus all later allocations.
-	// The second is the size of the reachable objects at the last measurement. The third is the amount that has been charged to the
-	// request.
+	// These three fields count memory in bytes. The field "live" is the size of the reachable objects at the last measurement. The field
+	// "used" estimates the memory in use, as "live" plus all later allocations. The field "paid" is the amount that has been charged to
+	// the request.
 	used, live, paid int
 	tab              ram.Tab
 }
@@ -78,8 +78,8 @@ func (m *machine) release() {
 	*m = machine{slots: m.slots[:0], stack: m.stack[:0]}
 }
 
-// load decodes the encoded arguments into the function's parameters. The last argument is the index of the parameter that receives
-// args[0].
+// This method decodes the encoded arguments into the Java function's parameters. The value args[0] goes to the parameter with the index
+// "first".
 func (m *machine) load(args [][]byte, first int) {
 	for i, v := range args {
 		t := m.program.Args[first+i]
@@ -173,7 +173,7 @@ var (
 	errStack = &Exception{"java.lang.StackOverflowError"}
 )
 
-// alloc charges n bytes to the call's memory. The caller calls it before allocating them.
+// alloc charges n bytes to the memory of the running user function. It must be called before those bytes are allocated.
 func (m *machine) alloc(n int) {
 	if m.used += n; m.used > m.paid+freeHeap {
 		m.pay()
@@ -208,7 +208,7 @@ func (m *machine) tidy() {
 
 // holder is an object whose size varies.
 type holder interface {
-	// held calls visit for each object that the holder refers to, and returns the holder's own size in bytes.
+	// This method calls the callback "visit" for each object that the holder refers to, and returns the holder's own size in bytes.
 	held(visit func(object)) int
 }
 

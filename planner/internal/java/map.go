@@ -165,8 +165,8 @@ func (v *tableView) remove(m *machine, o object) bool {
 
 func (v *tableView) iterate() *iterator {
 	t := v.t
-	// The first variable is the entry that the iterator returned most recently. If that entry is removed, the second variable remembers
-	// its successor.
+	// The variable "last" is the entry that the iterator returned most recently. If that entry is removed, "ahead" remembers its
+	// successor.
 	var last, ahead *entry
 	passed, left, changes := 0, t.size, t.changes
 	check := func() {
@@ -364,7 +364,7 @@ func defineNavigation() {
 		}
 		return a[0].o.(*mapping).t
 	}
-	// def adds three related methods, such as TreeSet.floor, TreeMap.floorKey and TreeMap.floorEntry. The given function returns the index
+	// def adds three related methods, such as TreeSet.floor, TreeMap.floorKey and TreeMap.floorEntry. The callback "at" returns the index
 	// of the entry that these methods look for.
 	def := func(name, params string, at func(m *machine, t *table, a args) int) {
 		find := func(m *machine, a args) *entry {
@@ -398,8 +398,8 @@ func defineNavigation() {
 	}
 	def("first", "", func(*machine, *table, args) int { return 0 })
 	def("last", "", func(_ *machine, t *table, _ args) int { return t.size - 1 })
-	// Each method finds its entry by adding an offset to the position that a search for the key returns. The first offset applies if the
-	// key is absent, and the second if the key is present.
+	// Each method finds its entry by adding an offset to the position that a search for the key returns. It adds offsets[0] if the key is
+	// absent, and offsets[1] if the key is present.
 	for name, offsets := range map[string][2]int{"lower": {-1, -1}, "floor": {-1, 0}, "ceiling": {0, 0}, "higher": {0, 1}} {
 		def(name, "K", func(m *machine, t *table, a args) int {
 			if t.size == 0 {

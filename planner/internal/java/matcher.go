@@ -19,7 +19,7 @@ type matcher struct {
 	opened []int // where each group was last entered
 	// counts holds the number of iterations of each quantifier.
 	counts []int
-	// began holds the position at which the current iteration of each quantifier began.
+	// This field holds, for each quantifier, the position at which its current iteration began.
 	began []int
 	// whole is true if a match must reach the end of the input.
 	whole  bool
@@ -43,7 +43,7 @@ func (m *machine) newMatcher(p *pattern, input object) *matcher {
 	}
 }
 
-// matchAt reports whether the pattern matches at position i. If the last argument is true, the match must reach the end of the input.
+// matchAt reports whether the pattern matches at position i. If "whole" is true, the match must reach the end of the input.
 func (x *matcher) matchAt(m *machine, i int, whole bool) bool {
 	x.m, x.whole, x.depth = m, whole, 0
 	m.step(len(x.bounds))
@@ -163,8 +163,8 @@ func lookAhead(f fragment, want bool) fragment {
 	return assertion(func(x *matcher, i int) bool { return x.try(inner, i) == want })
 }
 
-// lookBehind compiles the positive look-behind (?<=f) if its second argument is true, and otherwise the negative (?<!f). The compiled code
-// tries to match f from each possible start before the current position.
+// lookBehind compiles the positive look-behind (?<=f) if "want" is true, and otherwise the negative (?<!f). The compiled code tries to
+// match f from each possible start before the current position.
 func lookBehind(f fragment, want bool) fragment {
 	inner := f.then(func(x *matcher, i int) bool { return i == x.behind })
 	return assertion(func(x *matcher, i int) bool {

@@ -126,8 +126,8 @@ func atWallClock(t time.Time, z *zone) time.Time {
 	return before
 }
 
-// showing returns a copy of x with the given local date and time. The copy has the same class and zone. It also has the same offset, if
-// that offset is valid at the new time.
+// This method returns a copy of x with the local date and time "wall". The copy has the same class and zone. It also has the same offset,
+// if that offset is valid at the new time.
 func (x *moment) showing(m *machine, wall time.Time) *moment {
 	if x.zone == nil {
 		return m.newMoment(x.of, wall, nil)
@@ -285,7 +285,7 @@ func (x *moment) epochMillis() *big.Int {
 	return new(big.Int).Div(nanosBetween(dayAt(0), x.t), big.NewInt(1e6))
 }
 
-// until returns how many complete units u lie between x and the given end.
+// This method returns how many complete units u lie between x and the given end.
 func (x *moment) until(m *machine, end temporal, u *timeUnit) int64 {
 	y := m.convertTo(x.of, end)
 	from, to := x.t, y.t.In(x.t.Location())

@@ -37,7 +37,7 @@ func defineMoments() {
 	defineInstant()
 }
 
-// defineMoment gives the class c the methods that all date and time classes of java.time share. The given formatter is the default for the
+// defineMoment gives the class c the methods that all date and time classes of java.time share. The formatter "iso" is the default for the
 // class's parse method.
 func defineMoment(c *class, iso *formatter) {
 	now := func(m *machine, a args) *moment {
@@ -210,7 +210,7 @@ func defineMomentMakers() {
 	cLocalDate.constant("EPOCH", cLocalDate.raw, ref(&moment{of: cLocalDate, t: dayAt(0)}))
 }
 
-// joined combines the date of the first argument with the time of day of the second.
+// This function combines the date of the parameter "date" with the time of day of the parameter "clock".
 func joined(date, clock *moment) time.Time { return date.t.Add(clockOf(clock.t)) }
 
 func defineMomentConversions() {

@@ -151,13 +151,14 @@ func (f *numberFormat) around(m *machine, negative bool, number units) value {
 	return m.join(f.positive.prefix, number, f.positive.suffix)
 }
 
-// digitRun is a decimal number. It holds the number's digits without trailing zeros, and the count of places before the decimal point.
+// digitRun is a decimal number. The field "digits" holds the number's digits without trailing zeros. The field "point" is the number of
+// places before the decimal point.
 type digitRun struct {
 	digits string
 	point  int
 }
 
-// between returns the digits at the positions [from, to), with zeros where the number has no digit.
+// This method returns the digits at the positions [from, to), with zeros where the number has no digit.
 func (r digitRun) between(m *machine, from, to int) units {
 	out := m.repeat(units{'0'}, to-from)
 	for i := max(from, 0); i < min(to, len(r.digits)); i++ {
@@ -224,8 +225,8 @@ func (f *numberFormat) parse(m *machine, text units) value {
 	if m.step(100 + 4*len(text)); begins(text, ascii("NaN")) {
 		return ref(m.box(kDouble, bitsOf(math.NaN())))
 	}
-	// The two flags say whether the number may still be positive, and whether it may still be negative. The function below rules out a
-	// sign whose prefix or suffix does not match the text. If both signs match, the longer match wins.
+	// The flag "plus" says whether the number may still be positive, and "minus" whether it may still be negative. The function "longer"
+	// rules out a sign whose prefix or suffix does not match the text. If both signs match, the longer match wins.
 	plus, minus := true, true
 	longer := func(rest, positive, negative units) units {
 		plus, minus = plus && begins(rest, positive), minus && begins(rest, negative)
@@ -271,7 +272,7 @@ func (f *numberFormat) readDigits(m *machine, text units) (number string, rest u
 		}
 		return i < len(text) && text[i] >= '0' && text[i] <= '9'
 	}
-	// The last variable is the position of a grouping separator that no digit has followed yet, or -1 if there is none.
+	// The variable "commas" is the position of a grouping separator that no digit has followed yet, or -1 if there is none.
 	digits, point, end, commas := 0, false, 0, -1
 	for ; end < len(text); end++ {
 		if u := text[end]; isDigit(end) {

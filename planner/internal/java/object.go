@@ -166,7 +166,7 @@ func (c *classObject) name() string {
 	return c.t.name
 }
 
-// plain is the result of new Object(). It takes one byte, so that every instance has its own address.
+// This type is the result of new Object(). It takes one byte, so that every instance has its own address.
 type plain struct{ _ byte }
 
 func (*plain) class() *class { return cObject }

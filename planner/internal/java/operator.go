@@ -162,7 +162,7 @@ func divisor(n int64) int64 {
 
 // integerOperator returns the closure that evaluates the binary operator op on ints, longs or booleans.
 func integerOperator(op string, k kind, l, r code) code {
-	// The first variable is the number of high bits in an int64 that the Java type does not use. The second variable is the mask for a
+	// The variable "spare" is the number of high bits in an int64 that the Java type does not use. The variable "places" is the mask for a
 	// shift distance.
 	spare, places := uint8(32), int64(31)
 	if k == kLong {

@@ -38,8 +38,8 @@ type pattern struct {
 // i.
 type node func(x *matcher, i int) bool
 
-// fragment is a parsed piece of a regular expression that is not yet linked to the piece after it. Its function takes the following piece,
-// links the two, and returns the result. Its character set is non-nil if the fragment matches exactly one character.
+// This type is a parsed piece of a regular expression that is not yet linked to the piece after it. The function "then" takes the
+// following piece, links the two pieces, and returns the result. The field "set" is non-nil if the fragment matches exactly one character.
 type fragment struct {
 	then func(next node) node
 	set  charSet
@@ -339,7 +339,7 @@ func (p *patternParser) span(low, high rune) charSet {
 	return p.folded(func(r rune) bool { return r >= low && r <= high })
 }
 
-// folded makes a set of characters case-insensitive if the pattern's flags ask for that.
+// This method makes a set of characters case-insensitive if the pattern's flags ask for that.
 func (p *patternParser) folded(set charSet) charSet {
 	if p.flags&ignoreCase == 0 {
 		return set
@@ -459,7 +459,7 @@ func (p *patternParser) inlineFlags() {
 	}
 }
 
-// quantified parses the quantifier after f, if there is one, and applies it to f.
+// This method parses the quantifier after f, if there is one, and applies the quantifier to f.
 func (p *patternParser) quantified(f fragment) fragment {
 	r := repetition{most: maxHeap, id: p.loops}
 	switch {

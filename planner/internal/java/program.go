@@ -92,8 +92,8 @@ func (p *Program) Call(h *Host, args [][]byte) (result []byte, err error) {
 	return m.encode(p.Returns, m.run()), nil
 }
 
-// takes reports whether the function must run for these arguments. A function declared with RETURNS NULL ON NULL INPUT does not run if an
-// argument is null. The int is the index of the parameter that receives args[0].
+// This method reports whether the user function must run for these arguments. A function declared with RETURNS NULL ON NULL INPUT does not
+// run if an argument is null. The value args[0] goes to the function's parameter with the index "first".
 func (p *Program) takes(args [][]byte, first int) bool {
 	if !p.CalledOnNull {
 		for i, v := range args {
@@ -118,8 +118,8 @@ type Fold struct {
 // NewFold starts an aggregation with a state function and the encoded first state.
 func NewFold(step *Program, initial []byte) *Fold { return &Fold{step: step, initial: initial} }
 
-// enter prepares a call of p with the aggregate's state as the first argument. It returns false if the state is null and p is not called
-// on null input.
+// This method prepares a call of p with the aggregate's state as the first argument. It returns false if the state is null and p was
+// declared with RETURNS NULL ON NULL INPUT.
 func (f *Fold) enter(h *Host, p *Program) bool {
 	f.m.begin(h, p)
 	if !f.begun {

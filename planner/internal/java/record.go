@@ -131,8 +131,8 @@ func (m *machine) appendLiteral(out units, t *types.Type, o object) units {
 	return m.add(out, ascii(brackets[1:]))
 }
 
-// field returns the receiver, which is a tuple or UDT value, and the index of the field that a[1] selects. a[1] is the field's name if the
-// boolean parameter is true, and otherwise the field's position.
+// This method returns the Java call's receiver, which is a tuple or UDT value, and the index of the field that a[1] selects. a[1] is the
+// field's name if the parameter "named" is true, and otherwise the field's position.
 func (a args) field(m *machine, named bool) (*record, int) {
 	r := a[0].o.(*record)
 	if !named {
@@ -311,8 +311,8 @@ func defineContext() {
 	}
 }
 
-// namedType returns the type that a text describes. If the last argument is true, the text is the name of a user type. Otherwise the text
-// is parsed as a CQL type.
+// namedType returns the type that a text describes. If the parameter "user" is true, the text is the name of a user type. Otherwise the
+// text is parsed as a CQL type.
 func (m *machine) namedType(p *Program, text string, user bool) *types.Type {
 	if user {
 		if p.Types[text] == nil {

@@ -140,7 +140,7 @@ func (c *compiler) local(s *syntax.Local) action {
 	return func(m *machine) flow { m.slots[slot] = eval(m); return normally }
 }
 
-// closed returns t with Object in place of each type argument that inference has left undetermined.
+// This method returns t with Object in place of each type argument that inference has left undetermined.
 func (t *typ) closed() *typ {
 	if t.args == nil {
 		return t
@@ -207,7 +207,7 @@ func (c *compiler) loop(s *syntax.Loop, labels []string) action {
 	}
 }
 
-// round runs one iteration of a loop. The boolean result is true if the loop ends, and f then says how the loop statement ends.
+// This method runs one iteration of a loop. The result "over" is true if the loop ends, and f then says how the loop statement ends.
 func (t *target) round(m *machine, body action, weight int) (f flow, over bool) {
 	m.step(weight)
 	m.tidy()

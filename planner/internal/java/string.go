@@ -69,8 +69,8 @@ func (m *machine) charsOf(a *array) units {
 	return u
 }
 
-// joinAll formats the elements of an array or collection as one text. It puts the separator between the elements, and the given opening
-// and closing texts around them.
+// joinAll formats the elements of an array or collection as one text. It puts the separator between the elements, the text "open" before
+// them, and the text "end" after them.
 func (m *machine) joinAll(open, separator, end units, of object) units {
 	out, k := m.add(nil, open), kClass
 	if a, ok := of.(*array); ok {
@@ -229,7 +229,7 @@ func defineStringEdits() {
 	})
 }
 
-// changed returns u as a new String. If u equals the receiver a[0], it returns the receiver itself, as Java does.
+// This method returns u as a new String. If u equals the Java call's receiver a[0], it returns that receiver itself, as Java does.
 func (m *machine) changed(a args, u units) value {
 	if slices.Equal(a.units(0), u) {
 		return a[0]

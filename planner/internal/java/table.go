@@ -69,8 +69,8 @@ func (m *machine) spread(key object) uint32 {
 	return h ^ h>>16
 }
 
-// link searches for a key in its bucket. It returns the address of the pointer to the key's entry. If the key is absent, that is the
-// address of the nil pointer that ends the bucket. The second result is the number of entries that the search skipped.
+// This method searches for a key in its bucket. The result "at" is the address of the pointer to the key's entry. If the key is absent,
+// "at" is the address of the nil pointer that ends the bucket. The result "before" is the number of entries that the search skipped.
 func (t *table) link(m *machine, key object, code uint32) (at **entry, before int) {
 	for at = &t.buckets[int(code)&(len(t.buckets)-1)]; *at != nil; at, before = &(*at).next, before+1 {
 		if m.step(1); (*at).code == code && m.equal(key, (*at).key) {
@@ -191,7 +191,7 @@ func (t *table) indexOf(m *machine, e *entry) int {
 	return slices.Index(t.sorted, e)
 }
 
-// This method returns the entry that follows e in iteration order, or the first entry if e is nil. The last parameter is the number of
+// This method returns the entry that follows e in iteration order, or the first entry if e is nil. The parameter "passed" is the number of
 // entries up to and including e.
 func (t *table) after(m *machine, e *entry, passed int) *entry {
 	switch {
@@ -214,7 +214,7 @@ func (t *table) after(m *machine, e *entry, passed int) *entry {
 	return t.buckets[i]
 }
 
-// all returns the entries in the order of iteration. The table must not change meanwhile.
+// This method returns an iterator over the entries, in Java's iteration order. The table must not change during the iteration.
 func (t *table) all(m *machine) func(yield func(*entry) bool) {
 	return func(yield func(*entry) bool) {
 		var e *entry
@@ -238,7 +238,8 @@ func (e *entry) equals(m *machine, o object) bool {
 	return ok && m.equal(e.key, other.key) && m.equal(e.value, other.value)
 }
 
-// held implements holder. It also visits the neighboring entries, because one entry keeps all entries of its table alive.
+// This method implements the interface "holder". It also visits the neighboring entries, because one entry keeps all entries of its table
+// alive.
 func (e *entry) held(visit func(object)) int {
 	visit(e.key)
 	visit(e.value)

@@ -127,8 +127,8 @@ func (m *machine) concat(parts ...units) units {
 	return all
 }
 
-// copyAtOnce is how many UTF-16 code units are copied in one go. A copy cannot be preempted, so a longer one would make all requests wait
-// whenever the garbage collector stops the world.
+// copyAtOnce is how many UTF-16 code units are copied in one go. A copy cannot be preempted, so the garbage collector must wait for it
+// when stopping the world. A longer copy would then make all requests wait.
 const copyAtOnce = 64 << 10
 
 // join concatenates parts into a new String.

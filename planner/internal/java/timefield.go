@@ -61,8 +61,8 @@ type timeField struct {
 	unit *timeUnit
 }
 
-// clockField returns a field of the time of day, such as MinuteOfHour. The field counts the unit u from 0, and the last parameter says how
-// many values the field has.
+// clockField returns a field of the time of day, such as MinuteOfHour. The field counts the unit u from 0, and the parameter "values" says
+// how many values the field has.
 func clockField(name string, u *timeUnit, values int64) *timeField {
 	f := &timeField{name, hasClock, 0, values - 1, func(t time.Time) int64 { return int64(clockOf(t)/u.length) % values }, u}
 	if time.Duration(values)*u.length == time.Second {

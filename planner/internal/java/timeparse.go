@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// parsed holds the date and time fields that a DateTimeFormatter has parsed from a text. Source: java.time.format.Parsed.
+// This type holds the date and time fields that a DateTimeFormatter has parsed from a text. Source: java.time.format.Parsed.
 type parsed struct {
 	fields map[*timeField]int64
 	zone   *zone

@@ -39,7 +39,8 @@ type timePart struct {
 	// text has a different meaning for each kind of part. For a literal, it is the text itself. For an offset, it is the text that stands
 	// for zero. For a fraction, it is the decimal point.
 	text units
-	// These fields are the minimum and maximum number of digits. For an offset, they count components instead: hours, minutes and seconds.
+	// The fields "least" and "most" are the minimum and maximum number of digits. For an offset, they count components instead: hours,
+	// minutes and seconds.
 	least, most int
 	sign        signRule
 	// Other numbers may follow this number without a separator. This is how many digits the parser must leave for them.
@@ -80,8 +81,8 @@ func (m *machine) timeParts(pattern units) []timePart {
 
 // section reads up to the end of the pattern or of an optional section.
 func (r *patternReader) section() (parts []timePart) {
-	// first is the index of the part that begins the current run of adjacent numbers, or -1. Only the first number of a run may vary in
-	// width.
+	// The variable "first" is the index of the part that begins the current run of adjacent numbers, or -1. Only the first number of a run
+	// may vary in width.
 	first := -1
 	for len(r.rest) > 0 {
 		if r.rest[0] == ']' {

@@ -91,8 +91,8 @@ func (c *compiler) try(s *syntax.Try) action {
 	}
 }
 
-// catch compiles a catch clause. The slice lists the checked exceptions that the try block can throw. The callback reports whether an
-// earlier clause already catches a given class.
+// This method compiles a catch clause. The parameter "inside" lists the checked exceptions that the try block can throw. The callback
+// "caught" reports whether an earlier clause already catches a given class.
 func (c *compiler) catch(clause syntax.Catch, inside []thrown, caught func(*class) bool) *handler {
 	defer c.leave(len(c.scope))
 	h, common := &handler{}, tNull

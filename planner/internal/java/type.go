@@ -88,8 +88,8 @@ func missingAt(at syntax.Node, format string, args ...any) {
 	panic(&syntax.Error{Line: at.Line(), Message: fmt.Sprintf(format, args...), Unsupported: true})
 }
 
-// resolveType converts a type from the syntax tree to a static type. The callback finds a type by its name, and returns nil for an unknown
-// name.
+// resolveType converts a type from the syntax tree to a static type. The callback "lookup" finds a type by its name, and returns nil for
+// an unknown name.
 func resolveType(w *syntax.Type, lookup func(name string) *typ) *typ {
 	if w.Name == "?" {
 		t := &typ{kind: kWildcard, elem: tObject, super: w.Super}
@@ -161,7 +161,7 @@ func typeList(list []*typ, separator string) string {
 
 func (t *typ) isReference() bool { return t.kind >= kNull }
 
-// unboxed returns the primitive kind that t is or that t boxes. It returns kVoid for any other type.
+// This method returns the primitive kind of t, if t is a primitive type or a class that boxes one. It returns kVoid for any other type.
 func (t *typ) unboxed() kind {
 	switch {
 	case t.kind.isPrimitive():
@@ -259,8 +259,8 @@ func sameType(a, b *typ) bool {
 		(a.elem == nil || sameType(a.elem, b.elem)) && slices.EqualFunc(a.args, b.args, sameType)
 }
 
-// subtype reports whether a reference of type s can be assigned to t. The last parameter is true if the type arguments of s were inferred,
-// and so may be widened to fit t.
+// This function reports whether a reference of type s can be assigned to t. The parameter "loose" is true if the type arguments of s were
+// inferred, and so may be widened to fit t.
 func subtype(s, t *typ, loose bool) bool {
 	s = s.upper()
 	switch {

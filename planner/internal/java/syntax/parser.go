@@ -65,8 +65,8 @@ func (p *parser) accept(text string) bool {
 	return true
 }
 
-// expect consumes the given token, and fails if another token comes next. The second argument names the enclosing construct for the error
-// message.
+// This method consumes the token "text", and fails if another token comes next. The parameter "what" names the enclosing construct for the
+// error message.
 func (p *parser) expect(text, what string) {
 	if !p.accept(text) {
 		fail(p.tokens[max(p.i-1, 0)].line, `Syntax error, insert "%s" to complete %s`, text, what)
@@ -87,7 +87,7 @@ func (p *parser) identifier() string {
 	return p.tokens[p.i-1].text
 }
 
-// deeper enters one more level of the syntax tree, and fails beyond maxDepth. The caller must restore p.depth.
+// This method enters one more level of the syntax tree, and fails beyond maxDepth. The caller must restore p.depth.
 func (p *parser) deeper() {
 	if p.depth++; p.depth > maxDepth {
 		fail(p.peek().line, "The body is nested more than %d deep", maxDepth)

@@ -119,8 +119,8 @@ func (p *parser) effect() Node {
 	return e
 }
 
-// effects parses a comma-separated list of expression statements, as in the header of a for loop. The argument is the token that follows
-// the list. If that token comes first, the list is empty.
+// This method parses a comma-separated list of expression statements, as in the header of a for loop. The parameter "until" is the token
+// that follows the list. If that token comes first, the list is empty.
 func (p *parser) effects(until string) (list []Node) {
 	for more := !p.peek().is(until); more; more = p.accept(",") {
 		list = append(list, p.effect())
