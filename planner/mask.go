@@ -22,8 +22,8 @@ type Masks struct {
 	// Copied names the masked columns whose values a transaction writes elsewhere. The client needs the permission UNMASK for such a
 	// write.
 	Copied []string
-	// OfKey is the mask of some masked primary key column, or nil if no such column is masked. If it is set, paging states and warnings
-	// must not reveal a row's key.
+	// OfKey is the mask of one of the masked primary key columns, or nil if no primary key column is masked. If OfKey is set, paging
+	// states and warnings must not reveal a row's key.
 	OfKey   *schema.Mask
 	maskers map[schema.ColumnID]*masker
 }
@@ -78,7 +78,7 @@ func typedArg(t *types.Type) function.Arg {
 	return function.Arg{Text: t.String, Type: t, Assignable: func(param *types.Type) types.Assignability { return param.AssignableFrom(t) }}
 }
 
-// noteTested adds to m.Tested each masked column for which the given callback returns true.
+// noteTested adds to m.Tested each masked column for which the callback "tested" returns true.
 func (m *Masks) noteTested(tested func(*schema.Column) bool) {
 	if m == nil {
 		return

@@ -171,9 +171,9 @@ func (s *scope) finish(m *ModificationPlan) error {
 	return nil
 }
 
-// compact completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell in the table's
-// one regular column. If that column is hidden, compact adds an empty cell. If the user has declared the column and the statement does not
-// write it, the statement fails at execution.
+// This method completes a write to a dense COMPACT STORAGE table. Such a table has no row markers, so every row needs a cell in the
+// table's one regular column. If that column is hidden, the method adds an empty cell. If the user has declared the column and the
+// statement does not write it, the statement fails at execution.
 func (m *ModificationPlan) compact() {
 	if !m.Table.Compact.IsDense() || m.Verb == Delete || len(m.Regular) > 0 {
 		return

@@ -57,8 +57,8 @@ func (o *Operation) NeedsRead() bool {
 	return false
 }
 
-// assignment prepares an assignment of SET. The boolean parameter is true if the statement has an IF clause or is part of a transaction,
-// and therefore may read the row. Source: org.apache.cassandra.cql3.Operation.RawUpdate.
+// assignment prepares one assignment of a SET clause. The parameter "conditional" is true if the statement has an IF clause or is part of
+// a transaction, and therefore may read the row. Source: org.apache.cassandra.cql3.Operation.RawUpdate.
 func (s *scope) assignment(a *ast.Assignment, c *schema.Column, conditional bool) (Operation, error) {
 	switch {
 	case a.Key != nil:
@@ -102,8 +102,8 @@ func setTo(c *schema.Column, v Term) Operation {
 	return Operation{Kind: OpSet, Column: c, Value: v}
 }
 
-// refuseOp returns the error for an operation that is not possible on column c. The first string is the operation as the message prints
-// it, and the second describes the kind of column.
+// refuseOp returns the error for an operation that is not possible on column c. The parameter "text" is the operation as the message
+// prints it, and the parameter "what" describes the kind of column.
 func refuseOp(text, what string, c *schema.Column) (Operation, error) {
 	return Operation{}, cql.Invalidf("Invalid operation (%s) for %s column %s", text, what, c.Name)
 }

@@ -116,7 +116,8 @@ func (n *Nearest) Query(env *Env) ([]byte, error) {
 // neither store such a vector nor search for it.
 var errNoDirection = cql.Invalidf("Zero and near-zero vectors cannot be indexed or queried with cosine similarity")
 
-// directed wraps a vector that is written to a column whose index uses cosine similarity. It rejects a vector without a direction.
+// This type wraps a vector that is written to a column whose index uses cosine similarity. It rejects a vector that is zero or nearly
+// zero, because such a vector has no direction.
 type directed struct{ Term }
 
 // Eval implements Term.
@@ -128,7 +129,7 @@ func (d directed) Eval(env *Env) (v []byte, unset bool, err error) {
 	return v, unset, err
 }
 
-// direct makes the statement reject a zero or nearly zero vector in each column whose index uses cosine similarity.
+// This method makes the statement reject a zero or nearly zero vector in each column whose index uses cosine similarity.
 func (m *ModificationPlan) direct() {
 	for _, list := range [][]Operation{m.Static, m.Regular} {
 		for i := range list {

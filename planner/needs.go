@@ -73,8 +73,8 @@ func (m *ModificationPlan) needs(out []auth.Need) []auth.Need {
 	return out
 }
 
-// schemaNeed returns the permission that a schema change requires. The boolean result is false if the statement names an index or a view
-// that does not exist.
+// schemaNeed returns the permission that a schema change requires. The result ok is false if the statement names an index or a view that
+// does not exist.
 func (s *scope) schemaNeed(st ast.Statement) (n auth.Need, ok bool) {
 	keyspace := func(p auth.Permission, ks string) (auth.Need, bool) {
 		return auth.Need{Permission: p, On: auth.Keyspace(ks)}, true

@@ -98,8 +98,8 @@ type PrepareEnv struct {
 	Dialect cql.Dialect
 }
 
-// Prepare plans the statement st. The given keyspace is the session's current one, or "" if there is none. The list of strings holds the
-// name of each bind marker, which is "" for a plain ?. Errors are *cql.Error with Cassandra's text.
+// Prepare plans the statement st. The parameter "keyspace" is the session's current keyspace, or "" if there is none. The parameter
+// "markers" holds the name of each bind marker, which is "" for a plain ?. Errors are *cql.Error with Cassandra's text.
 func Prepare(snap *schema.Snapshot, keyspace string, st ast.Statement, markers []string, env PrepareEnv) (*Plan, error) {
 	if env.Partitioner == nil {
 		env.Partitioner = token.Murmur3{}
@@ -160,8 +160,9 @@ type scope struct {
 	shapeSafe bool
 }
 
-// bind records the type and the name of the bind marker m. Both come from the given Spec, which describes the column or parameter that the
-// marker's value is assigned to. A named marker keeps its own name. Source: org.apache.cassandra.cql3.VariableSpecifications.add.
+// bind records the type and the name of the bind marker m. Both come from the parameter "receiver", which describes the column or function
+// parameter that the marker's value is assigned to. A named marker keeps its own name. Source:
+// org.apache.cassandra.cql3.VariableSpecifications.add.
 func (s *scope) bind(m *ast.Marker, receiver Spec) {
 	s.targets[m.Index] = receiver.Name
 	if m.Name != "" {
@@ -240,7 +241,7 @@ func (s *scope) named(name string, t *types.Type) Spec {
 	return Spec{Keyspace: s.table.Keyspace, Table: s.table.Name, Name: name, Type: t}
 }
 
-// Value is a bound value. Bytes is nil for null. It belongs to the caller and must stay valid during the execution.
+// Value is the value of a bind marker. Bytes is nil for null. The bytes belong to the caller, and must stay valid during the execution.
 type Value struct {
 	Bytes []byte
 	Unset bool
@@ -283,8 +284,8 @@ type Env struct {
 	Memory *ram.Tab
 }
 
-// Term is a value that does not depend on a row: a literal, a marker, or a call with such arguments. Eval returns the encoded value, or
-// nil for null. Its boolean result is true for an unset marker. The value may share memory with the Env or the plan, so copy it before
+// Term is a value that does not depend on a row: a literal, a bind marker, or a call with such arguments. Eval returns the encoded value
+// v, which is nil for null. The result "unset" is true for an unset marker. v may share memory with the Env or the plan, so copy v before
 // changing it. A Term is immutable, and safe for concurrent use with different Envs.
 type Term interface {
 	Type() *types.Type

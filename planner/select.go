@@ -20,7 +20,8 @@ type SelectPlan struct {
 	Items  []Selector
 	// Visible is the number of cells in each row that the client gets. Any further cells are only for sorting.
 	Visible int
-	// Aggregates holds the aggregate functions in Items, by number.
+	// Aggregates lists the aggregate functions that the selectors in the field Items use. A selector refers to an aggregate by its index
+	// in this list.
 	Aggregates []*Aggregate
 	checked    []*callSelector // calls whose constant arguments are validated even if there are no rows
 	// Group is set if rows are grouped. That is the case with GROUP BY. It is also the case for an aggregate without GROUP BY, where all

@@ -16,10 +16,9 @@ import (
 type selectable interface {
 	// exactType returns the type if it does not depend on the context, else nil.
 	exactType() *types.Type
-	// assignable says how well the item's value fits the given Spec, which describes the parameter or element that the value is assigned
-	// to.
+	// assignable says how well the item's value fits recv, which describes the parameter or element that the value is assigned to.
 	assignable(recv Spec) (types.Assignability, error)
-	// build creates the selector. The given type is the one that the context requires, or nil if the context requires none.
+	// build creates the selector. The parameter "expected" is the type that the context requires, or nil if the context requires none.
 	build(b *selectionBuilder, expected *types.Type) (Selector, error)
 	// name returns the item as printed in result columns and error messages.
 	name() string
@@ -51,7 +50,7 @@ type selectables struct {
 	list  []selected       // the items resolved so far, always the first ones
 }
 
-// at returns item i. It first resolves the names in that item and in all earlier items that are not resolved yet.
+// This method returns item i. It first resolves the names in that item and in all earlier items that are not resolved yet.
 func (l *selectables) at(i int) (selected, error) {
 	for len(l.list) <= i {
 		item := &l.items[len(l.list)]
@@ -64,7 +63,7 @@ func (l *selectables) at(i int) (selected, error) {
 	return l.list[i], nil
 }
 
-// any reports whether some item reads a column for which f returns true. It stops resolving items at the first match.
+// This method reports whether some item reads a column for which f returns true. It stops resolving items at the first match.
 func (l *selectables) any(f func(*schema.Column) bool) (bool, error) {
 	found := false
 	for i := 0; i < len(l.items) && !found; i++ {

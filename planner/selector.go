@@ -165,8 +165,8 @@ func (x *elementSelector) Eval(in *Input, env *Env) ([]byte, error) {
 	return nil, err
 }
 
-// SelectionKey evaluates the key of a selected element, and refuses a key that is null or unset. The two strings are for the error
-// message. The first is "element" or "slice", and the second names the collection.
+// SelectionKey evaluates the key of a selected element, and refuses a key that is null or unset. The parameters "what" and "name" are for
+// the error message: "what" is the word "element" or "slice", and "name" names the collection.
 func SelectionKey(key Term, env *Env, what, name string) ([]byte, error) {
 	k, unset, err := key.Eval(env)
 	switch {

@@ -41,8 +41,8 @@ func (t *callTerm) Eval(env *Env) ([]byte, bool, error) {
 	return v, false, err
 }
 
-// called describes a function call. It holds the function's keyspace and name, and the arguments. If the statement spells the call as an
-// operator, it holds that operator too.
+// This type describes a function call. It holds the function's keyspace and name, and the arguments. If the statement spells the call as
+// an operator, the field "operator" holds that operator.
 type called struct {
 	ks, name string
 	args     []ast.Expr
@@ -111,7 +111,7 @@ func (s *scope) resolve(e ast.Expr, recv *types.Type) (*function.Function, error
 	return r.f, r.err
 }
 
-// resolveCall finds the function for a call. Unlike the method resolve, it uses no cache. The given callback prints an argument for an
+// resolveCall finds the function for a call. Unlike the method resolve, it uses no cache. The callback "text" prints an argument for an
 // error message.
 func (s *scope) resolveCall(e ast.Expr, recv *types.Type, text func(ast.Expr) string) (*function.Function, error) {
 	c, err := s.callOf(e)

@@ -8,18 +8,17 @@ import (
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
-// valueOf returns the Spec for one element of a list, set or vector, or for one value of a map. The parameter describes the whole
-// collection.
+// valueOf returns the Spec for one element of a list, set or vector, or for one value of a map. recv describes the whole collection.
 func valueOf(recv Spec) Spec {
 	return recv.part("value("+recv.Name+")", recv.Type.Elems[len(recv.Type.Elems)-1])
 }
 
-// keyOf returns the Spec for one key of a map. The parameter describes the whole map.
+// keyOf returns the Spec for one key of a map. recv describes the whole map.
 func keyOf(recv Spec) Spec {
 	return recv.part("key("+recv.Name+")", recv.Type.Elems[0])
 }
 
-// indexOf returns the Spec for an index into a list. The parameter describes the whole list.
+// indexOf returns the Spec for an index into a list. recv describes the whole list.
 func indexOf(recv Spec) Spec {
 	return recv.part("idx("+recv.Name+")", types.TInt)
 }
@@ -119,7 +118,7 @@ func holdsLiteral(e ast.Expr) bool {
 	})
 }
 
-// holds reports whether f is true for e or an expression in it.
+// This function reports whether f is true for e, or for any expression within e.
 func holds(e ast.Expr, f func(ast.Expr) bool) bool {
 	if f(e) {
 		return true

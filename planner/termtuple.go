@@ -12,12 +12,12 @@ import (
 // isTuple reports whether a tuple literal can have type t. User types are tuples too.
 func isTuple(t *types.Type) bool { return t.Kind == types.Tuple || t.Kind == types.UDT }
 
-// componentOf returns the Spec for component i of a tuple. It takes the Spec of the whole tuple.
+// componentOf returns the Spec for component i of a tuple. recv describes the whole tuple.
 func componentOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"["+strconv.Itoa(i)+"]", recv.Type.Elems[i])
 }
 
-// fieldOf returns the Spec for field i of a user type. It takes the Spec of the whole value.
+// fieldOf returns the Spec for field i of a user type. recv describes the whole value.
 func fieldOf(recv Spec, i int) Spec {
 	return recv.part(recv.Name+"."+recv.Type.Fields[i], recv.Type.Elems[i])
 }
@@ -48,7 +48,7 @@ func (t *tupleTerm) Eval(env *Env) ([]byte, bool, error) {
 	return v, false, nil
 }
 
-// unset returns an error for an unset component, because a tuple is always written as a whole.
+// This method returns the error for component i being unset. A component must not be unset, because a tuple is always written as a whole.
 func (t *tupleTerm) unset(i int) error {
 	if t.typ.Kind == types.Tuple {
 		return cql.Invalidf("Invalid unset value for tuple field number %d", i)

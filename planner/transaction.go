@@ -75,7 +75,7 @@ func (s *scope) prepareTransaction(st *ast.Transaction) (*Plan, error) {
 	return &Plan{Kind: KindOther, Body: t, Result: t.Result, PKIndexes: s.routing(), CallsUsers: slices.ContainsFunc(t.Masks, (*Masks).callsUsers)}, nil
 }
 
-// enter switches the scope to the named table and its masks, before the next statement of a transaction is planned. The string parameter
+// enter switches the scope to the named table and its masks, before the next statement of a transaction is planned. The parameter "what"
 // describes that statement and its position, for an error message.
 func (s *scope) enter(name ast.Name, what string) (err error) {
 	if s.table, err = s.tableOf(name); err != nil {
@@ -154,7 +154,7 @@ func (s *scope) lets(st *ast.Transaction) error {
 	return nil
 }
 
-// returned plans the SELECT that produces the transaction's result.
+// This method plans the SELECT that produces the transaction's result.
 func (s *scope) returned(st *ast.Transaction) error {
 	t := s.transaction
 	for _, e := range st.Returns {

@@ -88,7 +88,8 @@ func (s *scope) initialState(e ast.Expr, t *types.Type) ([]byte, error) {
 	return s.constant(e, Spec{Keyspace: s.keyspace, Table: "--dummy--", Name: "(dummy)", Type: t}, errInitial)
 }
 
-// constant evaluates e to a value that will be stored in the schema. It returns the given error if the value of e could change over time.
+// This method evaluates e to a constant that will be stored in the schema. If the value of e could change over time, the method returns
+// the error in the parameter "varies".
 func (s *scope) constant(e ast.Expr, recv Spec, varies error) ([]byte, error) {
 	term, err := s.term(e, recv)
 	if err != nil {
@@ -109,7 +110,7 @@ func (s *scope) dropFunction(st *ast.DropFunction) (definition, error) {
 	return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.DropFunction(n, def) }, err
 }
 
-// existing returns the function or aggregate that a statement names, or nil.
+// This method returns the existing function or aggregate that a statement names, or nil.
 func (s *scope) existing(ks, name string, args ...*ast.TypeName) *schema.Function {
 	resolved, err := schema.ResolveTypes(s.snap, ks, typeRefs(args))
 	if err != nil {

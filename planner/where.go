@@ -63,7 +63,7 @@ type Restrictions struct {
 	indexTerm  *filterTerm
 }
 
-// where prepares a WHERE clause. It detects errors in Cassandra's order.
+// This method prepares a WHERE clause. It detects errors in Cassandra's order.
 func (s *scope) where(kind whereKind, relations []ast.Relation, o whereOptions) (*Restrictions, error) {
 	defer func(whole *schema.Table) { s.table = whole }(s.table)
 	s.table = cmp.Or(o.table, s.table)
@@ -199,7 +199,7 @@ func lastRestriction(list []*restriction) *restriction {
 	return nil
 }
 
-// supporting returns an index that supports x, or nil if there is none. It prefers a classic or SASI index to a storage-attached one.
+// This method returns an index that supports x, or nil if there is none. It prefers a classic or SASI index to a storage-attached one.
 // Classic indexes support only equality, CONTAINS, CONTAINS KEY and map entries. Source: SecondaryIndexManager,
 // CassandraIndex.supportsExpression.
 func (r *Restrictions) supporting(x *restriction) *schema.Index {

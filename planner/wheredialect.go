@@ -96,7 +96,7 @@ func (x *restriction) exceptions(env *Env) (all [][][]byte, err error) {
 	return all, nil
 }
 
-// like prepares LIKE of the dialect 6.0, which is always a filter.
+// This method prepares a LIKE relation of the dialect 6.0. Such a relation is always a filter.
 func (s *scope) like(r *Restrictions, rel *ast.Relation, kind whereKind, o whereOptions) error {
 	c, err := s.column(rel.Columns[0])
 	if err != nil {

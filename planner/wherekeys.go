@@ -235,9 +235,9 @@ func (r *Restrictions) Range(env *Env) (rng request.KeyRange, ok bool, err error
 	return rng, c < 0 || c == 0 && rng.Start.Inclusive && rng.End.Inclusive, nil
 }
 
-// tokenBounds evaluates the bounds of a restriction on token(). The boolean parameter is true for a range scan. There the minimum token
-// means "no bound", so as an upper bound it stands for the end of the ring. The parameter is false if the statement lists complete keys.
-// Each key's token is then compared with the bounds, and the minimum token has no special meaning.
+// tokenBounds evaluates the bounds of a restriction on token(). The parameter "ring" is true for a range scan. In a scan the minimum token
+// means "no bound", so as an upper bound it stands for the end of the ring. The parameter "ring" is false if the statement lists complete
+// keys. Each key's token is then compared with the bounds, and the minimum token has no special meaning.
 func (r *Restrictions) tokenBounds(env *Env, ring bool) (rng request.KeyRange, err error) {
 	x := r.token
 	start, end := x.start, x.end

@@ -30,8 +30,8 @@ func mergeAt(list []*restriction, x *restriction) error {
 	return nil
 }
 
-// merge combines two restrictions that have columns in common. The first parameter is the one that comes earlier in the statement. merge
-// returns an error if the two contradict each other. Source: mergeWith of SingleColumnRestriction and MultiColumnRestriction.
+// merge combines two restrictions that have columns in common. The restriction "old" comes before x in the statement. merge returns an
+// error if the two contradict each other. Source: mergeWith of SingleColumnRestriction and MultiColumnRestriction.
 func merge(old, x *restriction) (*restriction, error) {
 	if old.kind == isContains && old.terms[0].like != nil {
 		return nil, cql.Invalidf("%s cannot be restricted by more than one relation if it includes a LIKE", old.columns[0].Name)

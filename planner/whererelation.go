@@ -76,7 +76,7 @@ func (s *scope) relation(rel *ast.Relation) (*restriction, error) {
 }
 
 // plainRelation prepares a relation whose operator exists in Cassandra 5.0. The relation may have been derived from one with a newer
-// operator, such as IN from NOT IN. The last parameter is the operator as the user wrote it, for error messages.
+// operator, such as IN from NOT IN. The parameter "written" is the operator as the user wrote it, for error messages.
 func (s *scope) plainRelation(rel *ast.Relation, written ast.Operator) (*restriction, error) {
 	switch {
 	case rel.Token:

@@ -11,8 +11,8 @@ import (
 )
 
 // AppendSlices appends the row slices that satisfy the restrictions on clustering columns. The slices are disjoint and in stored order. If
-// every row satisfies the restrictions, it appends nothing and returns true. If no row can satisfy them, it appends nothing and returns
-// false. Source: ClusteringColumnRestrictions.boundsAsClustering, MultiCBuilder.
+// every row satisfies the restrictions, nothing is appended and the result "all" is true. If no row can satisfy them, nothing is appended
+// and "all" is false. Source: ClusteringColumnRestrictions.boundsAsClustering, MultiCBuilder.
 func (r *Restrictions) AppendSlices(dst []row.Slice, env *Env) (out []row.Slice, all bool, err error) {
 	if len(r.slices) == 0 {
 		return dst, true, nil
@@ -266,9 +266,9 @@ func (x *restriction) evalBound(b *bound, env *Env) (*limit, error) {
 	return l, nil
 }
 
-// appendInterval appends the slices for a range of rows. The clustering of these rows begins with the given prefix, and their next columns
-// lie between the two given bounds. One slice is enough if all those columns are stored in the same direction. If some are ascending and
-// others descending, the rows are not adjacent in stored order, and several slices are needed.
+// appendInterval appends the slices for a range of rows. The clustering of each of these rows begins with the given prefix, and continues
+// with values between the bounds "start" and "end". One slice is enough if all the given columns are stored in the same direction. If some
+// are ascending and others descending, the rows are not adjacent in stored order, and several slices are needed.
 func (r *Restrictions) appendInterval(dst []row.Slice, prefix [][]byte, columns []*schema.Column, start, end *limit) []row.Slice {
 	if mixed(columns) {
 		return r.appendMixed(dst, prefix, columns, start, end)
@@ -338,7 +338,7 @@ func (r *Restrictions) appendMixed(dst []row.Slice, prefix [][]byte, columns []*
 	return dst
 }
 
-// pieces returns the slices that contain all tuples on one side of the bound l. These are the greater tuples if the boolean parameter is
+// pieces returns the slices that contain all tuples on one side of the bound l. These are the greater tuples if the parameter "above" is
 // true, and otherwise the lesser ones.
 func pieces(prefix [][]byte, columns []*schema.Column, l *limit, above bool) []row.Slice {
 	var list []row.Slice
@@ -355,7 +355,7 @@ func pieces(prefix [][]byte, columns []*schema.Column, l *limit, above bool) []r
 	return list
 }
 
-// compareEdges compares two start bounds or two end bounds of slices, in stored order. The boolean parameter is true for start bounds.
+// compareEdges compares two start bounds or two end bounds of slices, in stored order. The parameter "start" is true for start bounds.
 func compareEdges(t *schema.Table, a, b row.Bound, start bool) int {
 	if c := row.CompareClustering(t, a.Values, b.Values); c != 0 {
 		return c

@@ -91,8 +91,8 @@ func viewed(v *table.State) *table.State {
 	return v
 }
 
-// apply writes the mutations as one commit log record. The viewCheck says which materialized views the caller has assumed. If that
-// assumption no longer holds, apply writes nothing and its boolean result is true.
+// apply writes the mutations as one commit log record. The parameter "views" says which materialized views the caller has assumed. If that
+// assumption no longer holds, apply writes nothing, and the result "changed" is true.
 func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (commit Commit, changed bool, err error) {
 	if !e.taking.Load() {
 		return Commit{}, false, e.notTaking()
@@ -141,8 +141,8 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
-		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. A lower number
-		// would make its memtable appear to need earlier log records, which then could not be deleted.
+		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. With a lower
+		// number, the write's memtable would appear to need earlier log records, and those records could not be deleted.
 		seq, err = e.log.LastSequence()+1, nil
 		stores.At(e.opts.Essential).Current().Mem.MarkUnlogged()
 	}

@@ -41,8 +41,8 @@ const (
 	maxBrake = 500 * time.Millisecond
 )
 
-// set records the compaction backlog of a table. The backlog is 0 once compaction has caught up. The table's name is needed for log
-// messages. The last argument is compaction_throughput in bytes per second. Only one goroutine may call this method.
+// This method records the compaction backlog of a table. The backlog is 0 once compaction has caught up. The table's name is needed for
+// log messages. The parameter "throughput" is compaction_throughput in bytes per second. Only one goroutine may call this method.
 func (p *backPressure) set(table schema.UUID, name string, backlog int, throughput int64) {
 	next := map[schema.UUID]*brake{}
 	if old := p.brakes.Load(); old != nil {
@@ -67,8 +67,8 @@ func (p *backPressure) set(table schema.UUID, name string, backlog int, throughp
 	}
 }
 
-// delay blocks a write for as long as the rate limits of its tables require. The map holds the rate limit of each table whose compaction
-// is behind.
+// This method blocks a write for as long as the rate limits of the written tables require. The map "brakes" holds the rate limit of each
+// table whose compaction is behind.
 func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutation) {
 	var wait time.Duration
 	for i := range ms {

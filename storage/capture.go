@@ -51,7 +51,7 @@ func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) 
 	return body, e.changes.Admit()
 }
 
-// appendCaptured appends mutations to the commit log and to the change data capture (CDC) log. The last argument holds the mutations as
+// appendCaptured appends mutations to the commit log and to the change data capture (CDC) log. The parameter "body" holds the mutations as
 // encoded for CDC consumers.
 func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
 	err = e.changes.Add(body, func() (uint64, error) {
@@ -61,9 +61,9 @@ func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scrat
 	return seq, commit, err
 }
 
-// checkpointChanges checkpoints the change data capture log if the given new schema changes a table with change data capture. After a
-// crash, the replay uses the newest schema to decide which records to capture. The checkpoint keeps it from applying that schema to
-// earlier records.
+// checkpointChanges checkpoints the change data capture (CDC) log if the new schema "next" changes a table that uses CDC. After a crash,
+// the commit log replay uses the newest schema to decide which records to capture. The checkpoint keeps the replay from applying that
+// schema to earlier records.
 func (e *Engine) checkpointChanges(next *schema.Snapshot) {
 	if e.changes == nil || !e.ready.Load() {
 		return

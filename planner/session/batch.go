@@ -53,7 +53,7 @@ func (k *call) serveBatch() {
 // metadata is always sent with these rows.
 var conditionalBatch = &statement{plan: &planner.Plan{Body: &planner.BatchPlan{}}}
 
-// batchItems returns the plans and bound values of a batch's statements. The boolean result is true if one of the statements may block.
+// batchItems returns the plans and bound values of a batch's statements. The result "waits" is true if one of the statements may block.
 func (k *call) batchItems() (items []exec.BatchItem, waits bool, err error) {
 	ks, err := k.keyspace(&k.batch.QueryParams)
 	if err != nil {

@@ -9,10 +9,11 @@ import (
 )
 
 // cache holds statements up to a total size in bytes, and evicts the least recently used. It is safe for concurrent use. The order of
-// eviction is only approximate: a lookup does not update it while the lock is busy, because readers must not wait just for that.
+// eviction is only approximate. A lookup does not update that order while the lock is busy, because the update is not worth making a
+// reader wait.
 type cache[K comparable] struct {
 	mu percore.RWMutex // guards all other fields except epoch
-	// ordering lets the holder of a read lock change or read the order of eviction.
+	// This mutex lets a goroutine that holds only the read lock of mu change or read the order of eviction.
 	ordering sync.Mutex
 	entries  map[K]*list.Element
 	order    list.List // most recently used first
@@ -62,7 +63,7 @@ func getBytes(c *cache[string], key []byte) *statement {
 	return nil
 }
 
-// used marks the given key as recently used, so that its statement is evicted later. It does nothing if the lock is busy.
+// This method marks the given key as recently used, so that the key's statement is evicted later. It does nothing if the lock is busy.
 func (c *cache[K]) used(key K) {
 	defer c.mu.RLock().RUnlock()
 	if c.ordering.TryLock() {
@@ -99,7 +100,7 @@ func (c *cache[K]) remove(key K) {
 	}
 }
 
-// retain removes all statements for which the given predicate returns false.
+// retain removes all statements for which the predicate "keep" returns false.
 func (c *cache[K]) retain(keep func(*statement) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -110,7 +111,7 @@ func (c *cache[K]) retain(keep func(*statement) bool) {
 	}
 }
 
-// all returns the statements, most recently used first, and the number of evictions.
+// This method returns the cached statements, most recently used first, and the number of evictions.
 func (c *cache[K]) all() (sts []*statement, evicted int64) {
 	defer c.mu.RLock().RUnlock()
 	c.ordering.Lock()

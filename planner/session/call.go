@@ -33,8 +33,8 @@ type call struct {
 	// envs[i] is the environment of items[i].
 	envs []planner.Env
 	lits []parser.Literal
-	// texts holds the text of each literal in k.lits. The slice is never shared with a prepared statement, whose literals other requests
-	// use too.
+	// texts holds the text of each literal in k.lits. This slice never shares memory with the literals of a prepared statement, because
+	// other requests use those literals too.
 	texts []string
 	// This buffer holds the key for the plan cache: the keyspace, a zero byte, and the statement's text without its literals.
 	key      []byte
@@ -55,7 +55,8 @@ type call struct {
 	// This flag is true once the request has left the connection's goroutine; see call.move.
 	moved bool
 
-	// These fields are for the logs: the statement once it is known, the statements of a BATCH, and the keyspace in use.
+	// These fields are for the logs. st is the statement, once it is known. The field "parts" holds the statements of a BATCH, and the
+	// field "space" is the keyspace in use.
 	st    *statement
 	parts []*statement
 	space string
@@ -474,8 +475,8 @@ func (k *call) servePrepare() {
 }
 
 // warnUse warns the client that a prepared statement depends on USE, because the statement names a table without its keyspace. Each
-// connection gets this warning once. The last parameter is true if the request itself names a keyspace. Such a request always gets the
-// warning, because Cassandra handles it as if it came from a new connection. Source: ClientState.cloneWithKeyspaceIfSet.
+// connection gets this warning once. The parameter "own" is true if the request itself names a keyspace. Such a request always gets the
+// warning, because Cassandra handles the request as if it came from a new connection. Source: ClientState.cloneWithKeyspaceIfSet.
 func (c *conn) warnUse(r *server.Request, used string, st *statement, own bool) {
 	c.mu.Lock()
 	warn := own || !c.warned

@@ -9,7 +9,8 @@ import (
 	"github.com/helenusdb/helenus/planner"
 )
 
-// eventOf classifies a statement for the audit log. The last parameter is the keyspace in use. Source: CQLStatement.getAuditLogContext.
+// eventOf classifies a statement for the audit log. The parameter "keyspace" is the keyspace in use. Source:
+// CQLStatement.getAuditLogContext.
 func eventOf(st ast.Statement, plan *planner.Plan, keyspace string) audit.Event {
 	on := func(category, kind string, n ast.Name) audit.Event {
 		return audit.Event{Category: category, Type: kind, Keyspace: cmp.Or(n.Keyspace, keyspace), Scope: n.Name}

@@ -209,7 +209,7 @@ func (k *call) use(keyspace string) error {
 	return nil
 }
 
-// useWarning returns Cassandra's warning about prepared statements that depend on USE. The first parameter is the connection's keyspace.
+// useWarning returns Cassandra's warning about prepared statements that depend on USE. The parameter "used" is the connection's keyspace.
 // Source: ClientState.warnAboutUseWithPreparedStatements.
 func useWarning(used string, st *statement) string {
 	null := func(s string) string {

@@ -27,7 +27,7 @@ const (
 	boundBytes = 256
 )
 
-// admit charges the request's body to its memory account. If the body is large, admit first waits for free memory.
+// admit charges the size of the request's body to the request's memory account. If the body is large, admit first waits for free memory.
 func (k *call) admit() error {
 	n := len(k.r.Body)
 	if n > largeBody {
@@ -80,8 +80,8 @@ func (k *call) move(w server.Watch, f func()) {
 	k.r.Go(w, f)
 }
 
-// awaitHere blocks the calling goroutine until enough memory is free for the request. The argument is the minimum number of bytes to wait
-// for.
+// awaitHere blocks the calling goroutine until enough memory is free for the request. The parameter "least" is the minimum number of bytes
+// to wait for.
 func (k *call) awaitHere(least int) error {
 	k.r.Flush()
 	usual := 0
@@ -148,8 +148,9 @@ func (k *call) retry(err error) bool {
 	return true
 }
 
-// repeatable reports whether a request that was refused memory has had no effect, so that it can run again. An ordinary write is charged
-// before anything is sent. A conditional write or a transaction, however, may already have been proposed in an earlier round.
+// repeatable reports whether a request that was refused memory has had no effect, so that the request can run again. That is so for an
+// ordinary write, whose memory is charged before anything is sent. A conditional write or a transaction, however, may already have been
+// proposed to the replicas in an earlier round.
 func (k *call) repeatable() bool {
 	conditional := func(p *planner.ModificationPlan) bool { return p.Serial() }
 	effect := func(st *statement) bool {

@@ -15,8 +15,8 @@ type Migration interface {
 	// Active reports whether any keyspace is being migrated. Moves reports whether the given keyspace is being migrated.
 	Active() bool
 	Moves(keyspace string) bool
-	// Mirror waits while the migration holds back writes, and then calls the given function. The phase of the migration does not change
-	// until that function returns.
+	// Mirror waits while the migration holds back writes, and then calls the callback "write". The phase of the migration does not change
+	// until that callback returns.
 	Mirror(ctx context.Context, write func(exec.Mirror) error) error
 }
 
@@ -30,8 +30,8 @@ func (h *Handler) readerOf(p *planner.Plan) exec.Reader {
 	return h.o.Backend
 }
 
-// modify executes the given plan if it is a modification or a batch. For any other value, such as nil, it executes the statements of a
-// BATCH message, which are in k.items.
+// modify executes the parameter "body" if that is the plan of a modification or a batch. If "body" is anything else, such as nil, modify
+// executes the statements of a BATCH message, which are in k.items.
 func (k *call) modify(ctx context.Context, body planner.Body) (exec.Result, error) {
 	switch body := body.(type) {
 	case *planner.ModificationPlan:

@@ -105,9 +105,9 @@ func (k *call) auditSuccess(l *audit.Log) {
 	k.addEvent(l, part)
 }
 
-// inKeyspace gives an audit event the connection's current keyspace, if the event has none. It does so only if the audit log's filter
-// includes that keyspace. Otherwise a client could hide the event by first running USE on an excluded keyspace, as is possible in
-// Cassandra.
+// inKeyspace sets the keyspace of an audit event to the connection's current keyspace, if the event has none. It does so only if the audit
+// log's filter includes that keyspace. Without this condition, a client could hide the event by first running USE on an excluded keyspace,
+// as is possible in Cassandra.
 func (k *call) inKeyspace(l *audit.Log, e audit.Event) audit.Event {
 	if e.Keyspace == "" {
 		if used := k.c.current(); l.Covers(used) {

@@ -70,8 +70,8 @@ func (s *scans) crowded() bool { return int(s.waiting.Load()) >= crowd*cap(s.slo
 // errNoTurn is the error for a long read that has waited for a slot longer than its timeout.
 var errNoTurn = &cql.Error{Code: cql.CodeOverloaded, Message: "The read has waited longer than its timeout for other long reads. Try again"}
 
-// enter waits until a long read may run. It fails if ctx ends, or if the read's waits add up to more than the given duration. The callback
-// may be nil. It reports whether the read mostly waits for the disk, and such a read runs without a slot.
+// enter waits until a long read may run. It fails if ctx ends, or if the read's waits add up to more than the duration "patience". The
+// callback "cold", which may be nil, reports whether the read mostly waits for the disk. Such a read runs without a slot.
 func (s *scans) enter(ctx context.Context, patience time.Duration, cold func() bool) (*turn, error) {
 	t := &turn{Context: ctx, s: s, patience: patience, cold: cold}
 	return t, t.take()
@@ -86,8 +86,8 @@ type turn struct {
 	over  bool // set while the read holds no slot
 	// patience is how much longer the read may wait for slots. It is negative once the read has given up.
 	patience time.Duration
-	// cold reports whether the read mostly waits for the disk now. Such a read needs none of the slots for long reads. The function may be
-	// nil.
+	// This function reports whether the read mostly waits for the disk now. Such a read needs none of the slots for long reads. The
+	// function may be nil.
 	cold func() bool
 }
 

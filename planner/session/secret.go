@@ -72,8 +72,8 @@ func withoutSecret(text string) string {
 	return cutAtPassword(text)
 }
 
-// cutAtPassword replaces everything after the word "password" with asterisks. If CREATE or ALTER of a role lacks that word, the user may
-// have misspelt it, so the text is cut at its first string instead.
+// cutAtPassword replaces everything after the word "password" with asterisks. If a CREATE or ALTER of a role lacks that word, the user may
+// have misspelt the word. The text is then cut at its first string literal instead.
 func cutAtPassword(text string) string {
 	const password = "password"
 	i := indexFold(text, password)

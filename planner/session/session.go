@@ -149,7 +149,7 @@ func (h *Handler) SchemaChanged(snap *schema.Snapshot) {
 	h.plans.retain(func(st *statement) bool { return false })
 }
 
-// altersTables reports whether the second schema changes or drops any table of the first schema.
+// altersTables reports whether the schema "next" changes or drops any table of the schema "old".
 func altersTables(old, next *schema.Snapshot) bool {
 	for was := range next.ByID.Diff(old.ByID) {
 		if was != nil {
@@ -341,8 +341,8 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string, tab *ram
 	return st, nil
 }
 
-// recent remembers the last prepared statement that was executed through one call struct. The statement can be used again without a cache
-// lookup, as long as the cache has not removed or replaced any entry.
+// This type remembers the prepared statement that a value of the type call has executed last. The statement can be used again without a
+// cache lookup, as long as the cache has not removed or replaced any entry.
 type recent struct {
 	id    [16]byte
 	st    *statement

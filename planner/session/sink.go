@@ -32,8 +32,8 @@ func (s *sink) reset(k *call) {
 	*s = sink{k: k, tab: k.r.Account().Tab()}
 }
 
-// Begin implements exec.Sink. If the plan knows the columns, it uses their encoded description. Otherwise PREPARE could
-// not describe them, so the metadata must always be sent, even if the client asked to skip it.
+// Begin implements exec.Sink. If the plan knows the result columns, Begin uses the statement's encoded description of them. Otherwise
+// PREPARE could not describe the columns, so the metadata must always be sent, even if the client asked to skip it.
 func (s *sink) Begin(columns []planner.Spec) error {
 	md, o := s.st.result, wire.RowsOptions{SkipMetadata: s.skip}
 	if md == nil {
@@ -60,8 +60,8 @@ func (s *sink) Begin(columns []planner.Spec) error {
 // maxResult is the maximum size of one result in bytes. It protects the server from clients that do not use paging.
 const maxResult = 256 << 20
 
-// charge charges the request for an answer of the given size in bytes. It adds a quarter, because the buffer grows in such steps. It
-// doubles the amount for a large answer that will be compressed.
+// This method charges the request for the memory of an answer of the given size in bytes. It adds a quarter to the size, because the
+// answer's buffer grows by a quarter at a time. It doubles the amount for a large answer that will be compressed.
 func (s *sink) charge(size int) error {
 	if size += size / 4; size > largeBody && s.k.r.Compressed() {
 		size *= 2

@@ -14,8 +14,8 @@ import (
 // statement is a plan with its encoded protocol metadata. All connections share it. Only its atomic fields change.
 type statement struct {
 	plan *planner.Plan
-	// The first field describes the result columns. It is nil if the statement returns no rows, or if the columns are known only at
-	// execution. The second field describes the bind markers.
+	// The field "result" describes the result columns. It is nil if the statement returns no rows, or if the columns are known only at
+	// execution. The field "variables" describes the bind markers.
 	result, variables *wire.Metadata
 	resultID          [16]byte
 	// specBytes is the total encoded size of the metadata for the result columns and the bind markers.
@@ -68,7 +68,8 @@ func (s *statement) ambiguous() bool {
 	return s.keyspace != "" && s.plan.Table != nil
 }
 
-// weigh estimates the memory of s in bytes. Its arguments are the length of the statement's text and the number of its literals.
+// weigh estimates the memory of s in bytes. The parameter "text" is the length of the statement's text, and "literals" is the number of
+// literals in that text.
 func (s *statement) weigh(text, literals int) int {
 	n := 2*text + s.specBytes + columnBytes*(len(s.plan.Result)+len(s.plan.Markers)) + literalBytes*literals
 	switch b := s.plan.Body.(type) {

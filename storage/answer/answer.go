@@ -108,7 +108,8 @@ const minPartition = 1 + 8 + 1 + 1 + 1
 // Decode decodes an answer for table t. Keys and values share b's memory. The error is row.ErrEncoding.
 func Decode(b []byte, t *schema.Table) (*Answer, error) { return DecodeFor(ram.Account{}, b, t) }
 
-// These constants are the memory in bytes that is charged for a decoded partition, and for a decoded row or marker without its cells.
+// partitionBytes is the memory in bytes that is charged for a decoded partition. itemBytes is charged for a decoded row or marker, not
+// counting the row's cells.
 const partitionBytes, itemBytes = 128, 256
 
 // DecodeFor decodes an answer as Decode does. It charges the given account for the memory of b and of the result. The caller releases that
@@ -256,7 +257,7 @@ func (s *source) Next() *row.Partition {
 	return &s.part
 }
 
-// with returns the partition as a row.Partition that reads its rows from the given iterator.
+// This method returns p as a row.Partition, which reads p's rows through the iterator "rows".
 func (p *Partition) with(rows *items) row.Partition {
 	rows.left = p.Items
 	return row.Partition{Key: p.Key, Token: p.Token, Deletion: p.Deletion, Static: p.Static, Rows: rows}

@@ -8,9 +8,10 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Diff returns the mutations for the read repair of one replica. It compares the merge of all replicas' answers with that replica's own
-// answer, and the mutations hold the data that the replica lacks. Diff needs the columns that the read asked for (nil means all), because
-// answers carry no values of other columns. Source: org.apache.cassandra.service.reads.repair.RowIteratorMergeListener.
+// Diff returns the mutations for the read repair of one replica. The mutations hold the data that the replica lacks. To find that data,
+// Diff compares the replica's own answer, "theirs", with the merge of all replicas' answers, "merged". The parameter "columns" lists the
+// columns that the read asked for (nil means all). Diff needs that list because answers carry no values of other columns. Source:
+// org.apache.cassandra.service.reads.repair.RowIteratorMergeListener.
 func Diff(l *row.Layout, merged, theirs *Answer, columns []schema.ColumnID, reversed bool) []request.Mutation {
 	var out []request.Mutation
 	d := differ{l: l, columns: columns, reversed: reversed}
@@ -76,8 +77,8 @@ func (d *differ) rows(merged, theirs []row.Unfiltered) {
 	}
 }
 
-// row compares the merged row m with the replica's row t, and adds the data that t lacks to the mutation builder. t may be nil. The
-// callback starts the row in the builder, and is called only if there is something to add.
+// This method compares the merged row m with the replica's row t, and adds the data that t lacks to the mutation builder. t may be nil.
+// The callback "open" starts the row in the builder, and is called only if there is something to add.
 func (d *differ) row(m, t *row.Row, open func()) {
 	if t == nil {
 		t = &row.Row{Liveness: row.NoLiveness, Deletion: row.Live}

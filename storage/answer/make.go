@@ -72,8 +72,8 @@ type encoder struct {
 	out []byte
 	l   *row.Layout
 	rd  *request.Read
-	// The first field is the number of live rows that the answer may still take. The second is the limit of live rows per partition, or 0
-	// for no limit.
+	// The field "rows" is the number of live rows that the answer may still take. inPartition is the limit of live rows per partition, or
+	// 0 for no limit.
 	rows, inPartition int
 	maxBytes          int
 	row, static       row.Row

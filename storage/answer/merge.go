@@ -138,8 +138,8 @@ func compareRows(l *row.Layout, a, b *row.Row, reversed bool) int {
 	return c
 }
 
-// This function cuts off a list of rows and markers at the given row, which is kept. It closes any range deletion that is open at that
-// row. If the given row is nil, the result is empty.
+// This function cuts off a list of rows and markers after the row "last". It closes any range deletion that is open at that row. If "last"
+// is nil, the result is empty.
 func until(l *row.Layout, list []row.Unfiltered, last *row.Row, reversed bool) []row.Unfiltered {
 	if last == nil {
 		return nil

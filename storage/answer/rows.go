@@ -53,9 +53,9 @@ func AppendRows(dst []byte, rd *request.Read, it row.Iterator) ([]byte, error) {
 	return dst, it.Err()
 }
 
-// shown reduces a live row to the cells that the read asks for, and builds the result in buf. Including other cells would make equal rows
-// differ, because the cells that a replica reads depend on how its data is spread over SSTables. A row without any requested cell is
-// returned unchanged, because its other content shows that it exists.
+// This function reduces a live row to the cells that the read asks for, and builds the result in buf. Including other cells would make
+// equal rows differ, because the cells that a replica reads depend on how the replica's data is spread over SSTables. A row without any
+// requested cell is returned unchanged, because the row's other content shows that the row exists.
 func shown(buf, r *row.Row, rd *request.Read) *row.Row {
 	*buf = row.Row{Clustering: r.Clustering, Liveness: row.NoLiveness, Deletion: row.Live, Cells: buf.Cells[:0]}
 	if rd.Table.IsStrict() {
@@ -72,8 +72,8 @@ func shown(buf, r *row.Row, rd *request.Read) *row.Row {
 	return buf
 }
 
-// Shows reports whether a replica's version of a partition contains all rows of the merged partition. The replica's version is the first
-// argument. It must come from AppendRows, and may be nil.
+// Shows reports whether one replica's version of a partition contains all rows of the merged partition. The parameter "part" is the
+// replica's version. It must come from AppendRows, and may be nil.
 func Shows(part, merged *Partition) bool {
 	if part == nil || len(part.Items) < len(merged.Items) || (part.Static == nil) != (merged.Static == nil) {
 		return false

@@ -64,7 +64,8 @@ func rowSince(r *row.Row, least int64) *row.Row {
 	return new(out)
 }
 
-// This function removes the elements that match the predicate from a list. It makes a copy only if some elements match and others do not.
+// This function returns the list without the elements that match the predicate "old". It makes a copy only if some elements match and
+// others do not.
 func without[T any](list []T, old func(T) bool) []T {
 	switch {
 	case !slices.ContainsFunc(list, old):

@@ -8,12 +8,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Surplus returns mutations that delete the data which the first answer has and the second answer lacks. If the second answer has any
-// version of a piece of data, that data is never deleted.
+// Surplus returns mutations that delete the data which the answer "ours" has and the answer "theirs" lacks. If "theirs" has any version of
+// a piece of data, that data is never deleted.
 //
-// Data whose timestamp lies in a certain window is never deleted either. The last two arguments define that window. The callback returns
-// the window's start for a partition's token, and the int64 is the window's end. If the callback returns 0, the whole partition is left
-// alone.
+// Data whose timestamp lies in a protected window is never deleted either. The callback "before" returns the window's start for a
+// partition's token, and the parameter "after" is the window's end. If the callback returns 0, the whole partition is left alone.
 func Surplus(l *row.Layout, ours, theirs *Answer, before func(token.Token) int64, after int64) (out []request.Mutation) {
 	next := 0
 	for i := range ours.Partitions {

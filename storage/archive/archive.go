@@ -55,9 +55,9 @@ type Archiver struct {
 	// turn is a semaphore of capacity 1 that is held while segments are archived. It guards the fields below.
 	turn chan struct{}
 	last uint64 // id of the last archived segment
-	// cutAt is the sequence number of the last empty record that was appended to close a segment. The next field says when writes were
-	// first seen in the current segment. That time is zero while the segment has no writes.
-	cutAt   uint64
+	// cutAt is the sequence number of the last empty record that was appended to close a segment.
+	cutAt uint64
+	// This is the time at which writes were first seen in the current segment. It is zero while the segment has no writes.
 	since   time.Time
 	failing bool
 }
@@ -105,7 +105,7 @@ func (a *Archiver) Run() {
 }
 
 // CatchUp archives the closed commit log segments, and reports whether it succeeded. It first closes the current segment if that segment
-// has held writes for at least archiveWithin. If the boolean argument is true, it closes the segment however recent the writes are.
+// has held writes for at least archiveWithin. If the parameter "all" is true, CatchUp closes the segment however recent the writes are.
 func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 	select {
 	case a.turn <- struct{}{}:
@@ -145,10 +145,10 @@ func (a *Archiver) CatchUp(ctx context.Context, all bool) bool {
 // archived.
 const outgoingName = "archiving"
 
-// archive passes a segment to Options.Copy. From format.V7 on, it passes a copy of the segment instead, with the data folder's format
-// version in the header. The version makes older programs refuse the copy. They would otherwise restore it and shorten all expiry times
-// that lie after 2038. The version cannot go into the log's own segment, because the first programs with V7 would treat that segment as
-// torn and delete it.
+// This method passes a segment to Options.Copy. From format.V7 on, it passes a copy of the segment instead, with the data folder's format
+// version in the header. The version makes older releases refuse the copy. Those releases would otherwise restore the copy and shorten all
+// expiry times that lie after 2038. The version cannot go into the log's own segment, because the first releases with V7 would treat that
+// segment as torn and delete it.
 func (a *Archiver) archive(ctx context.Context, segment string) error {
 	fsys, name, v := a.opts.FS, path.Base(segment), a.opts.Folder.Version()
 	if v < format.V7 {

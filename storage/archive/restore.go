@@ -43,10 +43,12 @@ type RestoreStats struct {
 	TornBytes                 int
 }
 
-// restoredName is the name of a journal in the engine's folder. It has one record for each segment that Restore has finished, together
-// with the point in time of that restore. The journal is always written whole. Its first and last records are restoredFence, so that a
-// journal that was cut short can be recognized. Trusting such a journal would restore old segments again, and deleted rows would come
-// back. Older versions wrote no fences, and read a fence as the record of an unknown segment.
+// restoredName is the name of a journal in the engine's folder. The journal has one record for each segment that Restore has finished,
+// together with the point in time of that restore.
+//
+// The journal is always written whole. Its first and last records are restoredFence, so that a journal that was cut short can be
+// recognized. If a shortened journal were trusted, old segments would be restored again, and deleted rows would come back. Older versions
+// wrote no fences, and they read a fence as the record of an unknown segment.
 const restoredName, restoredFence = "restored.journal", "-"
 
 // readRestored returns the records of the journal of restored segments, without the fence records at its ends.
@@ -87,7 +89,7 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 // Restore applies archived commit log segments as writes with their original timestamps, and flushes the result. The segments may come
 // from any node and in any order. Each segment is read before the next is requested.
 //
-// The int64 argument is the point in time to restore to, in Unix microseconds. A mutation with any later timestamp is skipped, so
+// The parameter "until" is the point in time to restore to, in Unix microseconds. A mutation with any later timestamp is skipped, so
 // math.MaxInt64 skips none. Existing data stays, and the later timestamp wins. Deleted data returns if its tombstone was purged.
 //
 // Nobody should write during a restore. A successful restore records its segments, and a repeated restore to the same time skips them.
@@ -122,7 +124,8 @@ func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[str
 type restore struct {
 	to    Target
 	until int64
-	// These lists identify the segments that have been applied: the first by earlier restores, and the second by this restore.
+	// The list "done" identifies the segments that earlier restores have applied. The list "marks" identifies the segments that this
+	// restore has applied.
 	done, marks []string
 	stats       RestoreStats
 }

@@ -56,8 +56,8 @@ type record struct {
 	// known holds the ids of the SSTables whose data are already reflected in the baselines. The value is true if the SSTable is expected
 	// to be live. It is false while a compaction is about to add or remove the SSTable.
 	known map[string]bool
-	// The first list holds the baselines of finished repair rounds, and the second holds the baselines of rounds that are still running.
-	// Within each list, the ranges do not overlap.
+	// The list "settled" holds the baselines of finished repair rounds, and the list "begun" holds the baselines of rounds that are still
+	// running. Within each list, the ranges do not overlap.
 	settled, begun []Baseline
 }
 
@@ -66,9 +66,9 @@ func New(tables *table.Set, p token.Partitioner) *Tracker {
 	return &Tracker{tables: tables, partitioner: p, records: map[schema.UUID]*record{}}
 }
 
-// Begin starts a repair round for a token range of a table. It returns the range's baseline from the previous round, or false if there is
-// none. Data that arrives from now on is left to the next round. Begin may first flush the table's memtable, if that memtable is older
-// than the given duration.
+// Begin starts a repair round for a token range of a table. It returns the range's baseline from the previous round; ok is false if there
+// is none. Data that arrives from now on is left to the next round. Begin may first flush the table's memtable, if that memtable is older
+// than the duration "stale".
 func (t *Tracker) Begin(ctx context.Context, id schema.UUID, r token.Range, round schema.UUID, stale time.Duration) (last Baseline, ok bool) {
 	st := t.tables.Get(id)
 	if st == nil || st.Dir == "" {
@@ -98,7 +98,7 @@ const worthFlushing = 1 << 20
 
 // holdsBack reports whether a store's memtable should be flushed before a repair round. Everything in a memtable counts as newly arrived,
 // so the round must reread all SSTables with equally recent timestamps. Without a flush, an idle table would cause these reads in every
-// round. The result is true if the memtable is older than the given duration, and those SSTables hold more than worthFlushing bytes.
+// round. The result is true if the memtable is older than the duration "stale", and those SSTables hold more than worthFlushing bytes.
 func holdsBack(st *table.Store, stale time.Duration) bool {
 	v := st.Acquire()
 	defer v.Release()
@@ -112,8 +112,8 @@ func holdsBack(st *table.Store, stale time.Duration) bool {
 	return size > worthFlushing
 }
 
-// Finish records that a repair round has made all replicas of its range equal. The time argument is the round's start if the round has
-// compared all data, and otherwise zero.
+// Finish records that a repair round has made all replicas of the round's range equal. The parameter "full" is the round's start time if
+// the round has compared all data, and otherwise zero.
 func (t *Tracker) Finish(id, round schema.UUID, full time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -162,7 +162,8 @@ func (t *Tracker) observeLocked(st *table.Store) *record {
 	return rec
 }
 
-// misses reports whether a known SSTable has disappeared, although no compaction has replaced it. The argument lists the live SSTables.
+// This method reports whether a known SSTable has disappeared, although no compaction has replaced it. The parameter "live" lists the
+// store's current SSTables.
 func (rec *record) misses(live []compaction.Live) bool {
 	missing := 0
 	for _, mustLive := range rec.known {

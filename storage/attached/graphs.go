@@ -36,8 +36,8 @@ func (b *Build) WriteGraphs(to io.Writer) (err error) {
 	return w.finish(d)
 }
 
-// link builds the search graph for the vectors of an index part. The second argument is that part in the old file, and p is its copy in
-// the new file. link returns p, or several smaller parts if it had to split p.
+// link builds the search graph for the vectors of an index part. The parameter "old" is that part in the old file, and p is the part's
+// copy in the new file. link returns p, or several smaller parts if p had to be split.
 func (w *writer) link(p part, old *part) (parts []part, err error) {
 	r := new(vectorReader)
 	r.open(w.Old, old, building)

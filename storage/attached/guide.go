@@ -72,7 +72,7 @@ func (g *guideWriter) finish(w *writer) *guide {
 	}
 }
 
-// find returns the greatest term in the guide that does not exceed the given term. If there is none, it returns the guide's first term.
+// find returns the greatest term in the guide that does not exceed the term "low". If there is none, it returns the guide's first term.
 // The returned term is valid until the next read through the window w.
 func (g *guide) find(w *window, low []byte) (term []byte, offset, before uint32) {
 	var entry []byte

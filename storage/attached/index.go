@@ -99,7 +99,7 @@ func (x *Index) ofPartition() bool {
 	return x.Def.Column.Kind == schema.PartitionKey || x.Def.Column.Kind == schema.Static
 }
 
-// written is a row that is being added to the indexes. If the row pointer is nil or points to the static row, the value represents the
+// This type is a row that is being added to the indexes. If the field "row" is nil or points to the static row, the value represents the
 // partition as a whole.
 type written struct {
 	position

@@ -27,9 +27,9 @@ type Memtable struct {
 type filling struct {
 	*Index
 	memory
-	// This flag is set once the index covers all rows of the memtable. The next field is the number of entries that the index had at that
-	// moment.
-	whole  atomic.Bool
+	// This flag is set once the index covers all rows of the memtable.
+	whole atomic.Bool
+	// This is the number of entries that the index had when it first covered all rows.
 	filled int
 }
 
@@ -50,7 +50,7 @@ func (m *Memtable) change(f func([]*filling) []*filling) {
 	m.list.Store(new(f(slices.Clone(m.all()))))
 }
 
-// Define sets the memtable's indexes. No write may run during the call. The boolean argument is true if the memtable has no rows, and new
+// Define sets the memtable's indexes. No write may run during the call. The parameter "empty" is true if the memtable has no rows, and new
 // indexes are then complete at once. Otherwise searches cannot use a new index until Fill has built it.
 func (m *Memtable) Define(indexes []*Index, empty bool) {
 	if len(indexes) == 0 && m.all() == nil {
@@ -95,8 +95,8 @@ func (m *Memtable) Bloated(x *Index) bool {
 	return n > 2*f.filled+staleSlack
 }
 
-// Fill rebuilds an index from the memtable's rows, which the callback supplies. Until Fill is done, searches use the previous version of
-// the index.
+// Fill rebuilds an index from the memtable's rows, which the callback "open" supplies. Until Fill is done, searches use the previous
+// version of the index.
 func (m *Memtable) Fill(x *Index, open func() row.Source) error {
 	m.fills.Lock()
 	defer m.fills.Unlock()

@@ -31,8 +31,8 @@ type hit struct {
 
 // ranking yields the vectors of one memtable, or of one part of an index file, starting with the vector most similar to the query.
 type ranking struct {
-	// best returns the vectors that are most similar to the query, up to the given number. The boolean result is true if there are no
-	// other vectors.
+	// This function returns up to "limit" vectors that are most similar to the query. The result "all" is true if there are no other
+	// vectors.
 	best  func(limit int) (hits []vector.Hit, all bool)
 	entry func(at uint32) index.Entry
 	file  *File // nil for a memtable
@@ -57,8 +57,8 @@ func (s *Search) vectorIndex() *Index {
 }
 
 // Nearest returns the rows with the most similar vectors, in token order. An overwritten vector stays in its index, so Nearest scores each
-// row again by its current vector. The callback supplies a row's live data for that, or nil if the row does not match the query. The
-// boolean result is false if the caller has to compare all rows instead.
+// row again by the row's current vector. For that purpose the callback "read" returns a row's live data, or nil if the row does not match
+// the query. The result ok is false if the caller has to compare all rows instead.
 func (s *Search) Nearest(read func(index.Entry) (*row.Row, error)) (found []index.Entry, ok bool, err error) {
 	x, wanted := s.vectorIndex(), s.read.Nearest.Limit
 	if x == nil || wanted == 0 {
@@ -158,7 +158,7 @@ func (s *Search) siftFirst() {
 	}
 }
 
-// nextHit returns the best remaining hit of all rankings. The boolean result is false when no hit is left, or when a ranking has reached
+// nextHit returns the best remaining hit of all rankings. The result "more" is false when no hit is left, or when a ranking has reached
 // maxHits.
 func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 	var first *ranking
@@ -167,8 +167,8 @@ func (s *Search) nextHit(rankings []*ranking, wanted int) (h hit, more bool) {
 			if r.limit >= maxHits {
 				return h, false
 			}
-			// Search again with a higher limit. The new list repeats the earlier hits, which the caller skips. It must still be read from
-			// the start, because the wider search may have found better hits.
+			// Search again with a higher limit. The new list repeats the earlier hits, which the caller skips. The list must still be read
+			// from the start, because the wider search may have found better hits.
 			r.limit = max(4*r.limit, 2*wanted+4)
 			s.guardIn(r.file, func() { r.hits, r.all = r.best(r.limit) })
 		}
@@ -246,7 +246,7 @@ func (s *Search) rankPart(f *File, p *part, window [2]uint32, query []float32) *
 	}}
 }
 
-// bestOfPart returns the most similar vectors among the positions [first, end) of an index part. The boolean result is true if no other
+// bestOfPart returns the most similar vectors among the positions [first, end) of an index part. The result "all" is true if no other
 // vector qualifies. If most vectors satisfy the query's restrictions, bestOfPart searches the graph. Otherwise it compares the qualifying
 // vectors one by one.
 func (s *Search) bestOfPart(r *vectorReader, first, end uint32, query []float32, limit int) (hits []vector.Hit, all bool) {

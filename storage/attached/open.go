@@ -107,8 +107,8 @@ func (f *File) describe(of string) (err error) {
 	return nil
 }
 
-// readDirectory returns the JSON text of an index file's directory. The boolean result is true if the directory has its own checksum and
-// matches it.
+// readDirectory returns the JSON text of an index file's directory. The result "checked" is true if the directory has its own checksum and
+// matches that checksum.
 func readDirectory(in vfs.File, size int64) (text []byte, checked bool, err error) {
 	if size < footerSize {
 		return nil, false, fmt.Errorf("%w: it is too short", ErrUnusable)
@@ -154,8 +154,8 @@ func readFull(in vfs.File, b []byte, at int64) error {
 	return err
 }
 
-// sumPages checks a whole file against the checksum in its last four bytes. If the last argument is true, it also returns the checksum of
-// each page.
+// sumPages checks a whole file against the checksum in the file's last four bytes. If the parameter "keep" is true, sumPages also returns
+// the checksum of each page.
 func sumPages(in vfs.File, size int64, keep bool) ([]uint32, error) {
 	if size < footerSize {
 		return nil, errDamaged

@@ -90,11 +90,12 @@ const (
 type window struct {
 	*pages
 	use use
-	// The first stretch is the data that was accessed most recently: a cached page, or the pages of the last disk read. The second stretch
+	// The field "last" is the data that was accessed most recently: a cached page, or the pages of the last disk read. The field "joined"
 	// is a copy of bytes that cross a page boundary.
 	last, joined stretch
 	run          []byte
-	// These fields describe the last disk read: the number of the page that follows it, and how many pages it covered.
+	// The field "next" is the number of the page that follows the last disk read. The field "ahead" is the number of pages that this read
+	// covered.
 	next, ahead int64
 	// sums has the checksums of the pages from firstSum on.
 	sums     []uint32
@@ -130,8 +131,8 @@ func must(b []byte, err error) []byte {
 	return b
 }
 
-// read returns at least n bytes, starting at the given file offset. If the bytes are not cached, it reads from the disk, up to the offset
-// in the last argument. If that argument is 0, the disk is never read, and the result is nil for bytes that are not cached.
+// read returns at least n bytes, starting at the file offset "at". If the bytes are not cached, it reads from the disk, up to the offset
+// "until". If "until" is 0, the disk is never read, and the result is nil for bytes that are not cached.
 func (w *window) read(at int64, n int, until int64) ([]byte, error) {
 	if at < 0 || n < 0 || int64(n) > w.Length-at {
 		return nil, fmt.Errorf("%d bytes at %d lie outside of the file", n, at)
@@ -200,8 +201,8 @@ func (w *window) sheet(n int64, mayRead bool) ([]byte, error) {
 	return b, nil
 }
 
-// load reads consecutive pages and verifies their checksums. Its arguments are the number of the first page and the count of pages. It
-// also reads ahead if the window is moving through the file in order.
+// load reads consecutive pages and verifies their checksums. The parameter "first" is the number of the first page, and "needed" is the
+// count of pages. load also reads ahead if the window is moving through the file in order.
 func (w *window) load(first, needed int64) error {
 	inOrder := w.ahead > 0 && first == w.next && w.use != sampling
 	if w.ahead *= 2; !inOrder {

@@ -44,7 +44,7 @@ func (p *position) store(a *slab.Arena) slab.Ref {
 	return ref
 }
 
-// stored decodes the position that position.store has written at the start of b. The result shares memory with b.
+// This function decodes the position that position.store has written at the start of b. The result shares memory with b.
 func stored(b []byte) (p position) {
 	p.Token.Prefix, p.print = binary.LittleEndian.Uint64(b), storedPrint(b)
 	r := row.Reader{B: b[12:]}

@@ -146,9 +146,9 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	return e
 }
 
-// samplesAround narrows the search for a token down to the rows between two neighbouring token samples. The predicate must report whether
-// a token prefix is greater than the one that is sought. The first result is the row id of the last sample for which the predicate is
-// false. The second result is the row id of the next sample.
+// samplesAround narrows the search for a token down to the rows between two neighbouring token samples. The predicate "above" must report
+// whether a token prefix is greater than the one that is sought. The result "before" is the row id of the last sample for which the
+// predicate is false. The result "after" is the row id of the next sample.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })
@@ -162,8 +162,9 @@ func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after ui
 	return before, before + min(sampleRows, p.End-before)
 }
 
-// search returns the first row id for which the predicate is true. Once true, the predicate must stay true for all later rows. The given
-// token prefix narrows the search: the predicate must be false for rows with a lower prefix, and true for rows with a higher one.
+// search returns the first row id for which the predicate "reached" is true. Once true, the predicate must stay true for all later rows.
+// The given token prefix narrows the search. The predicate must be false for rows with a lower prefix, and true for rows with a higher
+// one.
 func (m *rowMap) search(prefix uint64, reached func(index.Entry) bool) uint32 {
 	low, high := uint32(0), m.file.rowCount()
 	if high > 0 && m.file.Rows[0].Tokens != nil {

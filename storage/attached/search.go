@@ -134,8 +134,8 @@ func (s *Search) guard(f *File, work func()) {
 	}
 }
 
-// charge charges the growth of a buffer to the read's memory account. The pointer refers to the size that was charged so far, and the
-// second argument is the buffer's new size.
+// This method charges the growth of a buffer to the read's memory account. The parameter "size" is the buffer's new size, and *paid is the
+// size that was charged so far.
 func (s *Search) charge(paid *int, size int) {
 	if size > *paid {
 		s.err, *paid = cmp.Or(s.err, s.paid.Take(size-*paid)), size
@@ -248,8 +248,8 @@ func (s *Search) use(x *Index) {
 	}
 }
 
-// sift builds a Bloom filter of the rows that the lookup p finds, and adds the filter to the search. The second argument is the number of
-// rows that will be tested against the filter. A higher number needs a larger filter to keep false positives rare.
+// sift builds a Bloom filter of the rows that the lookup p finds, and adds the filter to the search. The parameter "tested" is the number
+// of rows that will be tested against the filter. A higher number needs a larger filter to keep false positives rare.
 func (s *Search) sift(p *probe, tested int) {
 	into := newSieve(max(p.count, tested/64))
 	if s.err = cmp.Or(s.err, s.paid.Take(8*len(into.words))); s.err != nil {

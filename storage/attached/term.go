@@ -30,7 +30,7 @@ const (
 	maxDigits = 18
 )
 
-// appendTerm appends the index term of a value to dst. The boolean result is true if no other value has the same term.
+// appendTerm appends the index term of a value to dst. The result "exact" is true if no other value has the same term.
 func appendTerm(dst []byte, t *types.Type, v []byte) (out []byte, exact bool) {
 	n := len(dst)
 	if len(v) == 0 {
@@ -184,7 +184,7 @@ func (k termKind) appendEntry(dst, key, value []byte) []byte {
 	return shorten(dst, n)
 }
 
-// each calls yield with the terms of a row. A term is valid during the call, and may come several times.
+// This method calls yield with each term of a row. A term is valid only during that call, and the same term may be passed several times.
 func (k termKind) each(r *written, yield func(term []byte)) {
 	var one [1]row.Cell
 	def, cells := k.Def, k.cells(r, &one)
@@ -237,7 +237,7 @@ func (s span) isPoint() bool {
 
 func (s span) endsBefore(term []byte) bool { return s.high != nil && bytes.Compare(s.high, term) <= 0 }
 
-// beginning returns the range of all terms that start with the given prefix.
+// This function returns the range of all terms that start with the given prefix.
 func beginning(prefix []byte) span {
 	prefix = prefix[:min(len(prefix), keptBytes)]
 	for n, b := range slices.Backward(prefix) {

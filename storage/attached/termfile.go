@@ -142,14 +142,15 @@ func appendRows(dst []byte, ids []uint32) []byte {
 // termReader reads the terms of one file, and is positioned at one term of one part. Use it only within File.guard.
 type termReader struct {
 	*part
-	// The first window reads the current part's dictionary of terms. The second window reads the structure that locates a term in that
-	// dictionary, which is the part's search tree (guide) or else its list of blocks.
+	// The window "terms" reads the current part's dictionary of terms. The window "leads" reads the structure that locates a term in that
+	// dictionary. That structure is the part's search tree (guide), or else the part's list of blocks.
 	terms, leads window
-	// These are file offsets: the start of the next term, and the end of the part's terms.
+	// The field "at" is the file offset of the next term. The field "end" is the file offset at which the part's terms end.
 	at, end int64
 	buf     [maxTerm]byte
 	n       int // bytes of the term
-	// The first number counts the index entries that precede the current term. The second counts the entries of the current term itself.
+	// The field "before" counts the index entries that precede the current term. The field "count" counts the entries of the current term
+	// itself.
 	before, count int
 	// ids locates the current term's row ids in the file. If the term has just one row, that row's id is stored in termReader.only
 	// instead.
@@ -196,8 +197,8 @@ func (r *termReader) next() bool {
 	return true
 }
 
-// begin moves the reader to the term at an offset in the index part. Terms are prefix-compressed, so r.buf must already hold the term
-// unless it is the first of its block.
+// begin moves the reader to the term at an offset in the index part. Terms are prefix-compressed, so r.buf must already hold that term,
+// unless the term is the first of its block.
 func (r *termReader) begin(offset, before uint32) bool {
 	r.at, r.before, r.count = r.Blobs[0][0]+int64(offset), int(before), 0
 	return r.next()
@@ -243,8 +244,8 @@ func (r *termReader) entries(spans []span) (sum int) {
 	return sum
 }
 
-// each yields the ids of the rows that have a term in the given ranges. It passes single ids to the first callback, and bitmaps of ids to
-// the second. The ids come in no order, and may be repeated.
+// This method yields the ids of the rows that have a term in the given ranges. It passes single ids to the callback "one", and bitmaps of
+// ids to the callback "many". The ids come in no order, and may be repeated.
 func (r *termReader) each(spans []span, one func(id uint32), many func(*roaring.Bitmap)) {
 	for _, in := range spans {
 		for ok := !r.Guide.excludes(in) && r.seek(in.low); ok && !in.endsBefore(r.term()); ok = !in.isPoint() && r.next() {
@@ -311,8 +312,8 @@ type fileCursor struct {
 	spans  []span
 	// parts holds the parts of the index that the cursor has not begun to read.
 	parts []part
-	// The slice below holds the next row ids of the current index part, and this iterator yields the ids after them. All these ids are
-	// relative to c.base, the part's first row id. The ids that remain to be returned lie in [c.at, c.end).
+	// The slice "batch" holds the next row ids of the current index part, and the iterator "ids" yields the row ids after those. All these
+	// ids are relative to c.base, the part's first row id. The ids that remain to be returned lie in [c.at, c.end).
 	ids   roaring.IntPeekable
 	batch []uint32
 	buf   [batchRows]uint32

@@ -39,8 +39,8 @@ func (k termKind) newMemory() memory { return &termMemory{termKind: k} }
 
 func shardOf(e index.Entry) int { return int(e.Token.Prefix >> (64 - shardBits)) }
 
-// compare returns a function that compares an entry of the shard with the given term and primary key. A nil primary key sorts before all
-// entries of that term.
+// compare returns a function that compares an entry of the shard with the given term and the primary key "at". A nil primary key sorts
+// before all entries of that term.
 func (m *termMemory) compare(s *termShard, term []byte, at *index.Entry) slab.Compare {
 	return func(ref uint32) int {
 		b := s.arena.At(slab.Ref(ref))
@@ -88,8 +88,8 @@ func (m *termMemory) size() (entries int, bytes int64) {
 	return entries, bytes
 }
 
-// walk calls yield for each entry of a shard whose term is in the given range, until yield returns false. Among the entries of the range's
-// first term, it starts at the given primary key.
+// walk calls yield for each entry of the shard s whose term is in the range "in", until yield returns false. Among the entries of the
+// range's first term, the walk starts at the primary key "from".
 func (m *termMemory) walk(s *termShard, in span, from *index.Entry, yield func(ref slab.Ref) bool) {
 	if in.endsBefore(in.low) {
 		return
@@ -145,10 +145,11 @@ type memoryCursor struct {
 	search *Search
 	spans  []span
 	shard  int
-	// The first field is the primary key at which the search of the current shard continues. The second holds the entries to return next.
-	// The third is the memory in which the primary keys of those entries are stored.
-	from   index.Entry
-	found  []foundEntry
+	// This is the primary key at which the search of the current shard continues.
+	from index.Entry
+	// These are the entries to return next.
+	found []foundEntry
+	// This is the memory that stores the primary keys of the entries in c.found.
 	chunks slab.Chunks
 }
 

@@ -18,12 +18,13 @@ type vectorReader struct {
 	// chunk.
 	sizes [vector.TwinArray + 1]int
 	shift int
-	// The first window serves the sequential reads of the method Run. Batch reads use the array of windows below. It has one window for
-	// each item of a batch, so that all items are valid at once.
+	// The window inOrder serves the sequential reads of the method Run. The window "ids" reads the vectors' row ids, and the window
+	// "center" reads the graph's Center blob.
 	inOrder, ids, center window
-	scattered            [vector.Batch]window
-	items                [vector.Batch][]byte
-	rows                 rowMap
+	// These windows serve batch reads. There is one window for each item of a batch, so that all items are valid at once.
+	scattered [vector.Batch]window
+	items     [vector.Batch][]byte
+	rows      rowMap
 	// sheets remembers the sheets (runs of pages) that the cache has returned for this part, so that a search in memory looks up each
 	// sheet only once. A disk read clears the array, because the cache may then be evicting those sheets.
 	sheets [1024]stretch
@@ -164,7 +165,7 @@ func (r *vectorReader) Items(a vector.Array, at []uint32) [][]byte {
 	return items
 }
 
-// loadItems reads the items that are still nil in the given slice from the disk.
+// loadItems fills each entry of the slice "items" that is still nil, by reading that item from the disk.
 func (r *vectorReader) loadItems(a vector.Array, at []uint32, items [][]byte) {
 	size, gaps := int64(r.sizes[a]), make([]gap, 0, len(at))
 	for i, x := range at {
@@ -224,7 +225,8 @@ func (r *vectorReader) firstFrom(id uint32) uint32 {
 	}
 }
 
-// sifted returns the vectors whose rows pass the given Bloom filters. It tests all rows of an index part, so its inner loop is kept short.
+// This method returns the vectors whose rows pass the given Bloom filters. It tests all rows of an index part, so its inner loop is kept
+// short.
 func (r *vectorReader) sifted(list sieves) vector.Subset {
 	return func(first, end uint32, take func([]uint32)) {
 		p, batch, lead, rest := r.part, make([]uint32, 0, vector.Batch), list[0], list[1:]

@@ -19,7 +19,7 @@ import (
 
 // Build describes the index file to write for one SSTable.
 type Build struct {
-	// The first field identifies the SSTable. The function Rows returns the SSTable's content.
+	// The field Of identifies the SSTable. The function Rows returns the SSTable's content.
 	Of   string
 	Rows func() row.Source
 

@@ -56,7 +56,8 @@ type Log struct {
 
 	adding  sync.Mutex // keeps pending in the order of positions
 	pending []change
-	// The first counter is the total size of all changes in bytes. The second is the part of that size that is not on disk yet.
+	// The counter "used" is the total size of all changes in bytes. The counter "unwritten" is the part of that size that is not on disk
+	// yet.
 	used, unwritten atomic.Int64
 
 	writing sync.Mutex // guards the files, taken and covered; taken before the other locks
@@ -195,8 +196,8 @@ func (l *Log) admit(space int64) error {
 	return nil
 }
 
-// Add queues the given changes, which come from Encode. The callback must append the corresponding record to the commit log, and return
-// that record's position.
+// Add queues the changes in "body", which come from Encode. The callback "place" must append the corresponding record to the commit log,
+// and return that record's position.
 func (l *Log) Add(body []byte, place func() (uint64, error)) error {
 	l.adding.Lock()
 	defer l.adding.Unlock()
@@ -327,8 +328,8 @@ func (l *Log) Release(position uint64) (err error) {
 	return err
 }
 
-// Status describes the log of changes. The log holds the changes with positions in the range (Released, Last]. The two other fields are
-// the log's size and its size limit, in bytes.
+// Status describes the log of changes. The log holds the changes with positions in the range (Released, Last]. Used is the log's size and
+// Space is the log's size limit, both in bytes.
 type Status struct {
 	Released, Last uint64
 	Used, Space    int64

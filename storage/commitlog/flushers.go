@@ -13,8 +13,8 @@ type flushers struct {
 	busy  bool
 }
 
-// lead waits until the word "written" has reached the given sequence number, and returns false. If nobody is writing meanwhile, it returns
-// true instead. The caller must then write the records, and call end.
+// lead waits until the counter "written" has reached the sequence number "wanted", and then returns false. If the counter is still lower
+// and no other goroutine is writing, lead returns true instead. The caller must then write the records, and call the method end.
 func (f *flushers) lead(written *atomic.Uint64, wanted uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

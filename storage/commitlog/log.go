@@ -91,47 +91,52 @@ type Log struct {
 
 	mu   sync.Mutex // guards the rest
 	room sync.Cond  // signalled when buffered decreases or err is set
-	// These four fields give the position of the next record. The first is the id of the record's segment, and the second is the first
-	// sequence number in that segment. The third is the record's own sequence number, and the fourth is its offset in the segment.
+	// The field "segment" is the id of the segment that takes the next record, and "first" is the first sequence number in that segment.
+	// seq is the next record's own sequence number.
 	segment, first, seq uint64
-	pos                 int
+	// pos is the offset of the next record in its segment.
+	pos int
 	// open is true if the current segment accepts records. Otherwise the next record starts a new segment.
 	open bool
 	// This flag is true if the current segment accepts no more records although it has room.
 	cut bool
-	// This list holds the earlier segments, oldest first. The next field is the id of the newest segment whose header is on disk.
-	closed  []segmentInfo
+	// This list holds the earlier segments, oldest first.
+	closed []segmentInfo
+	// This is the id of the newest segment whose header is on disk.
 	durable uint64
 	// unnoticed counts the bytes since the last call of Notify.
 	unnoticed int
 	// synced is the offset up to which the current segment is on disk.
 	synced int
 	sums   summer
-	// This list holds the records that wait to be written, in order. The next field is their total size in bytes. The field after that
-	// keeps old buffers for reuse.
-	parts    []part
+	// This list holds the records that wait to be written, in order.
+	parts []part
+	// This is the total size of the records in l.parts, in bytes.
 	buffered int
-	spare    [][]byte
-	point    *syncPoint // completed when everything appended so far is synced
-	asked    bool       // a sync was requested
-	idle     bool       // the goroutine that syncs is asleep and must be woken
-	late     bool       // periodic mode: the last sync is overdue, so appends wait
-	full     bool       // the disk is too full to write accepted records, so their writers wait
-	// This is the id of the newest segment whose disk space is allocated. The list below holds the segments that have their space but no
-	// records yet. The error says why the next segment could not be allocated, or is nil.
+	// These are old buffers that are kept for reuse.
+	spare [][]byte
+	point *syncPoint // completed when everything appended so far is synced
+	asked bool       // a sync was requested
+	idle  bool       // the goroutine that syncs is asleep and must be woken
+	late  bool       // periodic mode: the last sync is overdue, so appends wait
+	full  bool       // the disk is too full to write accepted records, so their writers wait
+	// This is the id of the newest segment whose disk space is allocated.
 	prepared uint64
-	ready    []file
-	lack     error
-	started  bool
-	closing  bool
-	err      error // the reason why appends fail
+	// This list holds the segments that have their disk space but no records yet.
+	ready []file
+	// This error says why the next segment could not be allocated. It is nil if the allocation has not failed.
+	lack    error
+	started bool
+	closing bool
+	err     error // the reason why appends fail
 
 	releasing sync.Mutex    // held by Release; taken before mu
 	kick      chan struct{} // capacity 1: wakes the syncer
 	rolled    chan struct{} // capacity 1: wakes the goroutine that prepares segments
 	done      sync.WaitGroup
 
-	// These are the sequence numbers of the last record that was appended, and of the last record that was passed to the operating system.
+	// The field "last" is the sequence number of the last record that was appended. The field "written" is the sequence number of the last
+	// record that was passed to the operating system.
 	last, written atomic.Uint64
 	flushers      flushers
 
@@ -140,9 +145,9 @@ type Log struct {
 	ended   []file     // earlier segments that are not synced yet, oldest first
 	past    []part     // a list whose records were written; its memory is reused
 
-	// The following fields belong to the goroutine that syncs the log. The first is the sequence number of the oldest record that this
-	// goroutine has not seen yet. The second estimates the number of concurrent writers. The estimate is the number of records that the
-	// last sync made durable, plus the number that arrived during that sync.
+	// The following fields belong to the goroutine that syncs the log. The field "taken" is the sequence number of the oldest record that
+	// this goroutine has not seen yet. The field "crowd" estimates the number of concurrent writers. The estimate is the number of records
+	// that the last sync made durable, plus the number that arrived during that sync.
 	taken, crowd uint64
 	// hasty is the number of upcoming syncs that start without waiting for more writers. It applies only while there are few writers.
 	hasty int

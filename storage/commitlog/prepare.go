@@ -69,7 +69,7 @@ func (l *Log) newSegment(id uint64) (vfs.File, error) {
 }
 
 // enlargeNextLocked allocates more disk space for the next segment, if that segment must hold a record larger than SegmentSize. The
-// argument is the length that the segment needs.
+// parameter "size" is the length that the segment needs.
 func (l *Log) enlargeNextLocked(size int) error {
 	if size <= l.opts.SegmentSize {
 		return nil

@@ -34,8 +34,8 @@ type Stats struct {
 // ReplayInto calls fn with every record, oldest first, and prepares the log to append after the last record. It cuts off an incomplete
 // record at the end. The error wraps ErrCorrupt for damage that a crash cannot explain. An error from fn ends the replay.
 //
-// The first callback supplies the memory into which each segment is read. The bodies of a segment's records stay valid until that callback
-// returns the same memory again.
+// The callback "buffer" supplies the memory into which each segment is read. The bodies of a segment's records stay valid until that
+// callback returns the same memory again.
 func (l *Log) ReplayInto(buffer func(size int) []byte, fn func(Record) error) (Stats, error) {
 	var stats Stats
 	ids, err := l.segments()
@@ -79,8 +79,8 @@ func (l *Log) advice() string {
 	return "If the log is damaged, or it or the data were put back from a copy, move all files out of " + l.dir + ": that gives up the writes which were not flushed"
 }
 
-// First returns the sequence number of the oldest record, or 0 if it is not known. The boolean result is false if the log has no file at
-// all. Call it before ReplayInto.
+// First returns the sequence number of the oldest record, or 0 if that number is not known. The result "found" is false if the log has no
+// file at all. Call First before ReplayInto.
 func (l *Log) First() (seq uint64, found bool, err error) {
 	ids, err := l.segments()
 	if err != nil || len(ids) == 0 {

@@ -117,7 +117,7 @@ func appendSeal(dst []byte, id uint64) []byte {
 // local buffer that is passed to crc32 would be allocated on the heap.
 type summer struct{ b [32]byte }
 
-// sum completes the checksum of a record. Its first argument is the checksum of the record's body.
+// sum completes the checksum of a record. The parameter "body" is the checksum of the record's body.
 func (s *summer) sum(body uint32, segment uint64, pos, length uint32, seq uint64, synced uint32) uint32 {
 	b := s.b[:]
 	binary.LittleEndian.PutUint64(b, segment)

@@ -43,9 +43,9 @@ func (l *Log) runBatch() {
 	}
 }
 
-// Before a sync, the log may wait for more writers, but that does not always pay off. The wait has failed if there are fewer writers than
-// fewWriters, and it took longer than a sync. The wait is then skipped for the next hastySyncs syncs, as long as the number of writers
-// stays that low.
+// Before a sync, the log may wait for more writers, but that does not always pay off. A wait counts as failed if it took longer than a
+// sync and there are fewer than fewWriters writers. The log then skips the wait for the next hastySyncs syncs, as long as the number of
+// writers stays that low.
 const (
 	fewWriters = 8
 	hastySyncs = 100
@@ -128,7 +128,8 @@ func (l *Log) runPeriodic() {
 	synced := l.taken // the sequence number after the last synced record
 	// seen is the value that the log's next sequence number had in the previous iteration.
 	seen := synced
-	// These times say since when records have been waiting: the first for a sync, and the second for a write.
+	// The time "unsynced" says since when records have been waiting for a sync. The time "buffered" says since when records have been
+	// waiting for a write.
 	var unsynced, buffered time.Time
 	for {
 		l.mu.Lock()
@@ -199,7 +200,7 @@ func (l *Log) drained() bool {
 	return l.buffered == 0 && !l.asked
 }
 
-// write writes the buffered records. If the argument is true, it also syncs the log. After an error the log has stopped.
+// This method writes the buffered records. If the parameter "sync" is true, it also syncs the log. After an error the log has stopped.
 func (l *Log) write(sync bool) error {
 	l.mu.Lock()
 	records := l.seq - l.taken
@@ -402,7 +403,7 @@ func (l *Log) seal(f *file) error {
 	return nil
 }
 
-// end cuts a finished segment to its length, syncs and closes it.
+// This method cuts a finished segment to its length, and then syncs and closes the segment's file.
 func (l *Log) end(f *file) error {
 	err := l.seal(f)
 	if err == nil {

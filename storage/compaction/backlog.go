@@ -22,15 +22,15 @@ const leap = 8
 
 // backlog is what the manager knows of one table's backlog.
 type backlog struct {
-	// The first field is the backlog at the last measurement. The second is the part of that backlog that does not count towards slowing
-	// writes.
+	// The field "last" is the backlog at the last measurement. The field "inherited" is the part of that backlog that does not count
+	// towards slowing writes.
 	last, inherited int
 	// known is true if the backlog has been measured since the table was added or its compaction was resumed.
 	known bool
 }
 
-// update records a new measurement of the backlog, and returns the part that counts towards slowing writes. The boolean argument is true
-// if compaction is making progress.
+// update records a new measurement of the backlog, and returns the part that counts towards slowing writes. The parameter "now" is the
+// measured backlog, and "working" is true if compaction is making progress.
 func (b *backlog) update(now int, working bool) int {
 	switch {
 	case !working || !b.known:
@@ -42,7 +42,7 @@ func (b *backlog) update(now int, working bool) int {
 	return now - b.inherited
 }
 
-// watched returns the tables whose backlog may have changed. These are the tables that may have compaction work, and the tables whose
+// This method returns the tables whose backlog may have changed. These are the tables that may have compaction work, and the tables whose
 // writes are being slowed.
 func (m *Manager) watched() []schema.UUID {
 	m.mu.Lock()

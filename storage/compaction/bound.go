@@ -17,8 +17,8 @@ type purgeBounds struct {
 	store  Store
 	moment Moment // the store's state; nil until a key is requested, and after letGo
 	inputs map[string]bool
-	// others holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must be requested in
-	// ascending order, so the three fields below can sweep over this list.
+	// This list holds the SSTables outside of the task that overlap the inputs' key range, ordered by first key. Keys must be requested in
+	// ascending order, so a single sweep over the list is enough. The fields "next", "active" and "soonest" track that sweep.
 	others []other
 	// next is the position in b.others of the first SSTable that begins after the last requested key.
 	next int
@@ -90,8 +90,8 @@ func (b *purgeBounds) at(k Key) []*other {
 }
 
 // This method returns the lowest timestamp that a partition's data may have outside of the task, in memtables or other SSTables. The
-// timestamp is in microseconds. The boolean result is false if the partition has no data there. SSTables that are newer than all inputs
-// are ignored, because no tombstone of an input can hide their data.
+// timestamp is in microseconds. The result "any" is false if the partition has no data there. SSTables that are newer than all inputs are
+// ignored, because no tombstone of an input can hide data in such an SSTable.
 func (b *purgeBounds) of(tok token.Token, key []byte) (least int64, any bool) {
 	least = math.MaxInt64
 	for _, o := range b.at(Key{tok, key}) {

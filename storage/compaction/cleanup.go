@@ -21,9 +21,9 @@ type cleanup struct {
 	errs    []error
 }
 
-// CleanupBy drops the data outside of the node's token ranges (nodetool cleanup). The callback returns those ranges. CleanupBy calls it at
-// the moment when it chooses the SSTables, so the chosen SSTables cannot contain data of a range that the node gains later. The last
-// argument limits the number of concurrent tasks, unless it is 0.
+// CleanupBy drops the data outside of the node's token ranges (nodetool cleanup). The callback "keep" returns those ranges. CleanupBy gets
+// the ranges and chooses the SSTables at the same moment. So the chosen SSTables cannot contain data of a range that the node gains later.
+// The parameter "jobs" limits the number of concurrent tasks, unless it is 0.
 //
 // A cleanup can take many hours, so the table's compactions go on meanwhile. A first pass claims the SSTables one at a time, and skips any
 // that a compaction has taken. A second pass claims the skipped SSTables, or their compaction outputs, all at once.

@@ -16,7 +16,7 @@ type dateTiered struct {
 	checked int64
 }
 
-// target is a time window. It holds the timestamps t for which t/size == position. Its third field is the largest size that a window may
+// target is a time window. It holds the timestamps t for which t/size == position. The field "limit" is the largest size that a window may
 // have.
 type target struct{ size, position, limit int64 }
 

@@ -92,8 +92,8 @@ type garbageRows struct {
 	of, by row.Unfiltereds
 	// This field is the partition deletion in the SSTables outside of the task.
 	over row.Deletion
-	// These are the range deletions that are open at the current position: in the partition being compacted, in the SSTables outside of
-	// the task, and in the output.
+	// These are the range deletions that are open at the current position. The field "open" is the one in the partition being compacted.
+	// byOpen is the one in the SSTables outside of the task, and "kept" is the one in the output.
 	open, byOpen, kept row.Deletion
 	next, nextBy       *row.Unfiltered
 	begun              bool
@@ -126,9 +126,9 @@ func (g *garbageRows) Next() *row.Unfiltered {
 	}
 }
 
-// step consumes the next row or marker. A negative argument takes the item from the partition being compacted, a positive argument takes
-// it from the SSTables outside of the task, and 0 takes one from each. step returns the part of the compacted partition's item that is not
-// obsolete, or nil.
+// step consumes the next row or marker. If the parameter "order" is negative, the item comes from the partition being compacted. If
+// "order" is positive, the item comes from the SSTables outside of the task. If "order" is 0, step takes one item from each. From the item
+// of the partition being compacted, step returns the part that is not obsolete, or nil.
 func (g *garbageRows) step(order int) *row.Unfiltered {
 	var of, by *row.Unfiltered
 	if order <= 0 {
@@ -208,8 +208,8 @@ func (g *garbageRows) compare(a, b *row.Unfiltered) int {
 	return row.CompareCuts(t, a.Marker.Cut, b.Marker.Cut)
 }
 
-// row returns the row x without its obsolete data, or nil if nothing remains. The other two arguments come from the SSTables outside of
-// the task. They are that row's version in those SSTables, which may be nil, and the deletion that covers the row there.
+// This method returns the row x without its obsolete data, or nil if nothing remains. The parameter "by" is the same row in the SSTables
+// outside of the task, and may be nil. The parameter "over" is the deletion that covers the row in those SSTables.
 func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	if over.IsLive() && by == nil {
 		return x
@@ -243,8 +243,8 @@ func (g *garbageRows) row(x, by *row.Row, over row.Deletion) *row.Row {
 	return out
 }
 
-// complexOf returns the deletion that covers a multi-cell column. That is the given deletion or the column's own deletion in the given
-// row, whichever is newer.
+// complexOf returns the deletion that covers a multi-cell column. That is the deletion "over" or the column's own deletion in the row
+// "by", whichever is newer.
 func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Deletion {
 	if by != nil {
 		for _, c := range by.Complex {
@@ -256,8 +256,8 @@ func complexOf(by *row.Row, column schema.ColumnID, over row.Deletion) row.Delet
 	return over
 }
 
-// replaced reports whether the given row has a cell that supersedes c. Such a cell has the same column and path as c, differs from c, and
-// wins when the two are reconciled.
+// This function reports whether the row "by" has a cell that supersedes c. Such a cell has the same column and path as c, differs from c,
+// and wins when the two are reconciled.
 func replaced(by *row.Row, c *row.Cell) bool {
 	if by == nil {
 		return false

@@ -80,7 +80,7 @@ type inputError struct {
 func (e *inputError) Error() string { return fmt.Sprintf("read %s: %v", e.table.ID, e.err) }
 func (e *inputError) Unwrap() error { return e.err }
 
-// damaged returns the input that an error reports as damaged, or nil.
+// This function returns the input SSTable that err reports as damaged, or nil.
 func damaged(err error) *Table {
 	in, ok := errors.AsType[*inputError](err)
 	if ok && (errors.Is(err, sstable.ErrCorrupt) || errors.Is(err, merge.ErrOrder) || errors.Is(err, merge.ErrOpen)) {
@@ -125,7 +125,8 @@ func (m *meter) tick() error {
 	return m.limit.Wait(m.ctx, n)
 }
 
-// one counts a row or partition that was read, and calls tick after every tickRows of them. It reports whether the task may go on.
+// This method counts one row or partition that was read, and calls tick after every tickRows of them. It reports whether the task may go
+// on.
 func (m *meter) one() bool {
 	if m.rows++; m.rows >= tickRows && m.err == nil {
 		m.err = m.tick()

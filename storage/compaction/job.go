@@ -24,16 +24,17 @@ type Job struct {
 	tables []string
 	// started is the time at which the job started.
 	started time.Time
-	// These four fields count bytes of input SSTables on disk. The first is the input of the current step, and the second is the part of
-	// it that is already processed. The third is the input of the finished steps, and the fourth is the input of all steps.
+	// These fields count bytes of input SSTables on disk. The field "total" is the input of the current step, and "completed" is the part
+	// of that input that is already processed. The field "past" is the input of the finished steps, and "planned" is the input of all
+	// steps.
 	total, completed, past, planned atomic.Int64
-	// These are the ids of the SSTables that the job has written, and of the SSTables that it has replaced. The job's outputs stay claimed
-	// until the job ends. The manager's mutex guards both lists.
+	// The list "outputs" has the ids of the SSTables that the job has written. These SSTables stay claimed until the job ends. The list
+	// "removed" has the ids of the SSTables that the job has replaced. The manager's mutex guards both lists.
 	outputs, removed []string
 	// reduced is true if the job has left out inputs for lack of disk space. The manager's mutex guards it.
 	reduced bool
-	// This function is nil until the job starts. The next field holds the reason why the job was stopped, and may be set even before the
-	// job starts. The manager's mutex guards both fields.
+	// The function "cancel" is nil until the job starts. The error "stopped" is the reason why the job was stopped, and may be set even
+	// before the job starts. The manager's mutex guards both fields.
 	cancel  context.CancelCauseFunc
 	stopped error
 }

@@ -65,9 +65,9 @@ func split(tables []*Table) *levels {
 	return &l
 }
 
-// appendDisjoint adds SSTables from a chain of overlapping SSTables to a level. Its arguments are the level, a list of rejected SSTables,
-// and the chain. It returns the first two, extended. The whole chain must sort after the level's SSTables. Starting with the oldest, each
-// SSTable is inserted into the level in key order, or is rejected if it would overlap an SSTable there.
+// appendDisjoint distributes the overlapping SSTables in "chain" over the lists "level" and "rejected", and returns these two lists. The
+// whole chain must sort after the SSTables that are already in the level. Starting with the oldest, each SSTable is inserted into the
+// level in key order. An SSTable that would overlap another one in the level is appended to "rejected" instead.
 func appendDisjoint(level, rejected, chain []*Table) (_, _ []*Table) {
 	slices.SortFunc(chain, func(a, b *Table) int { return cmp.Or(cmp.Compare(a.CreationMs, b.CreationMs), compareIDs(a, b)) })
 	from := len(level)
@@ -131,8 +131,8 @@ func (s *leveled) leveledTask(v *Inventory, picked []*Table, level int) *Task {
 	return t
 }
 
-// tierL0 returns a task that merges SSTables of level 0 by size. It returns nil unless level 0 has more SSTables than the given number.
-// The output stays in level 0.
+// tierL0 returns a task that merges SSTables of level 0 by size. It returns nil unless the number of SSTables in level 0 exceeds the
+// parameter "least". The output stays in level 0.
 func (s *leveled) tierL0(v *Inventory, l *levels, least int) *Task {
 	if len(l[0]) <= least {
 		return nil
@@ -182,7 +182,7 @@ func lastWritten(tables []*Table) *Key {
 	return &newest.Last
 }
 
-// meeting returns the SSTables of a level that have tokens in [first, last]. The level must not be level 0.
+// This function returns the SSTables of a level that have tokens in [first, last]. The level must not be level 0.
 func meeting(first, last token.Token, level []*Table) []*Table {
 	from := sort.Search(len(level), func(i int) bool { return !level[i].Last.Token.Less(first) })
 	to := sort.Search(len(level), func(i int) bool { return last.Less(level[i].First.Token) })

@@ -90,11 +90,11 @@ type Manager struct {
 	behind     map[schema.UUID]int
 	jobs       map[*Job]bool
 	concurrent int
-	// The first counter is the number of task slots in use. The second is the number of operator commands that wait for a slot. These
-	// commands get a slot before any background task does.
+	// The counter "active" is the number of task slots in use. The counter "waiting" is the number of operator commands that wait for a
+	// slot. These commands get a slot before any background task does.
 	active, waiting int
-	// Both maps hold SSTable ids by table. The first has the SSTables that jobs have claimed, and the second has the SSTables that were
-	// found to be damaged.
+	// Both maps hold SSTable ids by table. The map "running" has the SSTables that jobs have claimed, and the map "damaged" has the
+	// SSTables that were found to be damaged.
 	running, damaged map[schema.UUID]map[string]bool
 	history          []Entry
 	stats            Stats
@@ -118,10 +118,11 @@ type member struct {
 	turn uint64
 	// written is the total size of the outputs that the store's tasks have written, in bytes.
 	written int64
-	// This is the number of running background tasks. The flag below is true if the last such task failed or lacked disk space.
+	// This is the number of running background tasks.
 	background int
-	failing    bool
-	backlog    backlog
+	// This flag is true if the last background task failed or lacked disk space.
+	failing bool
+	backlog backlog
 	// cleanups holds the store's cleanups that are under way.
 	cleanups []*cleanup
 }
@@ -220,7 +221,7 @@ func (m *Manager) lapse(t *schema.Table) merge.Lapse {
 }
 
 // PurgeLimit returns a cutoff time in Unix seconds. A table's tombstones from that time or later must be kept, regardless of their age.
-// Other nodes may still have data that these tombstones hide. The boolean result is true if other nodes have the table too. A nil
+// Other nodes may still have data that these tombstones hide. The result "shared" is true if other nodes have the table too. A nil
 // PurgeLimit means that there are no other nodes.
 type PurgeLimit func(t *schema.Table) (from int64, shared bool)
 
@@ -327,7 +328,7 @@ func (m *Manager) resume(st *member) {
 	wake.Up(m.wake)
 }
 
-// next asks a store's strategies for a task and claims its inputs. It returns nil if there is none.
+// This method asks a store's strategies for the next task, and claims the task's inputs. It returns nil if there is no task.
 func (m *Manager) next(st *member) (*Job, *Task) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

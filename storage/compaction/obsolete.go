@@ -2,7 +2,7 @@ package compaction
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// needed wraps a source, and drops the rows for which the predicate from Options.Obsolete is true. It leaves no tombstone, so an older
+// This type wraps a source, and drops the rows for which the predicate from Options.Obsolete is true. It leaves no tombstone, so an older
 // version of such a row in another SSTable can become visible again.
 type needed struct {
 	row.Source

@@ -58,9 +58,9 @@ func (m *Manager) free() {
 type plan func(v *Inventory, s *Strategies) []*Task
 
 // operate runs the tasks of an operator's command, such as a major compaction, and waits for all of them. The function p chooses the
-// tasks. The int argument limits how many tasks run at a time; 0 means concurrent_compactors.
+// tasks. The parameter "parallel" limits how many tasks run at a time; 0 means concurrent_compactors.
 //
-// If the boolean argument is true, operate first stops the table's running jobs, so that p can choose among all SSTables. Background
+// If the parameter "exclusive" is true, operate first stops the table's running jobs, so that p can choose among all SSTables. Background
 // compaction goes on with the SSTables that p has not taken. If one task fails, the others still run.
 func (m *Manager) operate(ctx context.Context, table schema.UUID, exclusive bool, parallel int, p plan) error {
 	tasks, jobs, err := m.claimPlan(table, exclusive, p)
@@ -123,8 +123,8 @@ func (m *Manager) inSlot(ctx context.Context, job *Job, t *Task) error {
 	return m.execute(job, t)
 }
 
-// Major compacts a whole table (nodetool compact). The boolean argument is the option --split-output. With it, a size-tiered compaction
-// splits its output into files of a half, a quarter and so on.
+// Major compacts a whole table (nodetool compact). The parameter "split" is the option --split-output. With that option, a size-tiered
+// compaction splits its output into files of a half, a quarter and so on.
 func (m *Manager) Major(ctx context.Context, table schema.UUID, split bool) error {
 	parallel := 0
 	if m.crowded(table) {
@@ -191,16 +191,16 @@ func (m *Manager) ForceKeys(ctx context.Context, table schema.UUID, p token.Part
 	})
 }
 
-// GarbageCollect rewrites each SSTable by itself, and drops the data that newer SSTables make obsolete (nodetool garbagecollect). The last
-// argument is the number of concurrent tasks; 0 uses all task slots.
+// GarbageCollect rewrites each SSTable by itself, and drops the data that newer SSTables make obsolete (nodetool garbagecollect). The
+// parameter "jobs" is the number of concurrent tasks; 0 uses all task slots.
 func (m *Manager) GarbageCollect(ctx context.Context, table schema.UUID, by Provide, jobs int) error {
 	return m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
 		return singles(v, s, GarbageCollect, byMaxTimestamp, nil, func(t *Task) { t.Provide = by })
 	})
 }
 
-// singles returns one task for each SSTable that is neither being compacted nor damaged. It takes three callbacks. The first sorts the
-// SSTables, the second selects among them unless it is nil, and the third adjusts each task.
+// This function returns one task for each SSTable that is neither being compacted nor damaged. The callback "want", unless nil, selects
+// among these SSTables. The callback "order" sorts the SSTables, and the callback "edit" adjusts each task.
 func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int, want func(*Table) bool, edit func(*Task)) []*Task {
 	tables := lists.Filter(v.free(), func(t *Table) bool { return want == nil || want(t) })
 	slices.SortFunc(tables, order)
@@ -218,9 +218,9 @@ func (m *Manager) Rewrite(ctx context.Context, table schema.UUID, jobs int, want
 	})
 }
 
-// Anticompact marks the data in the given ranges as repaired. The last argument is the repair time in Unix milliseconds. The map's keys
-// are the ids of the SSTables to process, and its value is true if an SSTable lies entirely within the ranges. Any other SSTable is split
-// into a repaired and an unrepaired one. Source: CompactionManager.performAnticompaction.
+// Anticompact marks the data in the given ranges as repaired. The parameter "at" is the repair time in Unix milliseconds. The keys of the
+// map "whole" are the ids of the SSTables to process. The value for an id is true if that SSTable lies entirely within the ranges. An
+// SSTable whose value is false is split into a repaired and an unrepaired one. Source: CompactionManager.performAnticompaction.
 func (m *Manager) Anticompact(ctx context.Context, table schema.UUID, whole map[string]bool, ranges []token.Range, at int64) error {
 	return m.operate(ctx, table, false, 0, func(v *Inventory, _ *Strategies) (tasks []*Task) {
 		for _, t := range v.free() {

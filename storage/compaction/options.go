@@ -209,8 +209,8 @@ func (m values) share(name string, def float64) float64 {
 	return f
 }
 
-// bytes reads a size such as "100MiB" or "1.5 GB". It returns the default for "auto", and for a plain number of bytes as other strategies
-// use it.
+// This method reads an option that holds a size, such as "100MiB" or "1.5 GB". It returns the default def if the value is "auto". It also
+// returns def for a number without a unit, which is how other strategies give a size in bytes.
 func (m values) bytes(name string, def int64) int64 {
 	v, ok := strings.CutSuffix(strings.ReplaceAll(m[name], " ", ""), "B")
 	if !ok {

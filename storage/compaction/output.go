@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// output writes the SSTables of a task. It begins a new SSTable where the task demands it, but never within a partition. It is for one
-// goroutine. Source: org.apache.cassandra.db.compaction.writers.
+// This type writes the SSTables of a task. It begins a new SSTable where the task demands one, but never within a partition. It is not
+// safe for concurrent use. Source: org.apache.cassandra.db.compaction.writers.
 type output struct {
 	fs    vfs.FS
 	store Store
@@ -36,7 +36,7 @@ type output struct {
 	bounds  int   // how many tokens of task.Bounds have been passed
 }
 
-// written is a finished SSTable with the size of its data on disk.
+// This type describes a finished SSTable, and holds the size of the SSTable's data on disk.
 type written struct {
 	Output
 	size int64

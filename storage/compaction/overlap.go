@@ -41,7 +41,7 @@ func later(a, b token.Token) token.Token {
 	return a
 }
 
-// meeting yields the SSTables that have tokens in [first, last], ordered by first key.
+// This method yields the SSTables that have tokens in [first, last], ordered by first key.
 func (x *overlapIndex) meeting(first, last token.Token) iter.Seq[*Table] {
 	return func(yield func(*Table) bool) { x.visit(0, len(x.tables), first, last, yield) }
 }
@@ -65,8 +65,8 @@ func (x *overlapIndex) meets(t *Table) bool {
 	return false
 }
 
-// overlapping returns the SSTables of the second list that overlap an SSTable of the first list. It leaves out the SSTables that are in
-// both lists.
+// This function returns the SSTables in the list "others" that overlap an SSTable in the list "tables". It leaves out the SSTables that
+// are in both lists.
 func overlapping(tables, others []*Table) []*Table {
 	set, index := setOf(tables), newOverlapIndex(tables)
 	return lists.Filter(others, func(o *Table) bool {

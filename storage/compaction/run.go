@@ -129,9 +129,9 @@ func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added [
 	return nil
 }
 
-// open returns the input SSTables of a task, and lists which of them have fully expired. The inputs stay readable until the returned
-// function is called. A task can take hours, so it holds on to its inputs only, and not to the table's current memtables and other
-// SSTables.
+// This method returns the input SSTables of a task, and lists which of them have fully expired. The inputs stay readable until the caller
+// calls the returned function "release". A task can take hours, so it holds on to its inputs only, and not to the table's current
+// memtables and other SSTables.
 func (m *Manager) open(s Store, t *Task) (inputs []Live, expired []*Table, release func(), err error) {
 	moment := s.Acquire()
 	defer moment.Release()
@@ -224,7 +224,7 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 	}
 }
 
-// rewrite reads the inputs and writes the outputs of a task. It returns the output even after an error. In the given map, it counts the
+// rewrite reads the inputs and writes the outputs of a task. It returns the output even after an error. In the map "merged", it counts the
 // partitions by how many inputs contained them.
 func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, inputs []Live, merged map[int]int64) (*output, error) {
 	table := inputs[0].Projection.Table()
@@ -255,8 +255,8 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	bounds := newPurgeBounds(s, tables)
 	defer bounds.close()
 	var src row.Source = metered{mt}
-	// Use a second purgeBounds to read the SSTables outside of the task. The first one may release these SSTables in the middle of a
-	// partition, but the rows read from them must stay valid until the partition ends.
+	// Use a separate purgeBounds to read the SSTables outside of the task. The purgeBounds that decides about purging may release these
+	// SSTables in the middle of a partition. But the rows that are read from these SSTables must stay valid until the partition ends.
 	others := newPurgeBounds(s, tables)
 	defer others.close()
 	if t.Provide != ProvideNone {

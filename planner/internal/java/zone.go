@@ -113,8 +113,8 @@ func (m *machine) zoneID(id string) *zone {
 var disputedZones = []string{"Africa/Windhoek", "America/Adak", "America/Atka", "Pacific/Johnston", "US/Aleutian"}
 
 // zoneName returns the English name of zone z at time t. It supports only the abbreviations that are in use today, because Java and the tz
-// database disagree on the others. Java applies today's names to past dates. Java also has names for zones that the tz database identifies
-// only by their offset.
+// database disagree on the others in two ways. First, Java applies today's names to past dates. Second, Java has names for zones that the
+// tz database identifies only by their offset.
 func zoneName(z *zone, t time.Time, long bool) string {
 	name, _ := t.Zone()
 	inUse := func(month time.Month) bool {
