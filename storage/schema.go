@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// SetSchema sets the tables and indexes. New tables start empty. Dropped tables are freed and their files deleted. A new index on a table
-// with data receives all later writes, and BuildIndex adds the existing rows. If a table is missing from s, the engine treats it as dropped
-// only when s is known to be newer than a schema that had the table.
+// SetSchema gives the engine the tables and indexes of the schema s. New tables start empty. Dropped tables are freed and their files
+// deleted. A new index on a table with data receives all later writes, and BuildIndex adds the existing rows. A table that is missing from
+// s counts as dropped only if s is known to be newer than a schema that had the table.
 func (e *Engine) SetSchema(s *schema.Snapshot) {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -79,8 +79,8 @@ func (e *Engine) SetSchema(s *schema.Snapshot) {
 	}
 }
 
-// SetGeneration sets the generation of the metadata log from which the following schemas come. Epochs of different generations cannot be
-// compared. So if the first schema of a new generation lacks a table, that table does not count as dropped.
+// SetGeneration tells the engine which generation of the metadata log the schemas of later SetSchema calls come from. Epochs of different
+// generations cannot be compared. So if the first schema of a new generation lacks a table, that table does not count as dropped.
 func (e *Engine) SetGeneration(generation uint64) {
 	e.change.Lock()
 	defer e.change.Unlock()
@@ -94,8 +94,8 @@ func (e *Engine) isDropped(table schema.UUID, s *schema.Snapshot) bool {
 }
 
 // noteSchema durably records the epoch and the tables of the schema s in the file run.journal. It must be called before any write uses s.
-// The record also names the tables that s drops, so that a start after a crash finishes their removal. Every caller except Replay must
-// hold the lock e.change.
+// The record also names the tables that s drops, so that after a crash the next start finishes removing them. Every caller except Replay
+// must hold the lock e.change.
 func (e *Engine) noteSchema(s *schema.Snapshot, dropped []*table.Store) {
 	if e.dir == "" {
 		return

@@ -110,7 +110,7 @@ func (e *Engine) replayLog(s *schema.Snapshot, stats *Stats) error {
 }
 
 // openTables opens the live SSTables of all stores, and deletes the files of SSTables that are no longer live. No reads or writes run
-// during the call. The boolean argument is true if the operator has emptied the commit log.
+// during the call. The parameter "emptied" is true if the operator has emptied the commit log.
 func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) error {
 	if err := e.voidReplacedIndexes(); err != nil {
 		return err
@@ -150,8 +150,8 @@ func (e *Engine) openTables(s *schema.Snapshot, emptied bool, stats *Stats) erro
 }
 
 // voidReplacedIndexes marks a table's classic (not storage-attached) indexes as not built if an operator has replaced some of the table's
-// SSTables. A file counts as replaced if it is newer than the manifest's last edit. So no other manifest edit may come before this
-// function at the node's start. If another edit came first and the node then crashed, the next start would miss the replacement.
+// SSTables. A file counts as replaced if it is newer than the manifest's last edit. So at startup, this function must run before any other
+// edit of the manifest. If another edit came first and the node then crashed, the next start would miss the replacement.
 func (e *Engine) voidReplacedIndexes() error {
 	var void []*index.Index
 	for st := range e.tables.All().Values() {

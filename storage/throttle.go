@@ -18,7 +18,7 @@ type writeThrottle struct {
 	space    int64         // Options.MemtableSpace
 	wake     chan struct{} // capacity 1; wakes the maintenance loop
 	pressure atomic.Pointer[pressure]
-	// turn is the earliest time at which the next throttled write may proceed, in nanoseconds since paceBase.
+	// The field "turn" is the earliest time at which the next throttled write may proceed, in nanoseconds since paceBase.
 	turn     atomic.Int64
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
@@ -111,8 +111,8 @@ func overloaded(format string, args ...any) error {
 }
 
 // maxUnseen limits how far writes run ahead of the maintenance loop. Once 1/maxUnseen of the memtable space has been written since the
-// loop's last check, writers wait for the next check. They also wait once they may have used half of the free disk space. Each byte needs
-// room twice, in the commit log and in the flushed SSTable.
+// loop's last check, writers wait for the next check. They also wait once the bytes written since that check exceed half of the free disk
+// space. It is half because each byte needs room twice, in the commit log and in the flushed SSTable.
 const maxUnseen = 8
 
 // wrote is called by the log after it has written some bytes.

@@ -17,11 +17,11 @@ var ErrNotDurable = errors.New("the rows are gone, but may return after a crash"
 
 // Truncate deletes the data of a table and its materialized views. When it returns nil, no restart brings the data back.
 //
-// If the callback is nil, the data is gone from memory even after an error, but it may return at the next start.
+// If the callback "ready" is nil, the data is gone from memory even after an error, but may return at the next start.
 //
-// A caller passes a callback if it wants a failure to leave the data in place. Truncate calls it after the Discard hook has succeeded and
-// a test write to the disk has worked. The callback's own writes become durable before the truncation does. With a callback, an error
-// means that the data is still there, unless the error wraps ErrNotDurable.
+// A caller that wants a failure to leave the data in place passes a non-nil "ready". Truncate calls that callback after the Discard hook
+// has succeeded and a test write to the disk has worked. The callback's own writes become durable before the truncation does. With a
+// callback, an error means that the data is still there, unless the error wraps ErrNotDurable.
 func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 	e.change.Lock()
 	defer e.change.Unlock()

@@ -22,9 +22,9 @@ import (
 )
 
 // A schema can be older than the data. That happens if the metadata log was restored from a backup, or was begun anew on a node that
-// lacked its last records. So a table that the schema lacks is deleted only if its DROP is known. Otherwise the table waits: its SSTables
-// stay live in the manifest, and its mutations move from the commit log to a journal. The SSTables and the mutations are used again when a
-// later schema has the table.
+// lacked the old log's last records. So a table that the schema lacks is deleted only if its DROP is known. Otherwise the table waits: its
+// SSTables stay live in the manifest, and its mutations move from the commit log to a journal. The SSTables and the mutations are used
+// again when a later schema has the table.
 
 // waitingName is the file name pattern for the journal of a table that the schema does not have yet. The journal keeps the table's
 // replayed mutations, in the same record format as the commit log.
@@ -42,18 +42,18 @@ func waitingPath(dir string, table schema.UUID) string {
 	return path.Join(dir, fmt.Sprintf(waitingName, table[:]))
 }
 
-// strays collects the replayed mutations of tables that the schema lacks, and saves them in journals.
+// This type collects the replayed mutations of tables that the schema lacks, and saves them in journals.
 type strays struct {
 	root      *folder.Root
 	isDropped func(schema.UUID) bool
 	tables    map[schema.UUID]*stray
 }
 
-// stray collects the replayed mutations of one table that the schema lacks.
+// This type collects the replayed mutations of one table that the schema lacks.
 type stray struct {
 	dropped bool
-	// These fields are commit log sequence numbers. The table's mutations up to the first number were already flushed or truncated before
-	// the replay. The second number belongs to the latest mutation that was replayed, and is 0 if there is none.
+	// These fields are commit log sequence numbers. The table's mutations up to "done" were already flushed or truncated before the
+	// replay. The field "last" is the number of the latest mutation that was replayed, or 0 if there is none.
 	done, last uint64
 	batch      []byte
 	// count is the number of mutations in batch.
@@ -126,8 +126,8 @@ func (s *strays) close() {
 	}
 }
 
-// findWaitingWrites looks for journals that hold the mutations of tables which an earlier schema lacked. If the schema now has a journal's
-// table, it applies the journal. Otherwise it lists the journal in stats.Waiting.
+// findWaitingWrites looks for journals that hold the mutations of tables which an earlier schema lacked. It applies each journal whose
+// table is now in the schema, and lists the other journals in stats.Waiting.
 func (e *Engine) findWaitingWrites(stats *Stats) error {
 	names, err := e.opts.FS.List(e.dir)
 	for i, name := range names {
@@ -156,8 +156,9 @@ func (e *Engine) openWaiting(st *table.Store) error {
 	return errors.Join(e.tables.NoteBuilt(st.Current().Indexes, false), opening.Add(st, true, &folder.Findings{}), opening.Finish(e.unopenable))
 }
 
-// admit handles tables that had data on this node but were missing from the schema until now. It replays the mutations that were saved for
-// them, and builds their indexes. Call it after openWaiting, once their stores accept writes. The caller holds e.change.
+// This method handles tables that had data on this node but were missing from the schema until now. It replays the mutations that were
+// saved for these tables, and builds their indexes. Call it after openWaiting, once the tables' stores accept writes. The caller holds
+// e.change.
 func (e *Engine) admit(arrived []*table.Store) {
 	for _, st := range arrived {
 		delete(e.waiting, st.ID)

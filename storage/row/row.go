@@ -21,7 +21,7 @@ const (
 	LongAgo int64 = 1
 )
 
-// Deletion is a deletion time. It deletes all data whose write timestamp is at most its field Timestamp. Source:
+// Deletion is a deletion time. It deletes all data whose write timestamp is less than or equal to Deletion.Timestamp. Source:
 // org.apache.cassandra.db.DeletionTime.
 type Deletion struct {
 	Timestamp int64 // microseconds; NoTimestamp if nothing is deleted
@@ -110,7 +110,7 @@ func (r *Row) CellsOf(id schema.ColumnID) []Cell {
 	return rest[:firstCell(rest, id+1)]
 }
 
-// firstCell returns the index of the first cell whose column is not below id.
+// firstCell returns the index of the first cell whose column id is greater than or equal to the given id.
 func firstCell(cells []Cell, id schema.ColumnID) int {
 	i, j := 0, len(cells)
 	for i < j {

@@ -2,8 +2,9 @@ package row
 
 import "slices"
 
-// Scratch is reusable memory for the iterators of a read, so that a small read allocates nothing. It serves one read at a time, and keeps
-// one value of each type. The zero value is ready for use, and a nil Scratch keeps nothing. A Scratch is not safe for concurrent use.
+// Scratch is reusable memory for the iterators of a read, so that a small read allocates nothing. It serves one read at a time. For each
+// Go type that is passed to New, it keeps the memory for one value. The zero value is ready for use, and a nil Scratch keeps nothing. A
+// Scratch is not safe for concurrent use.
 type Scratch struct {
 	slots []interface{ reset() }
 	// cells is the buffer that Widen lends to a row. The buffer is free while its length is 0.

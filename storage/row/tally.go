@@ -20,9 +20,9 @@ func (t *Tally) Add(o Tally) {
 	t.Partitions, t.Rows, t.Sum = t.Partitions+o.Partitions, t.Rows+o.Rows, t.Sum+o.Sum
 }
 
-// EachTally calls f with the tally of each partition that has live data at the given time. During the call, the iterator is positioned at
-// that partition. EachTally closes the iterator at the end. In the checksum, expiry times are capped at the value of the parameter latest.
-// Both times are in Unix seconds.
+// EachTally calls f with the tally of each partition that has live data at the time "now". While f runs, the iterator is positioned at
+// that partition. EachTally closes the iterator at the end. In the checksum, expiry times are capped at the time "latest". Both times are
+// in Unix seconds.
 func EachTally(it Iterator, t *schema.Table, now, latest int64, f func(Tally)) error {
 	it = LiveFilter(it, t, now)
 	defer it.Close()

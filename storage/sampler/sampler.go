@@ -53,8 +53,8 @@ func (s *Set) Add(k Kind, t *schema.Table, key []byte, value int64) {
 	}
 }
 
-// Start starts a sampling session for the tables that the given function accepts. For each kind of event, the session keeps at most the
-// given number of partitions.
+// Start starts a sampling session for the tables for which the callback "wants" returns true. For each kind of event, the session keeps at
+// most "capacity" partitions.
 func (s *Set) Start(capacity int, wants func(*schema.Table) bool) *Session {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -71,8 +71,8 @@ type savedWriter struct {
 	err    error
 }
 
-// add appends one item to the open block with the given number. Two callbacks do the encoding. The first encodes the block's header, and
-// is called only if the block is still empty. The second encodes the item.
+// This method appends one item to the open block with the given number. The callback "item" encodes the item. The callback "head" encodes
+// the block's header, and is called only if the block is still empty.
 func (w *savedWriter) add(number uint64, head func(b []byte) []byte, item func(b []byte) []byte) {
 	b := w.blocks[number]
 	if len(b) == 0 {
@@ -225,8 +225,8 @@ func (c *Saver) Run() {
 	}
 }
 
-// loadSaved reads a saved cache block by block. For each block, it calls the given function with the table's id and a reader over the rest
-// of the block. It stops when that function returns false.
+// loadSaved reads a saved cache block by block. For each block, it calls the callback "take" with the table's id and a reader over the
+// rest of the block. It stops when the callback returns false.
 func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool) error {
 	f, err := c.Root.FS.Open(path.Join(c.savedDir(), name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -262,9 +262,9 @@ func (c *Saver) loadSaved(name string, take func(schema.UUID, *row.Reader) bool)
 	return nil
 }
 
-// keyLoader loads the saved key cache from the file keys.cache. That file may have blocks for thousands of SSTables, so the loader keeps a
-// map from name to SSTable for each table that it has seen. It takes no reference on these SSTables. If one is closed meanwhile, its
-// loaded keys are just never looked up.
+// keyLoader loads the saved key cache from the file keys.cache. That file may have blocks for thousands of SSTables. So for each table
+// that it has seen, the loader keeps a map of the table's SSTables by name. The loader does not increase the reference counts of these
+// SSTables. If an SSTable is closed meanwhile, the keys loaded for it are just never looked up.
 type keyLoader struct {
 	tables  *table.Set
 	readers map[schema.UUID]map[string]*sstable.Reader

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// TakeDropped makes a snapshot of SSTables that are not open, in the folder of a dropped table. The snapshot has no schema.cql, because
-// the table's definition is gone.
+// TakeDropped makes a snapshot of a dropped table from SSTables that are not open. The snapshot is created inside the table's folder. It
+// has no schema.cql, because the table's definition is gone.
 func (sn *Keeper) TakeDropped(tag string, o Options, tableDir string, tables []sstable.Descriptor) error {
 	fsys, dir := sn.Root.FS, path.Join(tableDir, folder.SnapshotsDir, tag)
 	m := Manifest{Created: new(o.Now.UTC().Truncate(time.Millisecond))}

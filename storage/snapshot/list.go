@@ -49,9 +49,9 @@ func (sn *Keeper) Tagged(tag string) ([]Snapshot, error) {
 	return slices.DeleteFunc(all, func(s Snapshot) bool { return s.Created.IsZero() }), err
 }
 
-// Clear removes the snapshots that the given function selects, including incomplete ones. It skips snapshots that Keeper.Hold protects. It
-// waits for a snapshot that is being taken, so that a snapshot is removed completely or not at all. The function may be called twice for
-// the same snapshot.
+// Clear removes the snapshots for which the callback "pick" returns true, including incomplete snapshots. It skips snapshots that
+// Keeper.Hold protects. If a snapshot is being taken, Clear waits for it, so that the snapshot is removed completely or not at all. The
+// callback may be called twice for the same snapshot.
 func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	taken := sn.taken.Load()
 	all, err := sn.findSnapshots("")
@@ -70,9 +70,9 @@ func (sn *Keeper) Clear(pick func(*Snapshot) bool) error {
 	return err
 }
 
-// clearTag removes those snapshots of one tag that the given function selects. The caller passes the snapshots that it has listed, and the
-// value of the counter sn.taken from the time of that listing. If the counter has changed, a snapshot was taken meanwhile, so clearTag
-// lists the snapshots again.
+// clearTag removes those snapshots of one tag for which the callback "pick" returns true. The parameter "found" holds the snapshots that
+// the caller has listed, and "taken" is the value that the counter sn.taken had at that time. If the counter has changed, a snapshot was
+// taken meanwhile, so clearTag lists the snapshots again.
 func (sn *Keeper) clearTag(found []Snapshot, taken int64, pick func(*Snapshot) bool) error {
 	tag := found[0].Tag
 	end, err := sn.tags.Take(sn.Root.Background.Context(), strings.ToLower(tag))
@@ -153,7 +153,7 @@ var createdIn = regexp.MustCompile(`(?m)^CREATE (?:TABLE|MATERIALIZED VIEW) (?:I
 
 // respell corrects the upper and lower case in a snapshot's keyspace name. It takes the right spelling from the current schema, or else
 // from the snapshot's schema file. This is needed on a file system that ignores case, where a keyspace's folder may keep the spelling of
-// an earlier keyspace. The second argument is the path of the table's folder.
+// an earlier keyspace. The parameter "live" is the path of the table's folder.
 func (sn *Keeper) respell(s *Snapshot, live string) {
 	if st := sn.Tables.Get(s.ID); st != nil && strings.EqualFold(st.Dir, live) {
 		s.Keyspace, s.Table = st.Schema().Keyspace, st.Schema().Name
@@ -166,7 +166,7 @@ func (sn *Keeper) respell(s *Snapshot, live string) {
 	}
 }
 
-// measure computes the sizes of a snapshot. The second argument is the path of the table's folder.
+// This method computes the sizes of a snapshot. The parameter "live" is the path of the table's folder.
 func (sn *Keeper) measure(s *Snapshot, live string) error {
 	fsys := sn.Root.FS
 	names, err := fsys.List(s.dir)

@@ -123,7 +123,7 @@ func (sn *Keeper) Take(ctx context.Context, tag string, o Options, tables ...sch
 		}
 		v := st.Acquire()
 		def, files := v.Layout.Table, v.Hold()
-		// Skip a table that was dropped meanwhile. Its state v may already have been emptied by the drop, and the snapshot would then
+		// Skip a table that was dropped meanwhile. The drop may already have emptied the table's state v, and the snapshot would then
 		// wrongly show an empty table.
 		if v.Release(); sn.Tables.GetOrIndex(id) == st {
 			made = append(made, path.Join(folder.Dir(sn.Root.Dir, def), folder.SnapshotsDir, tag))
@@ -229,8 +229,8 @@ func (sn *Keeper) makeSnapshot(ctx context.Context, dir string, o Options, t *sc
 	return m.Write(fsys, dir, writeSchema)
 }
 
-// Write writes the manifest into a folder, which completes the snapshot. The caller syncs the folder. The given functions write further
-// files of the snapshot, and finish before the manifest appears.
+// Write writes the manifest into a folder, which completes the snapshot. The caller must sync the folder. The functions in "others" write
+// further files of the snapshot. They finish before the manifest appears under its final name.
 func (m *Manifest) Write(fsys vfs.FS, dir string, others ...func() error) error {
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // CheckNames returns an error if a folder has a Data.db that List skips, such as one with a name from before Cassandra 2.2. Call it before
-// importing the SSTables of a folder, or their rows would be missing without any message.
+// importing the SSTables of a folder. Otherwise the import would silently miss the rows of such a file.
 func CheckNames(fsys vfs.FS, dir string) error {
 	names, err := fsys.List(dir)
 	for _, name := range names {
@@ -25,5 +25,5 @@ func CheckNames(fsys vfs.FS, dir string) error {
 // longer recognised as SSTables.
 const KeptPrefix = "dropped."
 
-// VoidReason explains to a user why an SSTable that Void returns is left out.
+// VoidReason is the text that tells a user why an SSTable was left out, for the SSTables that the function Void returns.
 const VoidReason = "a transaction log says that it is unfinished, or that a compaction has replaced it"

@@ -66,8 +66,8 @@ func (x *bigIndex) ends() (first, last []byte) { return x.firstKey, x.lastKey }
 type indexEntry struct {
 	key      []byte
 	position int64
-	// These fields are the offset and the length of a wide partition's block index in Index.db. The length is 0 if the partition has no
-	// block index.
+	// The fields "at" and "size" are the offset and the length of a wide partition's block index in Index.db. The length is 0 if the
+	// partition has no block index.
 	at, size int64
 }
 
@@ -215,8 +215,8 @@ type promoted struct {
 	offsets int64 // position of the blocks' offsets
 	last    int   // the block decoded in block; -1 for none
 	block   indexBlock
-	// These fields cache the last search: the block that it has found, and the position that it was looking for. Before the first search,
-	// found.end is 0.
+	// These fields cache the last search. The field "sought" is the position that was searched for, and "found" is the resulting block.
+	// Before the first search, found.end is 0.
 	found  block
 	sought row.Cut
 }

@@ -18,8 +18,8 @@ type block struct {
 	// open is the range deletion that is open at the start of the block.
 	open        row.Deletion
 	first, last bool
-	// These fields identify the block in its index. The big format uses the field number, which is the block's position among the
-	// partition's blocks in Index.db. The bti format uses the field leaf, which is the path to the block's leaf in the trie of Rows.db.
+	// The fields "number" and "leaf" identify the block in its index. The big format uses "number", which is the block's position among
+	// the partition's blocks in Index.db. The bti format uses "leaf", which is the path to the block's leaf in the trie of Rows.db.
 	number int
 	leaf   []byte
 }

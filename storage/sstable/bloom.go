@@ -75,7 +75,7 @@ func newFilterBuilder(chance float64, expected int64) filterBuilder {
 	return b
 }
 
-// size allocates the bits for n keys, within the limits that a reader accepts.
+// This method allocates the Bloom filter's bits for n keys. It limits the filter to the largest size that a reader accepts.
 func (b *filterBuilder) size(n int64) {
 	words := min((n*int64(b.buckets)+excessBits+63)/64, (maxFilter-16)/8)
 	b.filter.setBits(make([]byte, words*8))

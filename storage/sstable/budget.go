@@ -10,13 +10,13 @@ import (
 )
 
 // Budget bounds the memory of the open SSTables of a node. Each SSTable has a small fixed cost. It also has up to four pieces of metadata
-// that grow with it, called parts: the Bloom filter, the summary, the chunk offsets and the page checksums. A read can do without any
-// part, but must then read more from disk. Each part is loaded and evicted as a whole. A Budget is safe for concurrent use. A nil Budget
-// keeps all parts.
+// that grow with its size: the Bloom filter, the summary, the chunk offsets and the page checksums. These pieces are called parts. A read
+// can do without any part, but must then read more from disk. Each part is loaded and evicted as a whole. A Budget is safe for concurrent
+// use. A nil Budget keeps all parts.
 //
-// A part is loaded when there is room. Without room, it is loaded only after reads have missed it often enough to justify the load. It may
-// then evict only parts that have not been used since the first of those misses. So cold parts are evicted first, and reads that are
-// spread evenly over too many SSTables do not cause thrashing.
+// A part is loaded when there is room. Without room, a part is loaded only after reads have missed it often enough to justify the load.
+// The load may then evict only parts that have not been used since the first of those misses. So cold parts are evicted first, and reads
+// that are spread evenly over too many SSTables do not cause thrashing.
 type Budget struct {
 	opts BudgetOptions
 	// clock is a logical clock that records when evictable metadata, such as a Bloom filter, was last used or missed. It advances only
@@ -58,8 +58,8 @@ const (
 	// fixed memory leaves less room than that.
 	leastRoom = 8
 	// When the budget is full, a piece of metadata is loaded only after reads have missed it often enough. The threshold is leastMisses,
-	// plus one miss for each missBytes of the metadata's size. Each miss costs a small read, and a disk can deliver several times
-	// missBytes in that time. So at the threshold, the load costs less than the misses did.
+	// plus one miss for each missBytes of the metadata's size. Each miss costs one small disk read, which takes as long as loading several
+	// times missBytes bytes. So at the threshold, the load costs less than the misses did.
 	leastMisses = 16
 	missBytes   = 16 << 10
 	// A search for metadata to evict examines leastSearch candidates, plus one for each searchBytes of memory that it must free.
@@ -186,9 +186,9 @@ func (b *Budget) competeLocked(s *partState, now time.Time) bool {
 	return b.reserveLocked(s)
 }
 
-// finish ends the load of a piece of metadata. After a successful load, the caller passes a function that stores the value. The method
-// calls that function and marks the metadata as being in memory. After a failed load, the caller passes nil instead. The method then
-// releases the reserved memory, and puts the metadata into the given phase.
+// This method ends the load of a piece of metadata. After a successful load, the callback "set" must store the loaded value. The method
+// calls it, and marks the metadata as being in memory. After a failed load, "set" must be nil. The method then releases the reserved
+// memory, and sets the metadata's phase to the parameter "failed".
 func (b *Budget) finish(p evictable, set func(), failed partPhase) {
 	if b == nil {
 		if set != nil {

@@ -30,10 +30,10 @@ type checksums struct {
 	dataLength int64
 	sizes      [len(summedComponents)]int64
 	own        uint32 // the last four bytes of the file
-	// all gives access to the whole file as an array of four-byte numbers. That works because the size of every field in the file is a
-	// multiple of four bytes.
+	// The field "all" gives access to the whole file as an array of four-byte numbers. That works because the size of every field in the
+	// file is a multiple of four bytes.
 	all numbers
-	// lost says that the file was damaged or removed after Open. The SSTable is then read without it.
+	// The field "lost" says that Checksums.db was damaged or removed after Open. The SSTable is then read without that file.
 	lost atomic.Bool
 }
 
@@ -44,7 +44,7 @@ type pageSums struct {
 	first int // the position of the first checksum in checksums.all
 }
 
-// of returns the position of a component's checksums within Checksums.db.
+// This method returns the position of a component's checksums within Checksums.db.
 func (s *checksums) of(component string) pageSums {
 	// These sizes are in units of four bytes.
 	const head, sizeField = 3, 2
@@ -101,7 +101,7 @@ func (r *Reader) openChecksums() error {
 	return nil
 }
 
-// parse reads the file and returns its bytes, or nil if it is damaged or belongs to another SSTable.
+// This method reads Checksums.db and returns its bytes. It returns nil if the file is damaged or belongs to another SSTable.
 func (s *checksums) parse() ([]byte, error) {
 	n := &s.all
 	size, err := n.f.Size()
@@ -258,7 +258,7 @@ func (c checkedFS) Open(name string) (vfs.File, error) {
 	return c.checked(f, name[strings.LastIndexByte(name, '-')+1:], path.Base(name)), nil
 }
 
-// checked returns f with a check of each read, if its component has checksums.
+// This method wraps the file f so that each read is verified against Checksums.db. If the component has no checksums, it returns f itself.
 func (s *checksums) checked(f vfs.File, component, name string) vfs.File {
 	if sums := s.of(component); sums.size > 0 {
 		return &checkedFile{f, name, s, sums}
@@ -356,7 +356,7 @@ func (r *Reader) openUncompressed() error {
 }
 
 // sumChunks replaces a damaged CRC.db by checksums that it computes from Data.db, and keeps them until the SSTable is closed. It trusts
-// Data.db only if that file matches Digest.crc32. Otherwise it returns the error that it was given.
+// Data.db only if that file matches Digest.crc32. Otherwise it returns the error passed as "damage".
 func (r *Reader) sumChunks(damage error) error {
 	r.rebuilding.Lock()
 	defer r.rebuilding.Unlock()

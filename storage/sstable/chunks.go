@@ -218,9 +218,9 @@ func (df *dataFile) checksum(i int, held *numberBlock) (uint32, error) {
 	return binary.BigEndian.Uint32(b), nil
 }
 
-// appendChunk reads the i-th chunk of the data file with the given rawReader, and appends the uncompressed bytes to dst. The given
-// numberBlock caches the chunk offsets or checksums that the caller has used most recently. If the last argument is true, the chunk's
-// checksum is verified.
+// appendChunk reads the i-th chunk of the data file through the reader "raw", and appends the uncompressed bytes to dst. The parameter
+// "held" caches the chunk offsets or checksums that the caller has used most recently. If "check" is true, the chunk's checksum is
+// verified.
 func (df *dataFile) appendChunk(dst []byte, i int, raw *rawReader, held *numberBlock, check bool) ([]byte, error) {
 	n, want := len(dst), int(df.chunkLength(i))
 	if df.info == nil {

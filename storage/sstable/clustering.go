@@ -51,8 +51,8 @@ type Bound struct {
 	Values [][]byte
 }
 
-// valueType describes how the values of a type are encoded. Its field is their fixed length in bytes, or -1 if each value is stored with
-// its own length.
+// valueType describes how the values of a type are encoded. The field "fixed" is the length of every value in bytes, or -1 if each value
+// is stored with its own length.
 type valueType struct{ fixed int }
 
 func valueTypeOf(t *types.Type) valueType {
@@ -190,8 +190,8 @@ func (o *clusteringOrder) compareValues(a, b [][]byte) int {
 	return 0
 }
 
-// compare orders two positions. A side of 0 means the clustering itself, -1 and 1 mean before and after all rows that
-// start with the values.
+// This method compares two positions in a partition, each given as clustering values and a side. Side 0 means the row with exactly these
+// values. Side -1 means before all rows that start with the values, and side 1 means after them.
 func (o *clusteringOrder) compare(a [][]byte, aSide int, b [][]byte, bSide int) int {
 	if d := o.compareValues(a, b); d != 0 {
 		return d

@@ -61,7 +61,7 @@ func appendLocalKey(dst []byte, local []*types.Type, key []byte) []byte {
 	return append(dst, endOfSequence)
 }
 
-// appendPath appends the byte-comparable form of a clustering or of a bound. The last argument is 0 for a clustering. It is -1 for the
+// appendPath appends the byte-comparable form of a clustering or of a bound. The parameter "side" is 0 for a clustering. It is -1 for the
 // bound before all rows that start with the given values, and 1 for the bound after them.
 func (v *Projection) appendPath(dst []byte, values [][]byte, side int) []byte {
 	for i, value := range values {

@@ -23,12 +23,12 @@ type cursor struct {
 	// The field "need" is set together with err if the buffer b is too short. It is the length that the buffer must have, as far as that
 	// is known.
 	need int
-	// quiet makes the cursor report missing bytes with the constant error errShort, which avoids an allocation. The caller must then
-	// either provide more bytes, or call tooShort for the detailed error.
+	// The field "quiet" makes the cursor report missing bytes with the constant error errShort, which avoids an allocation. The caller
+	// must then either provide more bytes, or call tooShort for the detailed error.
 	quiet bool
 }
 
-// errShort is the error for too few bytes that a cursor reports if its field quiet is set.
+// errShort is the error that a cursor reports when it runs out of bytes, if cursor.quiet is set.
 var errShort = errors.New("more bytes are needed")
 
 // at returns the position of the next byte in the file.
@@ -147,8 +147,8 @@ func (c *cursor) svint() int64 {
 	return int64(u>>1) ^ -int64(u&1)
 }
 
-// count reads the number of elements that follow. The argument is the minimum size of an element in bytes. count fails if that many
-// elements cannot fit into the remaining bytes.
+// This method reads the number of elements that follow. It fails if that many elements, of at least "size" bytes each, cannot fit into the
+// remaining bytes.
 func (c *cursor) count(size int) int {
 	v := c.uvint()
 	if c.err == nil && v > uint64(c.left()/size) {
@@ -167,8 +167,8 @@ func (c *cursor) short32(n uint64, size int) {
 	c.short(int(n) * size)
 }
 
-// count32 reads the number of elements that follow, stored as an int32. The argument is the minimum size of an element in bytes. count32
-// fails if that many elements cannot fit into the remaining bytes.
+// count32 reads the number of elements that follow, stored as an int32. It fails if that many elements, of at least "size" bytes each,
+// cannot fit into the remaining bytes.
 func (c *cursor) count32(size int) int {
 	v := c.i32()
 	if c.err != nil {

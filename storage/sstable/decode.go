@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// The flags of a row or marker, and of the additional byte if flagExtended is set. Source:
+// These are the bits in the flags byte of a row or marker, and in the extended flags byte that follows if flagExtended is set. Source:
 // org.apache.cassandra.db.rows.UnfilteredSerializer.
 const (
 	flagEnd       = 0x01
@@ -51,14 +51,14 @@ type decoder struct {
 	v    *Projection
 	head *Header
 	ver  Version
-	// The next four fields are buffers that are reused for each row.
+	// The fields "clustering", "present", "row" and "u" are buffers that are reused for each row.
 	clustering [][]byte
 	present    []bool
 	row        row.Row
 	u          unfiltered
 	sizes      rowSizes
-	// These fields describe the row that decoder.begin has started to decode. They hold the row's flags, its extended flags, and the
-	// position at which the row ends.
+	// These fields describe the row that decoder.begin has started to decode. The fields "flags" and "ext" hold the row's flags and
+	// extended flags, and "end" is the position at which the row ends.
 	flags, ext byte
 	end        int64
 	// static is the buffer for the static row. It is separate from the buffer for other rows, because the static row must stay valid as
@@ -139,7 +139,7 @@ func (d *decoder) begin(c *cursor) (done bool) {
 	return false
 }
 
-// rest decodes the remainder of a row whose clustering decoder.begin has decoded.
+// This method decodes the remainder of a row, after decoder.begin has decoded the row's clustering.
 func (d *decoder) rest(c *cursor) {
 	d.body(c, d.flags, &d.row, &d.v.regular)
 	d.unshadow()
@@ -152,7 +152,7 @@ func (d *decoder) unshadow() {
 	}
 }
 
-// size reads the sizes of the current and the previous item, and sets d.end.
+// This method reads the sizes of the current row or marker and of the previous one, and sets d.end.
 func (d *decoder) size(c *cursor, start int) {
 	size := c.uvint()
 	if c.err != nil {
@@ -218,7 +218,7 @@ func (d *decoder) staticRow(c *cursor) *row.Row {
 	return &d.static
 }
 
-// times empties the row r, and then decodes its row marker (timestamp and TTL) and its row deletion.
+// This method empties the row r, and then decodes its row marker (timestamp and TTL) and its row deletion.
 func (d *decoder) times(c *cursor, flags byte, r *row.Row) {
 	r.Liveness, r.Deletion, r.Complex, r.Cells = row.NoLiveness, row.Live, r.Complex[:0], r.Cells[:0]
 	if flags&flagTimestamp != 0 {

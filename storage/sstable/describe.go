@@ -245,7 +245,7 @@ func plainText(t *types.Type, v []byte) string {
 	return string(t.AppendText(nil, v))
 }
 
-// covered prints the range of clusterings that the SSTable covers.
+// This method returns the range of clusterings that the SSTable covers, as text.
 func (d *describer) covered() string {
 	c := d.s.Covered
 	if c == nil {

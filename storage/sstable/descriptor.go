@@ -23,7 +23,8 @@ const (
 	CompTOC         = "TOC.txt"
 	CompPartitions  = "Partitions.db"
 	CompRows        = "Rows.db"
-	// CompAttached holds the indexes of package attached. It is created and removed with these indexes, so TOC.txt does not list it.
+	// CompAttached holds the indexes that the Go package "attached" builds. The file is created and removed with these indexes, so TOC.txt
+	// does not list it.
 	CompAttached = "Attached.db"
 	// CompChecksums holds checksums of the other components. Cassandra has no such component, so TOC.txt does not list it.
 	CompChecksums = "Checksums.db"
@@ -45,7 +46,7 @@ var (
 	btiVersions = []Version{"da"}
 )
 
-// checksums reports whether the version is "na" or later. In these versions, Statistics.db has checksums and names the pending repair
+// This method reports whether the version is "na" or later. In these versions, Statistics.db has checksums and names the pending repair
 // session, and CompressionInfo.db has a maximum compressed length.
 func (v Version) checksums() bool { return v[0] != 'm' }
 

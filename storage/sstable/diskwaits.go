@@ -42,8 +42,8 @@ type DiskWaits struct {
 // NewDiskWaits returns a DiskWaits, which all SSTables of a node share.
 func NewDiskWaits() *DiskWaits { return &DiskWaits{loads: make(chan struct{}, mostLoads)} }
 
-// read waits until fewer than mostLoads loads are in progress. It then calls readFull, and records how long that took. If d is nil, it
-// just reads.
+// This method waits until fewer than mostLoads page loads are in progress. It then calls readFull, and records how long that took. If d is
+// nil, it just reads.
 func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
@@ -52,8 +52,8 @@ func (d *DiskWaits) read(f vfs.File, name string, p []byte, off int64) error {
 	return readFull(f, name, p, off)
 }
 
-// ReadAt fills p from a file on behalf of another package, for example from an index file that a request needs. The read is limited and
-// timed like the load of an SSTable page. If d is nil, ReadAt just reads.
+// ReadAt fills p from a file on behalf of another package, for example from an index file that a request needs. Like the load of an
+// SSTable page, the read is timed and counts against the limit on concurrent loads. If d is nil, ReadAt just reads.
 func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	if d != nil {
 		defer d.end(d.begin())
@@ -64,8 +64,8 @@ func (d *DiskWaits) ReadAt(f vfs.File, name string, p []byte, off int64) error {
 	return readFull(f, name, p, off)
 }
 
-// OnStall registers f, which is called when a load stalls while Cold is still false. Requests that were not expected to wait for the disk
-// may then be holding up others. d may be nil.
+// OnStall registers f, which is called when a page load stalls while Cold still returns false. At that moment, requests that were not
+// expected to wait for the disk may be holding up other requests. The receiver may be nil.
 func (d *DiskWaits) OnStall(f func()) {
 	if d != nil {
 		d.onStall.Store(&f)

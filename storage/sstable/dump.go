@@ -53,7 +53,7 @@ type dumper struct {
 	o    DumpOptions
 	b    []byte
 	kind string
-	// quoted is used only with the option Lines. It says that the output so far ends inside a JSON string.
+	// The field "quoted" is used only with DumpOptions.Lines. It says that the output so far ends inside a JSON string.
 	quoted bool
 	err    error
 }
@@ -277,7 +277,7 @@ func (d *dumper) cell(c *row.Cell, l row.Liveness) {
 	}
 }
 
-// path prints the path of a cell and returns the type of its value.
+// This method prints the path of a cell, and returns the type of the cell's value.
 func (d *dumper) path(t *types.Type, path []byte) *types.Type {
 	switch t.Kind {
 	case types.UDT:

@@ -8,11 +8,11 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// debugPartition prints a partition like sstabledump -d: one line for its deletion and for each row and marker, in
-// Cassandra's internal format. Source: org.apache.cassandra.tools.SSTableExport, db.rows.AbstractRow.toString.
+// debugPartition prints a partition like sstabledump -d: one line for its deletion and for each row and marker, in Cassandra's internal
+// format. Source: org.apache.cassandra.tools.SSTableExport, db.rows.AbstractRow.toString.
 //
-// Deviation: a field of a non-frozen user type is printed with its name and its own type. The original decodes its
-// bytes as the whole type, and crashes for some values.
+// Deviation: a field of a non-frozen user type is printed with its name and its own type. Cassandra decodes the field's bytes as a value
+// of the whole user type, and crashes for some values.
 func (d *dumper) debugPartition(p *partition) {
 	key := "[" + d.v.r.keyText(p.Key) + "]@"
 	if !p.Deletion.IsLive() {

@@ -20,7 +20,7 @@ const maxHashes = 64
 type filter struct {
 	hashes int
 	bits   []byte
-	// n is the number of bits. The second field is math.MaxUint64/n, which lets the method filter.bit multiply instead of dividing.
+	// n is the number of bits. The field "inverse" is math.MaxUint64/n, which lets the method filter.bit multiply instead of dividing.
 	n, inverse uint64
 }
 
@@ -69,9 +69,9 @@ func (r *Reader) readFilter() (*filter, error) {
 	return parseFilter(b, name, r.desc.Version)
 }
 
-// reloadFilter reads Filter.db for an SSTable that is already in use. The file may since have been replaced by a file of another SSTable
-// with the same name, whose filter would hide rows. So reloadFilter checks that the SSTable is unchanged, unless the checksums have
-// already shown that.
+// reloadFilter reads Filter.db for an SSTable that is already in use. Since Open, the file may have been replaced by the filter of another
+// SSTable with the same name, and that filter would hide rows. So reloadFilter calls Reader.Unchanged, unless Checksums.db has already
+// confirmed that the filter is the right one.
 func (r *Reader) reloadFilter() (*filter, error) {
 	f, err := r.readFilter()
 	if err != nil || r.sums == nil || r.sums.lost.Load() {

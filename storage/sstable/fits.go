@@ -7,8 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 )
 
-// Fits returns the reason why the SSTable cannot belong to t: keys or columns that t does not have, or incompatible
-// types. It ignores columns that t has dropped. Source: org.apache.cassandra.db.SSTableImporter, SerializationHeader.
+// Fits returns nil if the SSTable can belong to the table t. Otherwise the error gives the reason: keys or columns that t does not have,
+// or incompatible types. Fits ignores columns that were dropped from t. Source: org.apache.cassandra.db.SSTableImporter,
+// SerializationHeader.
 func (r *Reader) Fits(t *schema.Table) error {
 	refuse := func(what, got string, want *types.Type) error {
 		return fmt.Errorf("%s has %s of type %s, but in %s.%s it has type %s", r.desc, what, got, t.Keyspace, t.Name, want)

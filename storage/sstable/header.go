@@ -34,8 +34,8 @@ type Header struct {
 	// order in the stored header.
 	Static, Regular []HeaderColumn
 
-	// shared points to derived data that are common to all SSTables with these columns. It is nil unless the columns were read from a file
-	// and have not been changed since.
+	// The field "shared" points to derived data that are common to all SSTables with these columns. It is set only if the columns were
+	// read from a file and have not been changed since.
 	shared *sharedColumns
 }
 
@@ -87,7 +87,8 @@ func parseColumnType(name string) (columnType, error) {
 	return t, nil
 }
 
-// unwrap returns the arguments of a class, without the parentheses.
+// This function extracts the type arguments from a type name of the form "class(args)". If the name has another form or class, ok is
+// false.
 func unwrap(name, class string) (args string, ok bool) {
 	rest, ok := strings.CutPrefix(strings.TrimPrefix(name, marshal), class+"(")
 	if !ok || !strings.HasSuffix(rest, ")") {
@@ -180,7 +181,8 @@ func sortColumns(list []HeaderColumn) {
 // Cassandra 3.0 wrote frozen user types without FrozenType, so only the schema says whether they are frozen. Source:
 // CASSANDRA-15035.
 
-// freeze returns a copy of the header in which some user type columns are wrapped in FrozenType. The given function selects those columns.
+// This method returns a copy of the header in which some user type columns are wrapped in FrozenType. The callback "frozen" selects those
+// columns.
 func (h Header) freeze(frozen func(c *HeaderColumn, kind schema.ColumnKind) bool) Header {
 	correct := func(list []HeaderColumn, kind schema.ColumnKind) []HeaderColumn {
 		mended := slices.Clone(list)
@@ -214,8 +216,8 @@ func (h Header) freezeAs(t *schema.Table) Header {
 	})
 }
 
-// columnBefore reports whether a row stores the first column before the second. Simple columns come before multi-cell columns. Within each
-// group, columns are sorted by name, but names whose first byte is 0x80 or higher come before all others. Source:
+// columnBefore reports whether a row stores column a before column b. Simple columns come before multi-cell columns. Within each group,
+// columns are sorted by name, but names whose first byte is 0x80 or higher come before all others. Source:
 // org.apache.cassandra.schema.ColumnMetadata.comparisonOrder.
 func columnBefore(a, b *HeaderColumn) bool {
 	if x, y := a.typ.IsMultiCell(), b.typ.IsMultiCell(); x != y {

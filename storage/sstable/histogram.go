@@ -13,8 +13,8 @@ import (
 // barWidth is the length of the longest bar in a printed histogram.
 const barWidth = 30
 
-// filled returns the non-empty buckets of a stored histogram. In the result, each bucket's Offset is its own upper bound, whereas the file
-// stores that bound with the following bucket. The last bucket is left out, because it has no upper bound.
+// This function returns the non-empty buckets of a stored histogram. In the result, each bucket's Offset is its own upper bound, whereas
+// the file stores that bound with the following bucket. The last bucket is left out, because it has no upper bound.
 func filled(buckets []Bucket) []Bucket {
 	var out []Bucket
 	for i := 0; i+1 < len(buckets); i++ {
@@ -113,7 +113,7 @@ func (s *Spread) Merge(o *Spread) {
 // Count returns the number of values.
 func (s *Spread) Count() int64 { return s.total }
 
-// Mean returns the mean of the values' bucket bounds, or NaN without values.
+// Mean returns the mean of the histogram, counting each value as the upper bound of its bucket. It returns NaN if the histogram is empty.
 func (s *Spread) Mean() float64 {
 	sum := 0.0
 	for i, offset := range s.offsets {

@@ -31,7 +31,7 @@ type hyperLogLog struct {
 	registers   []byte
 }
 
-// run counts the leading zeros in the bits of a hash that follow the register number, and returns that count plus one.
+// This function takes the bits of a hash that follow the register number, and returns their number of leading zeros plus one.
 func run(hash uint64) uint32 { return uint32(bits.LeadingZeros64(hash<<hllP|1<<(hllP-1))) + 1 }
 
 // addKey counts a key.

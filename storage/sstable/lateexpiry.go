@@ -23,7 +23,7 @@ func (r *Reader) ExpiresLate() bool {
 		return false
 	}
 	last := s.DropTimes[n-1].Second
-	// The histogram is full, so some bins have been merged and hold the mean of several times. In a file that Cassandra wrote, the real
+	// If the histogram is full, some bins have been merged and hold the mean of several times. In a file that Cassandra wrote, the real
 	// times may then be later than the last bin shows, so add a margin.
 	if n >= dropBins {
 		last += 4 * (last - s.DropTimes[0].Second) / dropBins

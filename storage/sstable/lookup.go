@@ -42,11 +42,11 @@ func (f *Finder) Meter(m *row.Meter) {
 // cells again.
 func (f *Finder) Pick(p *row.Picker) { f.d.picker = p }
 
-// Spare controls whether later lookups leave the cache unchanged. If the argument is true, they add neither pages nor keys to the cache.
+// Spare controls whether later lookups leave the cache unchanged. After Spare(true), lookups add neither pages nor keys to the cache.
 func (f *Finder) Spare(on bool) { f.w.sparing, f.iw.sparing = on, on }
 
-// Excluded explains why the last lookup found nothing. It returns false if the Bloom filter gave a false positive, and true in all other
-// cases. Those are: the key is outside the SSTable's key range, the filter ruled the key out, or the filter was not in memory.
+// Excluded explains why the last lookup found nothing. It returns true if the key is outside the SSTable's key range, if the Bloom filter
+// ruled the key out, or if the filter was not in memory. It returns false if the filter gave a false positive.
 func (f *Finder) Excluded() bool { return f.excluded }
 
 // everyRow selects a whole partition.
@@ -124,8 +124,8 @@ func (r *Reader) lacksFilter() bool { return r.filter.size > 0 && r.filter.value
 // searchedInVain is called after a search of the index has not found a key. If the Bloom filter is not in memory, the call records that a
 // read has needed the filter, and returns true.
 //
-// A filter that is not in memory is skipped, and not read from the disk page by page. That would cost one read per hash function, whereas
-// the index needs only one read in total.
+// Lookups skip a filter that is not in memory. Probing the filter on the disk would cost one read per hash function, whereas the index
+// needs only one read in total.
 func (r *Reader) searchedInVain() bool {
 	lacks := r.lacksFilter()
 	if lacks {

@@ -42,13 +42,13 @@ func (l *lz4Fast) compress(dst, chunk []byte) ([]byte, error) {
 }
 
 // appendSnappyAsLZ4 converts a Snappy block to an LZ4 block for the given chunk, and appends the result. The Snappy block covers all but
-// the last lz4Tail bytes of the chunk. It consists of the uncompressed length, followed by tagged elements. Each element is either a
-// literal or a copy. Copies are short, so a long match consists of several. Source: format_description.txt of Snappy.
+// the last lz4Tail bytes of the chunk. A Snappy block consists of the uncompressed length, followed by tagged elements. Each element is
+// either a literal or a copy. Copies are short, so a long match consists of several copies. Source: format_description.txt of Snappy.
 func appendSnappyAsLZ4(dst, chunk, snappy []byte) ([]byte, error) {
 	_, n := binary.Uvarint(snappy)
 	b := snappy[max(n, 0):]
-	// These variables describe the current LZ4 sequence. Its literals begin at the offset in the first variable. The match after them ends
-	// at the offset pos.
+	// These variables describe the current LZ4 sequence. Its literals begin at the offset "start". The match that follows the literals
+	// ends at the offset "pos".
 	start, pos, match, distance := 0, 0, 0, 0
 	short := false // some match is too short for LZ4
 	for len(b) >= 2 {

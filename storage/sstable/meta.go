@@ -60,7 +60,8 @@ func (r *Reader) SizeWithoutIndexes() (int64, error) {
 	})
 }
 
-// sizeOf sums the sizes of the components. It asks the file system for those that are not known.
+// sizeOf sums the sizes of the components. It asks the callback "known" for each size, and asks the file system if the callback returns
+// false.
 func (r *Reader) sizeOf(known func(component string) (int64, bool)) (total int64, err error) {
 	for _, c := range components {
 		size, ok := known(c)
@@ -85,7 +86,8 @@ func ReadDigest(fsys vfs.FS, dir string, d Descriptor) ([]byte, error) {
 	return digest, err
 }
 
-// Identity returns a text that differs for SSTables with other content, whatever their names and levels.
+// Identity returns a fingerprint of the SSTable's content. SSTables with different content have different fingerprints. The SSTable's name
+// and level do not affect the result.
 func (r *Reader) Identity() (string, error) {
 	digest, err := ReadDigest(r.fs, r.dir, r.desc)
 	if err != nil {
@@ -131,7 +133,7 @@ func (v *Projection) Covers(slices []row.Slice) bool {
 	return false
 }
 
-// covered returns two positions that enclose all rows and markers of the SSTable. The last result is false if these positions are unknown.
+// This method returns two positions that enclose all rows and markers of the SSTable. If these positions are unknown, ok is false.
 func (v *Projection) covered() (low, high row.Cut, ok bool) {
 	st := &v.r.stats.Stats
 	if c := st.Covered; c != nil {
@@ -144,8 +146,8 @@ func (v *Projection) covered() (low, high row.Cut, ok bool) {
 	return row.Cut{Values: v.known(st.MinClustering)}, row.Cut{Values: v.known(st.MaxClustering), After: true}, true
 }
 
-// known returns the reliable part of a clustering prefix from the statistics. That part ends before the first null or empty value, because
-// the statistics do not distinguish null from empty.
+// This method returns the reliable part of a clustering prefix from the statistics. That part ends before the first null or empty value,
+// because the statistics do not distinguish null from empty.
 func (v *Projection) known(values [][]byte) [][]byte {
 	values = values[:min(len(values), len(v.values))]
 	if i := indexEmpty(values); i >= 0 {

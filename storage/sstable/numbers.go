@@ -44,7 +44,7 @@ func (n *numbers) readAll() (*[]byte, error) {
 	return &b, readFull(n.f, n.name, b, n.off)
 }
 
-// rest closes the descriptor of a file that will not be read soon. The file is opened again on demand.
+// This function closes the file descriptor of a file that will not be read soon. The file is opened again on demand.
 func rest(f vfs.File) {
 	if checked, ok := f.(*checkedFile); ok {
 		f = checked.File
@@ -64,8 +64,8 @@ type numberBlock struct {
 	sparing bool
 }
 
-// from returns the bytes of the array, starting at the i-th number. The result holds at least two numbers, unless the i-th number is the
-// last one. If the Budget grants room for the whole array, the given function is called to load it into memory.
+// This method returns the bytes of the array, starting at the i-th number. The result holds at least two numbers, unless the i-th number
+// is the last one. If the Budget grants room for the whole array, the callback "load" is called to read the array into memory.
 func (n *numbers) from(i int, held *numberBlock, load func(*numbers) (*[]byte, error)) ([]byte, error) {
 	r := n.r
 	if all := n.whole.value.Load(); all != nil {

@@ -2,14 +2,14 @@ package sstable
 
 import "github.com/helenusdb/helenus/storage/row"
 
-// orderCheck checks that the rows and markers of a partition ascend, that each range deletion ends before the next
-// begins, and that the stored sizes of previous rows are right.
+// orderCheck checks three things in a partition. Rows and markers must be in ascending order. Each range deletion must end before the next
+// one begins. The size that each row stores for the previous row must be right.
 type orderCheck struct {
 	begun  bool
 	values [][]byte
 	side   int
 	open   row.Deletion
-	// last is the start of the previous row, or of the partition's head.
+	// The field "last" is the offset at which the previous row begins. Before the first row, it is the offset of the partition's head.
 	last int64
 }
 

@@ -32,8 +32,8 @@ func (o outline) offset(i int) int64 { return int64(o.field(i, 0)) }
 
 func (o outline) column(i int) int { return o.field(i, 1) }
 
-// path returns the path of the first cell in the i-th stretch. i must be above 0. That is always true for a stretch that holds cells of a
-// multi-cell column.
+// This method returns the path of the first cell in the i-th stretch. The index i must be above 0, which is always true for a stretch that
+// holds cells of a multi-cell column.
 func (o outline) path(i int) []byte { return o[4+stretchEntry*o.len():][o.field(i-1, 2):o.field(i, 2)] }
 
 // sketch builds the outline of a row while the row is decoded.
@@ -63,7 +63,8 @@ func (s *sketch) outline() outline {
 	return bytes.Join([][]byte{binary.LittleEndian.AppendUint32(nil, uint32(len(s.entries)/stretchEntry)), s.entries, s.paths}, nil)
 }
 
-// outlines reports whether the current row is large enough to be read through an outline, a cached index of the byte ranges of its cells.
+// This method reports whether the current row is large enough to be read through an outline, a cached index of the byte ranges of its
+// cells.
 func (p *partition) outlines() bool {
 	size := p.d.end - p.pos
 	return size > row.SmallRow && size <= math.MaxInt32 && p.d.v.regular.complex && !p.w.moving
@@ -138,7 +139,8 @@ func (p *partition) pickCells(o outline, first, end int, col *column) error {
 	return c.err
 }
 
-// stretches returns a cursor over the stretches [first, end) of a row, and charges their memory to the picker.
+// This method returns a cursor over the stretches (byte ranges) of a row with the indexes [first, end). It charges their memory to the
+// picker.
 func (p *partition) stretches(o outline, first, end int) cursor {
 	from, to := o.offset(first), p.d.end-p.pos
 	if end < o.len() {

@@ -102,9 +102,9 @@ func isDamage(err error) bool { return errors.Is(err, ErrCorrupt) || isMissing(e
 // awaitedPart is a size in bytes. A read waits while metadata up to this size are loaded. Larger metadata are loaded in the background.
 const awaitedPart = 1 << 20
 
-// missed is called when a read needs this metadata and does not find it in memory. It reports the miss to the Budget, and loads the
+// This method is called when a read needs this metadata and does not find it in memory. It reports the miss to the Budget, and loads the
 // metadata if the Budget grants room. It returns nil if the read has to do without the metadata. A load error is dropped. If the error
-// matters, the read runs into it again when it accesses the file itself.
+// matters, the read gets the same error when it accesses the file directly.
 func (p *part[T]) missed(r *Reader, load func() (*T, error)) *T {
 	if !r.budget.missed(&p.partState) {
 		return nil

@@ -5,13 +5,12 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// partition reads one partition of an SSTable. It is also the iterator that the embedded row.Partition holds in its field Rows. Each row
-// is valid until the next call. The key and the static row stay valid as long as the partition does. A partition is not safe for
-// concurrent use.
+// This type reads one partition of an SSTable. It also serves as the row iterator in the field Rows of the embedded row.Partition. Each
+// row is valid until the next one is read. The key and the static row stay valid as long as the partition does. A partition is not safe
+// for concurrent use.
 type partition struct {
 	row.Partition
-	// These two fields are offsets in the uncompressed data. The partition begins at the first offset, and its first row or marker begins
-	// at the second.
+	// These are offsets in the uncompressed data. The partition begins at "start", and its first row or marker begins at "rows".
 	start, rows int64
 	d           *decoder
 	w           *window
@@ -21,7 +20,7 @@ type partition struct {
 	// pos is the offset of the next row. The flag done is set at the end of the partition.
 	pos  int64
 	done bool
-	// ahead says that partition.peek has decoded the first row, and that this row has not been returned yet.
+	// The flag "ahead" says that partition.peek has decoded the first row, and that this row has not been returned yet.
 	ahead bool
 	// check, if set, checks the order of the rows.
 	check *orderCheck
@@ -107,7 +106,7 @@ func (p *partition) openHead(v *Projection) error {
 	return nil
 }
 
-// head decodes a marker, or the clustering of a row. It returns nil at the end of the partition. The caller must next call either
+// This method decodes a marker, or the clustering of a row. It returns nil at the end of the partition. The caller must next call either
 // partition.rest or partition.skip.
 func (p *partition) head() *unfiltered {
 	if p.done || p.err != nil {
@@ -129,8 +128,8 @@ func (p *partition) head() *unfiltered {
 // skip skips the row or marker whose beginning partition.head has decoded.
 func (p *partition) skip() { p.pos = p.d.end }
 
-// rest decodes the remainder of the row or marker whose beginning partition.head has decoded. It returns nil after an error. It also
-// returns nil for a row that is empty once dropped columns are left out.
+// This method decodes the remainder of a row or marker, after partition.head has decoded the beginning. It returns nil after an error. It
+// also returns nil for a row that is empty once dropped columns are left out.
 func (p *partition) rest() *unfiltered {
 	u := &p.d.u
 	if u.Row != nil {
@@ -174,7 +173,7 @@ func (p *partition) whole() error {
 	return c.err
 }
 
-// forward returns the next row or marker of the file. It skips rows that are empty once dropped columns are left out.
+// This method returns the next row or marker in the order of the file. It skips rows that are empty once dropped columns are left out.
 func (p *partition) forward() *unfiltered {
 	if p.ahead || p.plain() {
 		p.ahead = false

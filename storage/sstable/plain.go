@@ -33,14 +33,14 @@ func (p *partition) plainHead(v *Projection) bool {
 	return true
 }
 
-// The encodings of "no deletion" after the key. Versions oa and da have the short one.
+// These are the two encodings of "no deletion", which follows the partition key. Versions oa and da use shortLiveHead.
 const (
 	liveHead      = "\x7f\xff\xff\xff\x80\x00\x00\x00\x00\x00\x00\x00"
 	shortLiveHead = "\x80"
 )
 
-// plain decodes the next row and returns true if that row suits the fast path: it has a row marker, and only cells of simple columns that
-// neither expire nor are deleted.
+// This method decodes the next row on the fast path, and reports whether that was possible. A row suits the fast path if it has a row
+// marker, and only cells of simple columns that neither expire nor are deleted.
 func (p *partition) plain() bool {
 	i := p.pos - p.w.base
 	if p.done || p.err != nil || !p.d.v.plain || p.check != nil || i < 0 || i >= int64(len(p.w.buf)) {
@@ -67,8 +67,8 @@ func (p *partition) peek() {
 	}
 }
 
-// plain is the fast path for decoding a row. It decodes the row at b[start] into d.u and returns the row's length, or returns 0 if the row
-// does not suit the fast path. It calls only functions that are inlined, so that the read position stays in a register.
+// This method is the fast path for decoding a row. It decodes the row at b[start] into d.u and returns the row's length. It returns 0 if
+// the row does not suit the fast path. It calls only functions that are inlined, so that the read position stays in a register.
 func (d *decoder) plain(b []byte, start int) int {
 	v, r, flags, i := d.v, &d.row, b[start], start+1
 	if flags&^flagAll != flagTimestamp {

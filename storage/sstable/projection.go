@@ -17,18 +17,18 @@ type Projection struct {
 	// values describes the encoding of the clustering values.
 	values          []valueType
 	static, regular columns
-	// These two flags say whether the fast paths may be used: the first for rows (partition.plain), and the second for the heads of
+	// The flag "plain" allows the fast path for rows (partition.plain). The flag plainHeads allows the fast path for the heads of
 	// partitions (partition.plainHead).
 	plain, plainHeads bool
 	shortHeads        bool // see shortLiveHead
 	// chance is the table option crc_check_chance: the probability that a lookup or a Scan verifies the checksum of a
 	// chunk.
 	chance float64
-	// keys is true if the table's caching option enables the key cache.
+	// The flag "keys" is true if the table's caching option enables the key cache.
 	keys bool
 }
 
-// columns holds the static or the regular columns of a file, in its order.
+// This type holds either the static or the regular columns of an SSTable, in the order in which the SSTable stores them.
 type columns struct {
 	list []column
 	// sorted is true if the column ids ascend, so that decoded cells are already in the order that row.Row requires.
@@ -94,7 +94,7 @@ func (r *Reader) match(t *schema.Table) (*Projection, error) {
 	return v, err
 }
 
-// columns matches the columns of a header with the columns of the table.
+// This method matches the columns of a header with the columns of the table.
 func (v *Projection) columns(header []HeaderColumn, kind schema.ColumnKind) (columns, error) {
 	cs := columns{sorted: true, list: make([]column, len(header))}
 	last := schema.ColumnID(0)
@@ -123,8 +123,8 @@ func (v *Projection) columns(header []HeaderColumn, kind schema.ColumnKind) (col
 	return cs, nil
 }
 
-// takes reports whether the values of a column in a file can be read as the type t. They must have the same fixed length as t, unless t
-// accepts any length. The lengths can differ if the column was dropped and added again with another type.
+// This function reports whether a column's stored values, whose encoding is v, can be read as the type t. The values must have the same
+// fixed length as t, unless t accepts any length. The lengths can differ if the column was dropped and added again with another type.
 func takes(t *types.Type, v valueType) bool {
 	switch t.Kind {
 	case types.Blob, types.Varint, types.Custom:
@@ -136,8 +136,8 @@ func takes(t *types.Type, v valueType) bool {
 // Table returns the schema of the projection.
 func (v *Projection) Table() *schema.Table { return v.table }
 
-// side returns the number by which clusteringOrder.compare places the position c. The result is -1 if c lies before the rows that start
-// with its values, and 1 if it lies after them.
+// This function converts the position c to the "side" argument of clusteringOrder.compare. The result is -1 if c lies before the rows that
+// start with c.Values, and 1 if it lies after them.
 func side(c row.Cut) int {
 	if c.After {
 		return 1

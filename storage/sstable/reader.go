@@ -36,7 +36,7 @@ type Reader struct {
 	place  vfs.Place // makes the handles of the files
 	id     uint64    // identifies the SSTable's keys in the cache
 	murmur bool      // tokens are hashes of the keys (Murmur3)
-	// These fields are the lowest and the highest key. Both are nil if the SSTable is empty.
+	// The fields "first" and "last" are the lowest and the highest partition key. Both are nil if the SSTable is empty.
 	first, last           []byte
 	firstToken, lastToken token.Token
 	// refs counts the users, including the opener. The last one closes the files.
@@ -66,7 +66,7 @@ type partitionIndex interface {
 	// find returns the entry of a key; ok is false if the SSTable does not have it. A trie may return the entry of
 	// another key.
 	find(f *Finder, k *sought) (e cache.Entry, ok bool, err error)
-	// blocks returns the block index of a partition, or nil if it has none. It is valid until f is used again.
+	// This method returns the block index of a partition, or nil if the partition has none. The result is valid until f is used again.
 	blocks(f *Finder, v *Projection, e *cache.Entry) (blockIndex, error)
 	// seek returns the position in the data of the first partition that is not before the range; ok is false if there
 	// is none.
@@ -101,8 +101,8 @@ type OpenOptions struct {
 	Table *schema.Table
 	// Damaged, unless nil, is called when the SSTable becomes suspect.
 	Damaged func(error)
-	// Budget bounds the SSTable's memory; with nil all that reads need is loaded and kept. With a Budget, the Statistics
-	// lack their Cardinality and most empty buckets.
+	// Budget bounds the SSTable's memory. If it is nil, all metadata that reads need is loaded and kept. If it is set,
+	// Statistics.Cardinality and most empty histogram buckets are not kept in memory.
 	Budget *Budget
 	// OnDemand makes Open do as little as possible. The files are opened, and the filter, the summary and the chunk offsets are loaded,
 	// only when a read needs them. OnDemand requires a Budget.
@@ -372,8 +372,8 @@ func (r *Reader) Spoilt() error {
 // SpoiltWarning is the log message for the damage that Spoilt returns.
 const SpoiltWarning = "An SSTable is read without a damaged optional component"
 
-// spoil records the damage of an optional component. After Open has returned it also logs the damage, because the caller of Open checks
-// Spoilt only once.
+// This method records the damage of an optional component. If Open has already returned, the method also logs the damage, because the
+// caller of Open checks Spoilt only once.
 func (r *Reader) spoil(err error) {
 	if r.spoilt.Store(new(errors.Join(r.Spoilt(), err))); r.budget != nil && r.opened {
 		r.budget.opts.Log.Warn(SpoiltWarning, slog.String("dir", r.dir), slog.Any("error", err))

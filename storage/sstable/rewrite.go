@@ -6,7 +6,8 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// maxHashedKeys is the number of keys up to which a rewrite keeps their hashes in memory to size the Bloom filter exactly.
+// A rewrite of an SSTable with at most maxHashedKeys keys keeps the hashes of all keys in memory, so that it can size the Bloom filter
+// exactly.
 const maxHashedKeys = 512 << 10
 
 // RewriteOptions returns the options for writing some or all partitions of the SSTable again, with the columns of t.

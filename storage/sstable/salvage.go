@@ -22,8 +22,8 @@ type Salvage struct {
 	damaged map[int64]bool
 }
 
-// Salvage returns a source over the intact partitions of a damaged SSTable, starting at the first partition. It skips the partitions at
-// the given positions. The caller passes either nil, or the result of Salvage.Damaged from an earlier pass.
+// Salvage returns a source over the intact partitions of a damaged SSTable, starting at the first partition. It skips the partitions whose
+// positions are in "skip". That map is either nil, or the result of Salvage.Damaged from an earlier pass.
 func (v *Projection) Salvage(skip map[int64]bool) *Salvage {
 	s := v.scan(All())
 	s.hold()
@@ -62,8 +62,8 @@ func (s *Salvage) Next() *row.Partition {
 	}
 }
 
-// after uses the index to find the first partition that begins after the given offset, and returns its position. ok is false if there is
-// none.
+// This method uses the index to find the first partition that begins after the given offset, and returns its position. If there is no such
+// partition, ok is false.
 func (s *Salvage) after(at int64) (pos int64, ok bool) {
 	switch x := s.s.v.r.index.(type) {
 	case *bigIndex:

@@ -137,7 +137,7 @@ func (x *bigIndex) parseSamples(b []byte) (*samples, error) {
 	return x.sorted(s)
 }
 
-// sorted checks that the tokens and positions of the samples ascend, and prepares them for searches.
+// This method checks that the tokens and positions of the samples ascend, and prepares the samples for searches.
 func (x *bigIndex) sorted(from *summary) (*samples, error) {
 	s := &samples{summary: *from}
 	if x.r.murmur {
@@ -168,7 +168,8 @@ func (x *bigIndex) resample(damage error) (*samples, error) {
 	if s := x.samples.value.Load(); s != nil {
 		return s, nil
 	}
-	// First check that the files have not been replaced by another SSTable of the same name. The summary would then only seem damaged.
+	// First check that the files have not been replaced by another SSTable of the same name. After such a replacement, the summary would
+	// seem damaged although it is not.
 	if x.r.opened {
 		if err := x.r.Unchanged(); err != nil {
 			return nil, err
@@ -208,8 +209,8 @@ type stretch struct {
 	pos, end int64
 }
 
-// stretchOf returns the part of Index.db that may contain the given key. That part begins at the last sample that is not after the key.
-// The second argument is a buffer for that sample's key. If the last argument is true, nothing is added to the cache.
+// stretchOf returns the part of Index.db that may contain the key k. That part begins at the last sample that is not after k. The
+// parameter "room" is a buffer for that sample's key. If "sparing" is true, nothing is added to the cache.
 func (x *bigIndex) stretchOf(k *sought, room *[]byte, sparing bool) (stretch, error) {
 	s := x.samples.value.Load()
 	if s != nil {
@@ -234,7 +235,7 @@ func (x *bigIndex) stretchOf(k *sought, room *[]byte, sparing bool) (stretch, er
 	return found, nil
 }
 
-// follows reports whether a partition comes after the key or position k.
+// This method reports whether the partition with the given token and key comes after k, which is a key or the position before a token.
 func (r *Reader) follows(tok token.Token, key []byte, k *sought) bool {
 	if k.beforeKeys {
 		return tok.Compare(k.tok) >= 0

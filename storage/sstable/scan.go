@@ -30,8 +30,8 @@ func (r *Reader) compareBound(tok token.Token, key []byte, b *KeyBound) int {
 	return r.order.compare(tok, key, b.Token, b.Key)
 }
 
-// before reports whether a partition comes before the range. Its counterpart, Reader.behind, reports whether a partition comes after the
-// range.
+// This method reports whether a partition comes before the range. Its counterpart, Reader.behind, reports whether a partition comes after
+// the range.
 func (r *Reader) before(tok token.Token, key []byte, rg *Range) bool {
 	if rg.Start.Open {
 		return false
@@ -200,12 +200,12 @@ func (x *bigIndex) seek(rg *Range) (pos int64, ok bool, err error) {
 	return pos, err == nil && at < x.size, err
 }
 
-// first finds the first index entry that is not before the range. It returns the entry's position in Index.db, and its partition's
-// position in the data. If there is no such entry, the first result is the end of Index.db.
+// This method finds the first index entry that is not before the range. The result "at" is the entry's position in Index.db, and "pos" is
+// the position of the entry's partition in the data. If there is no such entry, "at" is the end of Index.db.
 func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 	if !rg.Start.Open {
-		// Find the last summary sample that is at or before the start of the range. A start without a key may lie before all partitions of
-		// its token, so search for that position.
+		// Find the last summary sample that is at or before the start of the range. If the start has only a token and no key, the range
+		// may include all partitions with that token. So search for the position before all of them.
 		k := sought{key: rg.Start.Key, tok: rg.Start.Token, beforeKeys: rg.Start.Key == nil}
 		s, err := x.stretchOf(&k, new([]byte), false)
 		if err != nil {
@@ -231,8 +231,8 @@ func (x *bigIndex) first(rg *Range) (at, pos int64, err error) {
 // token.
 const behindToken = 0xff
 
-// seek implements partitionIndex. The trie stores only as much of each key as is needed to tell it from the other keys. So if a leaf's
-// path is a prefix of the range's bound, the leaf's partition may lie on either side of that bound.
+// This method implements partitionIndex. The trie stores only as much of each key as is needed to distinguish it from the other keys. So
+// if a leaf's path is a prefix of the range's bound, the leaf's partition may lie on either side of that bound.
 func (x *tries) seek(rg *Range) (pos int64, ok bool, err error) {
 	b := &rg.Start
 	var path []byte

@@ -37,8 +37,8 @@ type partsScan struct {
 	w      window
 	d      decoder
 	p      partition
-	// The first of these two windows reads the entries of Index.db, and s.at is the offset of the next partition's entry. The second
-	// window reads the block indexes of wide partitions.
+	// The window "index" reads the entries of Index.db, and s.at is the offset of the next partition's entry. The window "within" reads
+	// the block indexes of wide partitions.
 	index, within window
 	at            int64
 	blocks        promoted

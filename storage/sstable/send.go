@@ -20,8 +20,8 @@ func IsComponent(name string) bool { return slices.Contains(components[:], name)
 // sendStep is the size of the pieces in which a whole SSTable is sent. A piece of this size fits into a processor's cache.
 const sendStep = 256 << 10
 
-// Send passes the SSTable's files to the given Sink unchanged, except for TOC.txt and Checksums.db. It fails if a file is damaged. It
-// sends CompAttached only if the last argument is true, because older versions refuse that component.
+// Send passes the SSTable's files unchanged to the given Sink. It leaves out TOC.txt and Checksums.db, and fails if a file is damaged. It
+// sends CompAttached only if the parameter "indexes" is true, because older versions of Helenus refuse that component.
 func (r *Reader) Send(sink Sink, indexes bool) error {
 	list, err := Components(r.fs, r.dir, r.desc)
 	if err != nil {
@@ -69,8 +69,8 @@ func (r *Reader) sendComponent(c string, buf []byte, sink Sink) error {
 	return err
 }
 
-// after returns the bound for a range that starts after the token t. A range that starts at the lowest token includes that token, because
-// the empty partition key has that token.
+// This function returns the bound for a range that starts after the token t. As an exception, a range that starts at the lowest token
+// includes that token, because it is the token of the empty partition key.
 func after(t token.Token) KeyBound { return KeyBound{Token: t, Open: t == token.Token{}} }
 
 // Share returns the fraction of the SSTable's data that is in the ranges. The result is exactly 0 if no data is in the ranges, and exactly

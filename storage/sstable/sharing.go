@@ -12,7 +12,7 @@ import (
 // The SSTables of a table mostly have the same columns. The data that are derived from the columns take kilobytes, so thousands of
 // SSTables share one copy of these data.
 
-// sharedColumns is the columns of a header, and what is derived from them. It is safe for concurrent use.
+// sharedColumns holds the columns of an SSTable header, and the data derived from them. It is safe for concurrent use.
 type sharedColumns struct {
 	// header is the header without its minimum timestamp, deletion time and TTL.
 	header Header

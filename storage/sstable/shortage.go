@@ -46,7 +46,8 @@ const (
 type shortageWatch struct {
 	period uint32 // the number of the current period, from 1
 	began  time.Time
-	// These two fields hold the counts of the current and of the previous period. Their field Raise is not set.
+	// The field "now" holds the counts of the current period, and "before" those of the previous period. Shortage.Raise is not set in
+	// either.
 	now, before Shortage
 	warnAt      time.Time // the earliest time of the next warning; zero until misses are harmful
 }
@@ -61,7 +62,8 @@ func (w *shortageWatch) turn(now time.Time) {
 	}
 }
 
-// note counts a read that missed a piece of metadata. The size of that metadata is added to the lacking bytes only once per period.
+// This method counts a read that missed a piece of metadata. It adds the size of that metadata to Shortage.Bytes, but only once per
+// period.
 func (w *shortageWatch) note(s *partState, now time.Time) {
 	if w.turn(now); s.missedIn != w.period {
 		s.missedIn, w.now.Bytes = w.period, w.now.Bytes+s.size

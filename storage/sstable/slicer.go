@@ -4,7 +4,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// cuts is a range of rows in a partition. The range is given as a pair of positions (row.Cut), its start and its end.
+// This type is a range of rows in a partition, given by its start position and its end position.
 type cuts struct{ start, end row.Cut }
 
 // slicer iterates over the rows and markers of a partition that lie within the requested slices.
@@ -23,9 +23,9 @@ type slicer struct {
 	ended  bool         // the partition is at its end
 	open   row.Deletion // open range deletion at the current position
 	edge   unfiltered   // marker at the end of a slice
-	// The remaining fields are used only in reverse order. block is the current block.
+	// The remaining fields are used only when reading in reverse order. The field "block" is the current block.
 	block block
-	// These fields are the offsets of two blocks: the one in which the slice begins, and the one in which it ends.
+	// The field "first" is the offset of the block in which the slice begins, and "last" is the offset of the block in which it ends.
 	first, last int64
 	// items holds the positions of the current block's rows and markers that are still to be returned.
 	items []int64
@@ -180,7 +180,8 @@ func (s *slicer) backward() *unfiltered {
 	return nil
 }
 
-// item decodes one row or marker for reading in reverse. It returns nil if nothing is left of it.
+// This method decodes one row or marker for reading in reverse. It returns nil after an error, and for a row that is empty once dropped
+// columns are left out.
 func (s *slicer) item() *unfiltered {
 	if s.p.plain() {
 		return &s.p.d.u
@@ -195,7 +196,7 @@ func (s *slicer) item() *unfiltered {
 	return u
 }
 
-// fill reads the current block forward and notes its items that are inside the slice.
+// This method reads the current block forward, and records in s.items the positions of the rows and markers that are inside the slice.
 func (s *slicer) fill() {
 	c, b := &s.slices[s.i], &s.block
 	last, inside, open := b.start == s.last, b.start > s.first, b.open

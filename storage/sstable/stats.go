@@ -8,8 +8,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// maxStatistics limits the size of Statistics.db, which is read completely. It can only grow with the names of columns
-// and types.
+// maxStatistics limits the size of Statistics.db, which is read completely. Only the names of columns and types can make that file large.
 const maxStatistics = 16 << 20
 
 // Statistics is the content of Statistics.db. Source: org.apache.cassandra.io.sstable.metadata.MetadataSerializer.

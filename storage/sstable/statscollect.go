@@ -8,8 +8,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// These constants give the number of buckets in the statistics' histograms, the maximum number of bins in the histogram of drop times, and
-// the number of seconds to which drop times are rounded up. Source: org.apache.cassandra.io.sstable.metadata.MetadataCollector.
+// sizeBuckets and cellBuckets are the numbers of buckets in the histograms of partition sizes and of cells per partition. dropBins is the
+// maximum number of bins in the histogram of tombstone drop times. Drop times are rounded up to a multiple of dropRound seconds. Source:
+// org.apache.cassandra.io.sstable.metadata.MetadataCollector.
 const (
 	sizeBuckets = 156
 	cellBuckets = 119
@@ -41,8 +42,8 @@ func (h *histogram) add(v int64) {
 	h.counts[i]++
 }
 
-// stored returns the buckets as they are encoded in the file. The first two buckets both carry the first bound. Each later bucket carries
-// the bound of the previous bucket.
+// This method returns the buckets as they are encoded in the file. Each bucket carries the upper bound of the previous bucket, except that
+// bucket 0 carries its own.
 func (h *histogram) stored() []Bucket {
 	list := make([]Bucket, len(h.counts))
 	for i := range list {

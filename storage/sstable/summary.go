@@ -11,8 +11,8 @@ type summary struct {
 	interval int // number of keys per sample
 	level    int // 128 if no sample was removed
 	fullSize int
-	// The second slice holds the samples. The first holds a little-endian uint32 for each sample: the sample's position in the second
-	// slice, plus the length of the first slice.
+	// The field "bytes" holds the samples. The field "offsets" holds a little-endian uint32 for each sample, which is len(offsets) plus
+	// the sample's position in "bytes".
 	offsets, bytes []byte
 	first, last    []byte
 }

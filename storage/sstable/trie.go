@@ -160,7 +160,7 @@ func (t *trie) link(n *node, pos int64) error {
 type leaf struct {
 	path []byte
 	bits byte
-	// at is the position of the payload in the file. The field b holds the bytes from that position to the end of the page.
+	// The field "at" is the position of the payload in the file. The field b holds the bytes from that position to the end of the page.
 	at int64
 	b  []byte
 }
@@ -223,15 +223,15 @@ func (t *trie) walk(root int64, fn func(l leaf) error) error {
 // spot says where to look for a leaf: in a single node or in its whole subtree.
 type spot struct {
 	pos int64
-	// The first two fields locate the node on the search path: how many bytes of the path lead to the node, and which byte comes next. The
-	// boolean field is true if only the node's own payload is meant, and false if its whole subtree is meant.
+	// The field "depth" is the number of bytes of the search path that lead to the spot. If "itself" is true, the spot is only the node at
+	// that depth. Otherwise the spot is the whole subtree of one of that node's children, and "key" is the byte that leads to the child.
 	depth  int
 	key    byte
 	itself bool
 }
 
-// below returns the last leaf that comes before the given path, and reports whether there is one. If the last argument is true, a leaf
-// exactly at that path counts too. The leaf's path is appended to dst.
+// This method returns the last leaf that comes before the given path, and reports whether there is one. If the parameter "or" is true, a
+// leaf exactly at that path counts too. The leaf's path is appended to dst.
 func (t *trie) below(root int64, path, dst []byte, or bool) (l leaf, ok bool, err error) {
 	var best spot
 	for pos, i := root, 0; ; i++ {
@@ -306,7 +306,7 @@ func (t *trie) above(root int64, path, dst []byte) (l leaf, ok bool, err error) 
 	return l, err == nil, err
 }
 
-// edge returns the first or the last leaf in the part of the trie that s describes. The boolean argument is true to select the last leaf.
+// This method returns the first leaf in the part of the trie that s describes, or the last leaf if the parameter "last" is true.
 func (t *trie) edge(s spot, path, dst []byte, last bool) (leaf, error) {
 	dst = append(dst, path[:s.depth]...)
 	if !s.itself {
@@ -339,7 +339,7 @@ func (t *trie) edge(s spot, path, dst []byte, last bool) (leaf, error) {
 	}
 }
 
-// prefix finds the leaves whose paths are prefixes of the given path, and returns the deepest one.
+// This method finds the leaves whose paths are prefixes of the given path, and returns the deepest one.
 func (t *trie) prefix(root int64, path []byte) (l leaf, ok bool, err error) {
 	for pos, i := root, 0; ; i++ {
 		n, err := t.node(pos)

@@ -198,8 +198,8 @@ type rowTrie struct {
 	v  *Projection
 	w  *window
 	at int64 // position of the entry in Rows.db; the trie comes before it
-	// These three fields are reusable buffers for trie paths. The first holds the path of the position that is being searched for. The
-	// second holds the path of the block that was found, and the third holds the path of the following block.
+	// These are reusable buffers for trie paths. The buffer "path" is for the position that is being searched for, "found" for the block
+	// that was found, and "next" for the block after that one.
 	path, found, next []byte
 }
 
@@ -224,8 +224,8 @@ func (b *rowTrie) leaf(l leaf) (rowBlock, error) {
 	return rb, c.err
 }
 
-// block returns the block that begins at a leaf and ends where the next leaf's block begins. ok is false for the last leaf, which only
-// marks the end of the partition.
+// This method returns the block that begins at the leaf l and ends where the next leaf's block begins. For the last leaf, which only marks
+// the end of the partition, ok is false.
 func (b *rowTrie) block(t *trie, l leaf) (k block, ok bool, err error) {
 	rb, err := b.leaf(l)
 	if err != nil {

@@ -23,8 +23,8 @@ func Union(readers ...*Reader) (*schema.Table, error) {
 	return h.table()
 }
 
-// unite adds the columns of the second list to the first list, unless they are already there. If the lists have different versions of a
-// column's user type, it takes the version with more fields.
+// This function adds the columns of b to a, unless a already has them, and returns the sorted result. If a and b have different versions
+// of a column's user type, it takes the version with more fields.
 func unite(a, b []HeaderColumn) []HeaderColumn {
 	for _, c := range b {
 		if i := slices.IndexFunc(a, func(x HeaderColumn) bool { return x.Name == c.Name }); i < 0 {

@@ -12,12 +12,13 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Verify reads the whole SSTable and returns the first problem: missing components, wrong checksums, a wrong order of
-// partitions, rows or markers, or indexes, summary, filter or statistics that do not match the data.
+// Verify reads the whole SSTable and returns the first problem that it finds. It detects missing components, wrong checksums, and
+// partitions, rows or markers that are out of order. It also checks that the indexes, the summary, the filter and the statistics match the
+// data.
 func (r *Reader) Verify() error { return r.VerifyUntil(func() error { return nil }) }
 
-// VerifyUntil checks the SSTable as Verify does, but can be interrupted. It calls the given function for each partition and row. If that
-// function returns an error, VerifyUntil stops and returns the error.
+// VerifyUntil checks the SSTable as Verify does, but can be interrupted. It calls the callback "stop" for each partition and row. If the
+// callback returns an error, VerifyUntil returns that error at once.
 func (r *Reader) VerifyUntil(stop func() error) error {
 	if _, err := Components(r.fs, r.dir, r.desc); err != nil {
 		return err
@@ -82,8 +83,8 @@ type indexed struct {
 	path     []byte    // path in the trie
 	hash     int       // low byte of the key's hash, or -1 if the index does not store it
 	at       int64     // position of the entry, for error messages
-	// The block index of a wide partition repeats two facts from the data: the length of the partition's header, and the partition
-	// deletion. These fields hold them. The length is 0 if the index does not store these facts.
+	// The block index of a wide partition repeats two facts from the data. The field "head" is the length of the partition's header, and
+	// "deletion" is the partition deletion. If the index does not store these facts, "head" is 0.
 	head     int64
 	deletion row.Deletion
 }
@@ -161,8 +162,8 @@ type verifier struct {
 	seen *seen
 	stop func() error
 	self *Projection
-	// The field summary is the index summary, or nil for the bti format. The field sample is the number of the summary's next sample to
-	// check.
+	// The field "summary" is the index summary, or nil for the bti format. The field "sample" is the number of the summary's next sample
+	// to check.
 	summary *samples
 	sample  int
 	n       int
@@ -267,7 +268,8 @@ func (c *verifier) entry(p *partition, in *indexed, name string) error {
 	return nil
 }
 
-// ends checks what the statistics and the index record about the whole SSTable, such as its first and last key, against the data.
+// This method checks the facts that the statistics and the index record about the whole SSTable, such as its first and last key. It
+// compares them with what was found in the data.
 func (c *verifier) ends(first, last []byte) error {
 	st := &c.r.stats.Stats
 	if st.FirstKey != nil && (!bytes.Equal(st.FirstKey, first) || !bytes.Equal(st.LastKey, last)) {

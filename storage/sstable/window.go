@@ -22,8 +22,8 @@ type paged struct {
 	cache  *cache.Cache // nil if pages are not cached
 	id     uint64
 	waits  *DiskWaits
-	// read is true if the cache may hold pages of the file. If it is false, closing the file skips Cache.Forget, which walks the whole
-	// cache.
+	// The flag "read" is true if the cache may hold pages of the file. While the flag is false, closing the file need not call
+	// Cache.Forget, which walks the whole cache.
 	read atomic.Bool
 }
 
@@ -57,8 +57,8 @@ type heldPage struct {
 	number int64
 }
 
-// page returns the i-th page, which must not be changed. The second result is true if the page lies in the window's own buffer, which the
-// window will reuse.
+// This method returns the i-th page, which must not be changed. The result "mine" is true if the page lies in the window's own buffer,
+// which the window will reuse.
 func (w *window) page(i int64) (b []byte, mine bool, err error) {
 	p, own := w.p, &w.passing[i&1]
 	if len(own.b) > 0 && own.number == i {
@@ -283,8 +283,8 @@ func (w *window) at(pos int64, n int) *cursor {
 	return c
 }
 
-// again is called after decoding with the cursor from window.at. If the cursor had too few bytes, again returns the number of bytes with
-// which to repeat the decoding. Otherwise it returns 0, and any error of the cursor is final.
+// This method is called after decoding with the cursor from window.at. If the cursor had too few bytes, the method returns the number of
+// bytes with which to repeat the decoding. Otherwise it returns 0, and any error of the cursor is final.
 func (w *window) again() int {
 	c := &w.c
 	if c.err != errShort { //nolint:errorlint // it comes as it was made, and this is asked at every turn

@@ -33,7 +33,8 @@ type Writer struct {
 	// These fields describe the previous partition.
 	lastToken token.Token
 	lastKey   []byte
-	// These two fields hold the lowest and the highest clustering or bound that was written. The field after them is a reused buffer.
+	// The fields "lowest" and "highest" hold the lowest and the highest clustering or bound that was written. The field "at" is a reused
+	// buffer.
 	lowest, highest edge
 	at              edge
 	// Reused buffers.
@@ -75,7 +76,7 @@ func NewWriter(fs vfs.FS, dir string, d Descriptor, o WriterOptions) (*Writer, e
 	return w, nil
 }
 
-// give abandons the SSTable after an error. It deletes the files that were created, and returns err.
+// This method abandons the SSTable after an error. It deletes the files that were created, and returns err.
 func (w *Writer) give(err error) error {
 	if e := w.Abort(); e != nil {
 		return fmt.Errorf("%w; and %w", err, e)

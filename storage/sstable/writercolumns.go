@@ -25,15 +25,15 @@ type fileColumn struct {
 	complex   bool
 	droppedAt int64
 	// The following fields locate this column's data in the row that is being written. They are valid only if the field "row" holds that
-	// row's number. The next two fields give the index range of the column's cells. The field "deletion" is the index of the column's
-	// deletion plus one, or 0 if the column has none.
+	// row's number. The column's cells have the indexes [first, last). The field "deletion" is the index of the column's deletion plus
+	// one, or 0 if the column has none.
 	row         uint32
 	first, last int32
 	deletion    int32
 }
 
-// newFileColumns describes the columns of an SSTable that is being written. The first list holds the header's columns in the order of the
-// file. The second list holds the matching columns of the schema.
+// newFileColumns describes the columns of an SSTable that is being written. The parameter "header" lists the header's columns in the order
+// of the file, and "columns" lists the matching columns of the schema.
 func newFileColumns(t *schema.Table, header []HeaderColumn, columns []*schema.Column) fileColumns {
 	cs := fileColumns{list: make([]fileColumn, len(header))}
 	for id := range t.ByID {
@@ -81,7 +81,8 @@ func (cs *fileColumns) arrange(r *row.Row) (complexes bool, err error) {
 		start := i
 		for i++; i < len(r.Cells) && r.Cells[i].Column == id; i++ {
 		}
-		// A column drop may hide some cells, and these can be anywhere among the column's cells. They are skipped when the row is written.
+		// Cells that were written before the column was dropped can be anywhere among the column's cells. They are skipped later, when the
+		// row is written.
 		newest := r.Cells[start].Timestamp
 		for j := start + 1; j < i; j++ {
 			newest = max(newest, r.Cells[j].Timestamp)

@@ -40,7 +40,7 @@ type compression struct {
 	class   string // class name without its package
 	options map[string]string
 	chunk   int // bytes
-	// maxCompressed is the compressed length from which a chunk is stored uncompressed.
+	// A chunk is stored uncompressed if its compressed length would be maxCompressed bytes or more.
 	maxCompressed int
 }
 
@@ -81,7 +81,7 @@ func compressionOf(o *schema.Options, choice CompressionChoice) (*compression, e
 	return c, nil
 }
 
-// slow reports whether a flush should not use the compressor. Source: ICompressor.recommendedUses.
+// This method reports whether the compressor is too slow for flushes. Source: ICompressor.recommendedUses.
 func (c *compression) slow() bool {
 	return c.class == "ZstdCompressor" || c.class == "DeflateCompressor" || c.options["lz4_compressor_type"] == "high"
 }

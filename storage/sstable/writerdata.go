@@ -77,8 +77,8 @@ func (o *output) close() error {
 	return f.Close()
 }
 
-// dataWriter writes Data.db and CompressionInfo.db or CRC.db. The content is appended to buf, from which full chunks
-// are written to the file.
+// dataWriter writes Data.db, together with either CompressionInfo.db or CRC.db. The content is appended to buf, from which full chunks are
+// written to the file.
 type dataWriter struct {
 	out, side output
 	how       *compression // nil if not compressed

@@ -41,7 +41,7 @@ type encoder struct {
 	kept            row.Row // reused buffer for the remaining part of a row
 }
 
-// hides reports whether the row's own deletions, or the enclosing one, delete any of its data.
+// This function reports whether any data of the row r is deleted, either by the row's own deletions or by the deletion "enclosing".
 func hides(r *row.Row, enclosing row.Deletion) bool {
 	active := r.Deletion.Max(enclosing)
 	if active.IsLive() && len(r.Complex) == 0 {
@@ -69,9 +69,9 @@ func hides(r *row.Row, enclosing row.Deletion) bool {
 	return false
 }
 
-// visible returns the row r without its deleted data. Deleted data must not be written, because Cassandra does not apply deletions within
-// a single SSTable, and so would show these data. Most sources have already dropped deleted data, except for deleted counter cells. The
-// result is valid until the next call.
+// This method returns the row r without its deleted data. Deleted data must not be written, because Cassandra does not apply deletions
+// within a single SSTable, and so would show these data. Most sources have already dropped deleted data, except for deleted counter cells.
+// The result is valid until the next call.
 func (e *encoder) visible(r *row.Row, enclosing row.Deletion) *row.Row {
 	if !hides(r, enclosing) {
 		return r
@@ -89,7 +89,7 @@ func (e *encoder) timestamp(dst []byte, ts int64) []byte {
 	return appendVint(dst, uint64(ts-e.minTimestamp))
 }
 
-// local appends a local deletion time, as the signed 32-bit difference from the minimum in the header.
+// This method appends a local deletion time, as the signed 32-bit difference from the minimum in the header.
 func (e *encoder) local(dst []byte, second int64) []byte {
 	return appendVint(dst, uint64(int64(int32(storedLocal(second, e.version)-e.minLocal))))
 }
@@ -146,9 +146,9 @@ func (e *encoder) clustering(dst []byte, values [][]byte) ([]byte, error) {
 	return dst, nil
 }
 
-// row appends a regular or a static row. The last argument is the size of the previous row or marker. The second result gives the start
-// and end of the clustering within the returned bytes. If nothing remains of a regular row, nothing is appended. A static row is always
-// appended.
+// This method appends a regular or a static row. The parameter "previous" is the size of the previous row or marker. The result "prefix"
+// gives the start and end of the clustering within the returned bytes. If nothing remains of a regular row, nothing is appended. A static
+// row is always appended.
 func (e *encoder) row(dst []byte, r *row.Row, static bool, previous int64) (out []byte, prefix [2]int, err error) {
 	cs, flags := &e.regular, byte(0)
 	if static {

@@ -71,11 +71,11 @@ func (x *indexWriter) summary() []byte {
 	return b
 }
 
-// signedDeletion is a marker byte that precedes a deletion with a negative timestamp in version oa. Without it, the sign bit would mean
-// that there is no deletion.
+// signedDeletion is a marker byte that precedes a deletion with a negative timestamp in version oa. Without this byte, the timestamp's
+// sign bit would be read as "no deletion".
 //
-// Deviation: Cassandra writes such a deletion without a marker, and can read neither its own file nor this one. Needs.Version therefore
-// chooses version nb for such data, unless some of the data expire after 2038.
+// Deviation: Cassandra writes such a deletion without a marker byte. It cannot read the deletion back, with or without that byte.
+// Needs.Version therefore chooses version nb for such data, unless some of the data expire after 2038.
 const signedDeletion = 0x8f
 
 // appendDeletion appends a deletion in the encoding that is used before a partition's rows and in indexes.

@@ -148,7 +148,8 @@ func (w *Writer) appendRows(p *row.Partition, start int64) (some bool, err error
 	return true, w.raise(lastKind, last)
 }
 
-// lower is called with the first row or marker of a partition. It updates the SSTable's lowest clustering if that item comes before it.
+// This method is called with u, the first row or marker of a partition. If u comes before the SSTable's lowest clustering so far, u's
+// clustering becomes the new lowest.
 func (w *Writer) lower(u *row.Unfiltered, kind BoundKind) {
 	values := u.Marker.Values
 	if u.Row != nil {
@@ -159,8 +160,8 @@ func (w *Writer) lower(u *row.Unfiltered, kind BoundKind) {
 	}
 }
 
-// raise is called with the encoded clustering of a partition's last row or marker. It updates the SSTable's highest clustering if the
-// given one is higher.
+// This method is called with the encoded clustering of a partition's last row or marker. It updates the SSTable's highest clustering if
+// the given one is higher.
 func (w *Writer) raise(kind BoundKind, prefix []byte) error {
 	w.cursor = cursor{b: prefix}
 	c := &w.cursor

@@ -30,8 +30,8 @@ func (ts *Set) Busy() []*Store {
 		if st.needsWatching() {
 			return false
 		}
-		// Clear the busy flag before checking the store again. A concurrent write may come too late for the second check. Its writer then
-		// finds the flag cleared, and puts the store back on the list of busy stores.
+		// Clear the busy flag before checking the store again. If the second check misses a concurrent write, the writing goroutine finds
+		// the flag cleared, and puts the store back on the list of busy stores.
 		st.busy.Store(false)
 		if st.needsWatching() {
 			st.busy.Store(true)

@@ -85,7 +85,7 @@ func (s Compactable) Acquire() compaction.Moment {
 	return m
 }
 
-// described returns the properties of the file that compaction needs and that never change.
+// This method returns the immutable properties of the SSTable that compaction needs.
 func (f *File) described() *compaction.Table {
 	if t := f.known.Load(); t != nil {
 		return t

@@ -2,7 +2,7 @@ package table
 
 import "github.com/helenusdb/helenus/storage/manifest"
 
-// Empty discards the data of the given stores and of their indexes in one step. The second argument is true if the tables are being
+// Empty discards the data of the given stores and of their indexes in one step. The parameter "gone" is true if the tables are being
 // dropped, and then they accept no more writes. After an error the data are no longer in memory, but may reappear at the next start.
 func (ts *Set) Empty(list []*Store, gone bool) error {
 	var all []*Store
@@ -69,13 +69,14 @@ func (ts *Set) voidUpTo(all []*Store, seq uint64) error {
 	return ts.manifest.Commit(ed)
 }
 
-// emptied holds the data that a store had before Store.clear replaced its state.
+// This type holds the data that a store had before Store.clear replaced the store's state.
 type emptied struct {
 	frozen []*Memtable
 	tables []*File
 }
 
-// clear replaces the state of a store. The caller must hold Set.gate exclusively, which blocks writes, and must call finish on the result.
+// This method replaces the state of a store. The caller must hold Set.gate exclusively, which blocks writes, and must call emptied.finish
+// on the result.
 func (st *Store) clear(fresh *State) emptied {
 	var old emptied
 	st.swap(func(v *State) {

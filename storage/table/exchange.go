@@ -12,8 +12,8 @@ import (
 )
 
 // Exchange removes some live SSTables and adds others, in one durable edit of the manifest. The SSTables to remove are identified by the
-// names that Descriptor.String returns. Their files are deleted when their last reader has finished. The last argument lists SSTables that
-// are in the table's folder but are not live. The same edit marks their files for deletion.
+// names that Descriptor.String returns. Their files are deleted when their last reader has finished. The parameter "void" lists SSTables
+// that are in the table's folder but are not live. The same edit marks their files for deletion.
 //
 // Exchange returns ErrNotLive if an SSTable to remove is not live. After any error nothing has changed, and the files to add still belong
 // to the caller.
@@ -96,8 +96,8 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 	return nil
 }
 
-// named looks up live SSTables by the names that Descriptor.String returns. The resulting map has an entry for each given name. The entry
-// is nil if no live SSTable has that name.
+// This method looks up live SSTables by the names that Descriptor.String returns. The resulting map has an entry for each given name. The
+// entry is nil if no live SSTable has that name.
 func (v *State) named(names []string) map[string]*File {
 	found := make(map[string]*File, len(names))
 	for _, name := range names {

@@ -37,9 +37,9 @@ type File struct {
 	refs atomic.Int64
 	// drop is called when the file is no longer live and no longer used.
 	drop atomic.Pointer[func(*File)]
-	// kept is true if the SSTable's files must be renamed, and not deleted, once the SSTable is no longer live.
+	// The flag "kept" is true if the SSTable's files must be renamed, and not deleted, once the SSTable is no longer live.
 	kept atomic.Bool
-	// known caches the description of this SSTable for the compaction strategies.
+	// The field "known" caches the description of this SSTable for the compaction strategies.
 	known atomic.Pointer[compaction.Table]
 	// filterFalse and filterTrue count the Bloom filter's false and true positives.
 	filterFalse, filterTrue percore.Counter
@@ -50,7 +50,7 @@ func (ts *Set) openTable(st *Store, w manifest.Written) (*File, error) {
 	return ts.openFile(st, w, false)
 }
 
-// openFile implements openTable. The last argument is passed on as sstable.OpenOptions.OnDemand.
+// openFile implements openTable. The parameter onDemand is passed on as sstable.OpenOptions.OnDemand.
 func (ts *Set) openFile(st *Store, w manifest.Written, onDemand bool) (*File, error) {
 	fsys, dir, d, o := ts.root.FS, st.Dir, w.Descriptor, &ts.opts
 	f := &File{fs: fsys, store: st, dir: dir, name: d.String(), opened: time.Now()}
@@ -130,8 +130,8 @@ func (f *File) unref() {
 	f.reader.Close()
 }
 
-// released is called when the last reference to the sstable.Reader is gone. Only then may the files be deleted, because a scan that
-// outlives its table state may have to open them again.
+// This method is called when the last reference to the sstable.Reader is gone. Only then may the files be deleted, because a scan can
+// outlive the State from which it began, and may have to open the files again.
 func (f *File) released() {
 	if drop := f.drop.Load(); drop != nil {
 		(*drop)(f)

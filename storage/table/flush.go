@@ -278,8 +278,8 @@ func EncodingOf(s row.Stats) sstable.EncodingStats {
 // errStopped is returned by await if the caller stops waiting.
 var errStopped = errors.New("the flush has not ended yet")
 
-// await waits until a frozen memtable is on disk or has been discarded. It also returns when an attempt to flush the memtable fails, or
-// when the given channel is closed.
+// This method waits until a frozen memtable is on disk or has been discarded. It also returns when an attempt to flush the memtable fails,
+// or when the channel "stop" is closed.
 func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	a := m.attempt.Load()
 	select {
@@ -294,8 +294,8 @@ func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 	}
 }
 
-// FlushedUpTo returns the sequence number up to which a group of stores no longer needs the commit log. The argument is a function that
-// returns these stores. That function is called while writes are blocked.
+// FlushedUpTo returns the sequence number up to which a group of stores no longer needs the commit log. The callback "list" returns these
+// stores, and is called while writes are blocked.
 func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()

@@ -33,9 +33,9 @@ type indexEntries struct {
 	builders sync.Pool // pools *request.Builder
 }
 
-// These are the columns of the hidden table that stores an index. The partition key is the indexed value. The first two clustering columns
-// hold the two parts of the base partition's token, and the third holds the base partition's key. If the index points to single rows, the
-// base row's clustering follows.
+// These are the columns of the hidden table that stores an index. The partition key, columnValue, is the indexed value. The clustering
+// begins with columnToken and columnTokenRest, the two parts of the base partition's token, followed by columnKey, the base partition's
+// key. If the index points to single rows, the base row's clustering follows.
 const (
 	columnValue schema.ColumnID = iota + 1
 	columnToken
@@ -129,7 +129,7 @@ func (x *indexEntries) clustering(e *index.Entry) [][]byte {
 	return out
 }
 
-// entry returns the entry that a row stores. It copies the bytes.
+// This method decodes the index entry from the clustering of a row of the hidden table. It copies the bytes.
 func (x *indexEntries) entry(clustering [][]byte) index.Entry {
 	e := index.Entry{
 		Token: token.Token{Prefix: binary.BigEndian.Uint64(clustering[0]), Rest: string(clustering[1])},

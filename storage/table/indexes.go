@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// newIndexes returns the classic indexes of the table t. The last argument lists the table's previous indexes, and those that are
-// unchanged are reused. dir is the folder of the base table.
+// newIndexes returns the classic indexes of the table t. The parameter "old" lists the table's previous indexes, of which the unchanged
+// ones are reused. The parameter "dir" is the folder of the base table.
 func (ts *Set) newIndexes(t *schema.Table, dir string, old []*index.Index) []*index.Index {
 	var out []*index.Index
 	for _, def := range t.Indexes {
@@ -95,7 +95,7 @@ func (ts *Set) KeepBuilt(ctx context.Context, st *Store) error {
 	return ts.keepBuilt(ctx, st, complete)
 }
 
-// keepBuilt implements KeepBuilt. The last argument is true if the rows of all live SSTables have been added to the indexes.
+// keepBuilt implements KeepBuilt. The parameter "complete" is true if the rows of all live SSTables have been added to the indexes.
 func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 	all := st.Current().Indexes
 	if ts.manifest == nil || len(all) == 0 {

@@ -28,7 +28,7 @@ type fileIndexes struct {
 // set replaces the open index file with x, which may be nil. The old file is closed as soon as no search holds it.
 func (i *fileIndexes) set(x *attached.File) {
 	old := i.file.Swap(x)
-	// A search still uses the old index file, so keep that file's descriptor open. The search holds no reference to the SSTable, and the
+	// If a search still uses the old index file, keep that file's descriptor open. The search holds no reference to the SSTable, so the
 	// SSTable's files may be deleted at any time.
 	if old.Shared() {
 		old.Pin()
@@ -107,9 +107,9 @@ func (f *File) ReplaceIndexes(write func(io.Writer) error) error {
 	return f.openIndexes()
 }
 
-// renameOverIndexes gives a new file the name of the index file. Windows refuses to replace an open file on a volume without POSIX renaming,
-// such as exFAT or a shared folder. There the old file is first moved aside. A crash between the two steps only makes the node build the
-// indexes again.
+// renameOverIndexes replaces the index file by renaming a new file over it. Windows refuses to replace an open file on a volume without
+// POSIX renaming, such as exFAT or a shared folder. On such a volume, the old file is first moved aside. A crash between the two steps
+// only makes the node build the indexes again.
 func (f *File) renameOverIndexes(name string) error {
 	err := f.fs.Rename(name, f.indexName())
 	if !errors.Is(err, fs.ErrPermission) {

@@ -122,7 +122,7 @@ func (x *Excerpt) At(v *State, tok token.Token) *State {
 	return x.of(v)
 }
 
-// of returns a copy of the State v that has only the SSTables listed in x.positions. The SSTables keep their order.
+// This method returns a copy of the State v that has only the SSTables listed in x.positions. The SSTables keep their order.
 func (x *Excerpt) of(v *State) *State {
 	tables := x.state.SSTables[:0]
 	if tables == nil {

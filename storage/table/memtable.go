@@ -23,17 +23,18 @@ type Memtable struct {
 	unlogged atomic.Bool
 	// upTo is the commit log's sequence number at the moment when the memtable was frozen. Later memtables hold only records with higher
 	// numbers.
-	//
-	// The two fields below are also set at that moment, and each provides a channel. The first channel is closed when the memtable is on
-	// disk or its data have been discarded. The second is closed when an attempt to flush the memtable fails.
-	upTo    uint64
-	done    chan struct{}
+	upTo uint64
+	// The channel "done" is created when the memtable is frozen. It is closed when the memtable is on disk or its data have been
+	// discarded.
+	done chan struct{}
+	// The field "attempt" is first set when the memtable is frozen. The channel attempt.failed is closed when an attempt to flush the
+	// memtable fails.
 	attempt atomic.Pointer[attempt]
 	// ofIndexes holds the index memtables that were frozen at the same time. They are flushed together.
 	ofIndexes []indexMemtable
-	// The slice holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its memtable
-	// had nothing to write. The flag is true while the slice is valid: from the moment the SSTables are written until the manifest lists
-	// them. Store.publishing guards both fields.
+	// The field "files" holds the SSTables that a flush has written from this memtable and its index memtables. An element is nil if its
+	// memtable had nothing to write. The flag "written" is true while "files" is valid: from the moment the SSTables are written until the
+	// manifest lists them. Store.publishing guards both fields.
 	files   []*File
 	written bool
 }
@@ -50,8 +51,8 @@ type attempt struct {
 	err    error
 }
 
-// newMemtable returns an empty memtable. The second argument is its expected size in bytes, which is the size of the previous memtable, or
-// 0.
+// newMemtable returns an empty memtable. The parameter "expected" is the size in bytes that the memtable is likely to reach. Callers pass
+// the size of the previous memtable, or 0.
 func newMemtable(t *schema.Table, expected int64) *Memtable {
 	m := &Memtable{Table: memtable.NewFor(t, expected), Born: time.Now()}
 	m.Attached.Define(attached.Of(t), true)
@@ -76,8 +77,8 @@ func (m *Memtable) redefine(t *schema.Table, indexes []*attached.Index) {
 	m.Attached.Define(indexes, m.Empty())
 }
 
-// wrote records that the memtable holds data from the commit log record with the sequence number seq. If seq is 0, the data have no log
-// record.
+// This method records that the memtable holds data from the commit log record with the sequence number seq. If seq is 0, the data have no
+// log record.
 func (m *Memtable) wrote(seq uint64) {
 	if seq == 0 && !m.unlogged.Load() {
 		m.unlogged.Store(true)

@@ -23,8 +23,8 @@ type Metrics struct {
 	scans         percore.Counter // reads of ranges
 	flushes       atomic.Int64
 	flushBytes    atomic.Int64
-	// The first three histograms hold the durations of sampled reads, scans and writes, in nanoseconds. The last one counts, for every
-	// partition lookup, how many SSTables had the partition.
+	// readTime, scanTime and writeTime hold the durations of sampled reads, scans and writes, in nanoseconds. tablesPerRead records, for
+	// every partition lookup, how many SSTables had the partition.
 	readTime, scanTime, writeTime, tablesPerRead latency.Histogram
 	// These fields summarise how many live rows and how many tombstones recent sampled reads have scanned. Each holds a mean and a
 	// maximum.
@@ -68,9 +68,9 @@ type Figures struct {
 	LiveScanned, TombstoneScanned Recent
 }
 
-// Latencies holds four histograms of one table. The first three hold the durations of local partition reads, range reads and writes, in
-// nanoseconds. The fourth counts how many SSTables a partition read touched. Source: TableMetrics.readLatency, rangeLatency, writeLatency,
-// sstablesPerReadHistogram.
+// Latencies holds four histograms of one table. The fields Read, Scan and Write hold the durations of local partition reads, range reads
+// and writes, in nanoseconds. SSTablesPerRead records how many SSTables a partition read touched. Source: TableMetrics.readLatency,
+// rangeLatency, writeLatency, sstablesPerReadHistogram.
 type Latencies struct{ Read, Scan, Write, SSTablesPerRead latency.Distribution }
 
 // Summaries are a table's histograms for monitoring. They cover the durations of requests in nanoseconds, and how much data each read has

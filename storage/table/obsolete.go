@@ -25,8 +25,8 @@ type obsoleteFiles struct {
 	files    []*File
 }
 
-// add schedules the deletion of an SSTable that is no longer live. Its files are deleted once nobody uses it and the manifest on disk no
-// longer names it. add takes over the caller's reference.
+// This method schedules the deletion of an SSTable that is no longer live. The files are deleted once nobody uses the SSTable and the
+// manifest on disk no longer names it. The method takes over the caller's reference.
 func (o *obsoleteFiles) add(f *File) {
 	drop := func(f *File) {
 		o.mu.Lock()

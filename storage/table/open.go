@@ -36,7 +36,7 @@ type pendingFile struct {
 // NewOpening returns an Opening without stores.
 func (ts *Set) NewOpening() *Opening { return &Opening{set: ts} }
 
-// Add cleans the folder of a store, and queues the store's live SSTables for opening. The boolean argument is true if the operator has
+// Add cleans the folder of a store, and queues the store's live SSTables for opening. The parameter "meant" is true if the operator has
 // removed SSTables on purpose. Missing SSTables are then dropped from the manifest instead of causing an error.
 func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	live, err := st.Recover(st.Schema(), meant, found)
@@ -52,8 +52,8 @@ func (o *Opening) Add(st *Store, meant bool, found *folder.Findings) error {
 	return nil
 }
 
-// Finish opens the SSTables in parallel, and gives them to their stores. It calls the given function for each SSTable that cannot be
-// opened. If that function returns nil, Finish goes on without the SSTable.
+// Finish opens the SSTables in parallel, and gives them to their stores. It calls the callback "unopenable" for each SSTable that cannot
+// be opened. If the callback returns nil, Finish goes on without that SSTable.
 func (o *Opening) Finish(unopenable func(*Store, sstable.Descriptor, error) error) error {
 	ts := o.set
 	vfs.Each(ts.root.FS, len(o.pending), func(i int) {

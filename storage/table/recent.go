@@ -9,8 +9,8 @@ import (
 // previous one.
 const recentWindow = 5 * time.Minute
 
-// recent keeps the mean and the maximum of the values that were added in the current and the previous time window. Each window lasts for
-// recentWindow. The zero value is empty. It is safe for concurrent use.
+// This type keeps the mean and the maximum of the values that were added in the current and the previous time window. Each window lasts
+// for recentWindow. The zero value is empty. It is safe for concurrent use.
 type recent struct {
 	mu          sync.Mutex // guards the rest
 	began       time.Time  // start of the current window

@@ -7,9 +7,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Replace changes the schema while no write is in progress. Its arguments are, in order: the stores of the new schema, the old table
-// definitions, the new table definitions, and a map from each altered table's store to its new definition. Replace returns the classic
-// indexes that the altered tables had under the old schema.
+// Replace changes the schema while no write is in progress. The parameter "next" holds the stores of the new schema. The parameters
+// "before" and "after" hold the old and the new table definitions. The map "changed" gives the new definition for each altered table's
+// store. Replace returns the classic indexes that the altered tables had under the old schema.
 func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Store]*schema.Table) map[*Store][]*index.Index {
 	ts.indexed.Store(indexedAfter(*ts.indexed.Load(), before, after, next))
 	changes := make(map[*Store]func(*State), len(changed))
@@ -31,8 +31,8 @@ func (ts *Set) Replace(next Stores, before, after Definitions, changed map[*Stor
 	return indexes
 }
 
-// indexedAfter returns the new value of Set.indexed after a schema change. That map gives the base table's store for the id of each
-// index's hidden table. The first argument is the old map.
+// indexedAfter returns the new value of Set.indexed after a schema change. That map leads from the id of each index's hidden table to the
+// store of its base table. The parameter "indexed" is the old map.
 func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Stores {
 	next := indexed
 	for was, is := range after.Diff(before) {
@@ -46,9 +46,9 @@ func indexedAfter(indexed Stores, before, after Definitions, stores Stores) *Sto
 	return &next
 }
 
-// redefined prepares a change of a table's definition. It takes the table's current State v and the new definition t, and returns a
-// function that applies the change. Until that function is called, the store's SSTables and indexes must not change. The store's memtables
-// may change.
+// This function prepares a change of a table's definition. It takes the table's current State v and the new definition t, and returns a
+// function that applies the change. Until the returned function is called, the store's SSTables and indexes must not change. The store's
+// memtables may change.
 func redefined(v *State, t *schema.Table, indexes []*index.Index) func(*State) {
 	tables := make([]SSTable, len(v.SSTables))
 	for i := range v.SSTables {

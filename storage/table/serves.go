@@ -22,7 +22,7 @@ func (st *Store) Serves(t *schema.Table) bool {
 	return now == t || follows(now, t)
 }
 
-// follows reports whether the first table definition could have been derived from the second by ALTER statements.
+// This function reports whether ALTER statements could have turned the table definition "was" into the definition "now".
 func follows(now, was *schema.Table) bool {
 	same := func(a, b *schema.Column) bool {
 		return a.ID == b.ID && a.Kind == b.Kind && a.Desc == b.Desc && (a.Type == b.Type || a.Type.String() == b.Type.String())

@@ -59,8 +59,8 @@ type Options struct {
 // Events holds the callbacks through which a Set reports changes to the engine. Only the callback Damaged may be nil. A callback must not
 // change the Set.
 type Events struct {
-	// Opened is called for a new SSTable before it becomes live. The second argument is true if the SSTable replaces one that has a graph
-	// for vector search.
+	// Opened is called for a new SSTable before it becomes live. The parameter "graphs" is true if the SSTable replaces one that has a
+	// graph for vector search.
 	Opened func(f *File, graphs bool)
 	// Flushed is called with the SSTable that has replaced a memtable.
 	Flushed func(*File)
@@ -113,7 +113,7 @@ func (ts *Set) All() *Stores { return ts.stores.Load() }
 // Get returns the store of a table, or nil.
 func (ts *Set) Get(id schema.UUID) *Store { return ts.stores.Load().At(id) }
 
-// Write is a write that has begun. Until its end, the tables, their indexes and their active memtables are not replaced.
+// Write represents a write in progress. Until Write.End is called, the tables, their indexes and their active memtables are not replaced.
 type Write struct{ gate *sync.RWMutex }
 
 // BeginWrite begins a write. Several writes can run at once.

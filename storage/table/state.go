@@ -27,8 +27,8 @@ type State struct {
 	Indexes  []*index.Index
 	Attached []*attached.Index
 	Layout   *row.Layout
-	// Rebuilding is true while the classic indexes are being rebuilt after the node has started. An index that is not built during that
-	// time was usable before the restart.
+	// Rebuilding is true while the classic indexes are being rebuilt after the node has started. During that time, an index may count as
+	// not built although it was usable before the restart.
 	Rebuilding bool
 	// RowCacheID identifies the table definition in the row cache, and SetID identifies the set of SSTables. CachedRows is the number of
 	// rows cached per partition. All three are 0 without a row cache.
@@ -101,7 +101,7 @@ func (h Held) Release() {
 	}
 }
 
-// OnlyMemory reports whether the active memtable is the only one and there are no SSTables.
+// OnlyMemory reports whether all data are in the active memtable, so that there are neither frozen memtables nor SSTables.
 func (v *State) OnlyMemory() bool { return len(v.SSTables) == 0 && len(v.Frozen) == 0 }
 
 // Empty reports whether there is no data.

@@ -30,13 +30,13 @@ type Store struct {
 	table atomic.Pointer[schema.Table]
 	state atomic.Pointer[State]
 	mu    sync.Mutex // held while state is replaced
-	// publishing is held while the store's set of SSTables changes. The change is made first in the manifest, and then in the store's
-	// State.
+	// The lock "publishing" is held while the store's set of SSTables changes. The change is made first in the manifest, and then in the
+	// store's State.
 	publishing sync.Mutex
 	gone       atomic.Bool // the table was dropped
 	release    func()      // called to allow the removal of the table's folder
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known
-	// busy says that the store is on the Set's list of stores that the maintenance loop has to check.
+	// The flag "busy" says that the store is on the Set's list of stores that the maintenance loop has to check.
 	busy atomic.Bool
 	// queued says that the store is in the flush queue. Guarded by the queue's lock.
 	queued bool
@@ -46,8 +46,8 @@ type Store struct {
 	ttl          ttlRecord
 	rows         *RowCache // nil for none
 	truncations  atomic.Int64
-	// adopting is held while imported or streamed SSTables become live and are indexed. It must be taken before all other locks.
-	// Set.KeepBuilt takes it as a shared lock.
+	// The lock "adopting" is held while imported or streamed SSTables become live and are indexed. It must be taken before all other
+	// locks. Set.KeepBuilt takes it as a shared lock.
 	adopting sync.RWMutex
 }
 
@@ -200,7 +200,7 @@ func (st *Store) assignCacheIDs(old, next *State, sameSSTables bool) {
 	}
 }
 
-// RowCache caches the merged content that SSTables have of a partition. It is nil if row_cache_size is 0.
+// RowCache caches partitions, each merged from all SSTables that contain it. It is nil if row_cache_size is 0.
 type RowCache struct {
 	*cache.Cache
 	Requests, Hits atomic.Int64

@@ -41,8 +41,8 @@ func (ts *Set) saveTTL(st *Store) error {
 	return ts.opts.TTLs.Set(st.ID, st.LongestTTL)
 }
 
-// RecoverTTLs assumes the longest possible TTL for the tables whose records are lost, so that their expired values wait
-// for a repair. Call it at a start, when the SSTables are open and before the commit log is replayed.
+// RecoverTTLs handles the tables whose record of their longest TTL is lost. It assumes the longest possible TTL for them, so that their
+// expired values are not purged before a repair. Call it at startup, after the SSTables are opened and before the commit log is replayed.
 func (ts *Set) RecoverTTLs() {
 	var lost []schema.UUID
 	var names []string

@@ -36,7 +36,7 @@ type ImportOptions struct {
 	Again bool
 }
 
-// ErrForeign is wrapped if an SSTable has partitions in ImportOptions.Foreign.
+// ErrForeign is wrapped by the error for an SSTable that has partitions in the token ranges of ImportOptions.Foreign.
 var ErrForeign = errors.New("it has partitions of which this node is no replica")
 
 // importDir is a subfolder of a table's folder for files copied from another volume during an import.
@@ -57,7 +57,7 @@ func (tr *Service) ImportFolder(ctx context.Context, id schema.UUID, dir string,
 	return tr.importFolder(ctx, st, dir, o)
 }
 
-// importFolder implements ImportFolder. The caller has exclusive use of the table for imports, as Service.begin grants it.
+// importFolder implements ImportFolder. The caller must have called Service.begin, so that no other import works on the table.
 func (tr *Service) importFolder(ctx context.Context, st *table.Store, dir string, o ImportOptions) (int, error) {
 	fsys := tr.root.FS
 	if info, err := fsys.Stat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.Dir {
@@ -155,9 +155,10 @@ func (tr *Service) take(ctx context.Context, st *table.Store, dir string, found 
 // views would not be updated.
 var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 
-// takeExamined makes checked SSTables live. It then removes the original files, unless the boolean argument is true. If the originals are
-// in the table's own folder, the same manifest edit marks them for deletion, so that a crash cannot make them live twice. The callback is
-// called just before the SSTables become live. If it returns false, nothing is imported and the error wraps errViewsBehind.
+// takeExamined makes checked SSTables live. It then removes the original files, unless the parameter "stay" is true. If the originals are
+// in the table's own folder, the same manifest edit marks them for deletion, so that they cannot be imported a second time after a crash.
+// The callback viewsReady is called just before the SSTables become live. If viewsReady returns false, nothing is imported and the error
+// wraps errViewsBehind.
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
@@ -267,7 +268,7 @@ func (tr *Service) importCopies(ctx context.Context, st *table.Store, dir string
 }
 
 // importTables imports checked SSTables from another folder on the same volume. It hard-links them into the table's folder under new
-// names, and calls the given function to make them live.
+// names, and calls the callback "publish" to make them live.
 func (tr *Service) importTables(ctx context.Context, st *table.Store, from string, tables []manifest.Written, publish func([]manifest.Written) error) error {
 	if err := st.Make(); err != nil {
 		return err

@@ -43,9 +43,9 @@ func (in *Incoming) Room() (int64, error) {
 	return free - in.service.host.MemoryBytes(), err
 }
 
-// Receive writes the files of one SSTable. It calls the given function, which must pass the pieces of the files to the sink that it gets.
-// If Receive succeeds, the caller must call the returned function, which syncs and indexes the SSTable and may take long. After an error
-// the files are deleted. Several SSTables can be received at once.
+// Receive writes the files of one SSTable. It calls the callback "fill" with a Sink, to which the callback must pass the pieces of the
+// files. If Receive succeeds, the caller must call the returned function "keep", which syncs and indexes the SSTable and may take long.
+// After an error the files are deleted. Several SSTables can be received at once.
 func (in *Incoming) Receive(p Part, fill func(sstable.Sink) error) (keep func(context.Context) error, err error) {
 	tr, st, w := in.service, in.store, p.Written
 	if d, _, err := sstable.ParseFile(w.Descriptor.File(sstable.CompData)); err != nil || d != w.Descriptor {

@@ -32,8 +32,8 @@ type Outgoing struct {
 	ranges token.Ranges
 }
 
-// Outgoing flushes a table and returns its SSTables that have data in the given ranges. If the last argument is true, an SSTable that lies
-// completely inside the ranges is sent unchanged.
+// Outgoing flushes a table and returns its SSTables that have data in the given ranges. If the parameter "whole" is true, an SSTable that
+// lies completely inside the ranges is sent unchanged.
 func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ranges, whole bool) (*Outgoing, error) {
 	st, err := tr.find(id)
 	if err != nil {
@@ -72,7 +72,7 @@ func (tr *Service) Outgoing(ctx context.Context, id schema.UUID, ranges token.Ra
 	return o, nil
 }
 
-// Send passes the SSTable that Parts[i] describes to the given sink. The boolean argument is true if the receiver accepts index files.
+// Send passes the SSTable that Parts[i] describes to the given sink. The parameter "indexes" is true if the receiver accepts index files.
 // Several SSTables can be sent at once.
 func (o *Outgoing) Send(i int, indexes bool, sink sstable.Sink) error {
 	p, t := &o.Parts[i], o.tables[i]

@@ -39,7 +39,7 @@ func (tr *Service) Refresh(ctx context.Context, table schema.UUID) (int, error) 
 }
 
 // Adopt imports the SSTables that were put into table folders before the node started. An SSTable is left where it is if it cannot be
-// imported, or if the given function returns an error for its table.
+// imported, or if the callback "admit" returns an error for the SSTable's table.
 func (tr *Service) Adopt(stats *Adoption, admit func(*schema.Table) error) {
 	for st := range tr.tables.All().Values() {
 		if st.Tidy {

@@ -138,8 +138,8 @@ func (s *Staging) put(name string, size int64, r io.Reader) error {
 	return errors.Join(fsys.Rename(partial, path.Join(s.dir, name)), fsys.SyncDir(s.dir))
 }
 
-// Import verifies the SSTables, makes them live, and finally calls the given function. It can be repeated after an error or a crash. If an
-// SSTable is damaged, all files are dropped, so that the next attempt receives them again.
+// Import verifies the SSTables, makes them live, and finally calls the callback "then". Import can be repeated after an error or a crash.
+// If an SSTable is damaged, all files are dropped, so that the next attempt receives them again.
 func (s *Staging) Import(ctx context.Context, then func() error) error {
 	return s.inTurn(ctx, func() error { return s.importAll(ctx, then) })
 }

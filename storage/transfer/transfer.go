@@ -92,8 +92,8 @@ func (tr *Service) holds(id schema.UUID) bool {
 	return st != nil && !st.Current().Empty()
 }
 
-// makeLive calls the given function, which must make the new SSTables in the store's folder live. makeLive then adds their rows to the
-// indexes. If the function fails, makeLive removes the new SSTables.
+// makeLive calls the callback "publish", which must make the SSTables in "added" live. These SSTables are already in the store's folder.
+// makeLive then adds their rows to the indexes. If the callback fails, makeLive removes the new SSTables.
 func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manifest.Written, publish func() error) error {
 	return st.Adopt(ctx, func() error {
 		older := map[*table.File]bool{}
@@ -111,8 +111,8 @@ func (tr *Service) makeLive(ctx context.Context, st *table.Store, added []manife
 	})
 }
 
-// indexTables adds the rows of newly imported SSTables to the table's classic indexes. The last argument is the set of SSTables that were
-// live before the import. indexTables indexes every live SSTable that is not in this set. So if a compaction has already replaced an
+// indexTables adds the rows of newly imported SSTables to the table's classic indexes. The parameter "older" is the set of SSTables that
+// were live before the import. indexTables indexes every live SSTable that is not in this set. So if a compaction has already replaced an
 // imported SSTable, the compaction's output is indexed instead.
 func (tr *Service) indexTables(ctx context.Context, st *table.Store, older map[*table.File]bool) error {
 	v := st.Acquire()

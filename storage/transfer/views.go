@@ -28,7 +28,7 @@ func (tr *Service) needsRewrite(t *schema.Table) bool { return len(t.Views) > 0 
 // rewriteChunk is the size in bytes at which a rewriter ends a mutation.
 const rewriteChunk = 256 << 10
 
-// all reads the listed SSTables in a folder, and applies their content through the write path. It then makes these writes durable.
+// This method reads the listed SSTables in a folder, and applies their content through the write path. It then makes these writes durable.
 func (w *rewriter) all(ctx context.Context, dir string, list []manifest.Written) error {
 	for _, x := range list {
 		r, err := sstable.Open(w.service.root.FS, dir, x.Descriptor, sstable.OpenOptions{Table: w.table})
@@ -58,7 +58,7 @@ func (w *rewriter) sstable(ctx context.Context, r *sstable.Reader) error {
 	return src.Err()
 }
 
-// partition writes one partition through the write path. It leaves out the static row, because views have no static columns.
+// This method writes one partition through the write path. It leaves out the static row, because views have no static columns.
 func (w *rewriter) partition(p *row.Partition) error {
 	w.builder.Reset(w.table, p.Key, p.Token)
 	if !p.Deletion.IsLive() {

@@ -20,21 +20,21 @@ const (
 // GraphBytes returns the memory that Build needs for each vector.
 func (s *Set) GraphBytes() int { return s.CodeSize() + 4*Degree*16/15 + 32 }
 
-// ErrNotInMemory is returned by Build if it needs the vectors in memory, but the set reads them through a Source. Build needs them in
-// memory if their quantized codes are too coarse to tell them apart. It must then compare the full vectors, in random order.
+// ErrNotInMemory is returned by Build if it needs the vectors in memory, but the set reads them through a Source. That happens if the
+// quantized codes are too coarse to distinguish the vectors. Build must then compare the full vectors, and accesses them in random order.
 var ErrNotInMemory = errors.New("the graph of these vectors needs them in memory")
 
 // Build builds the search graph for a set, which must not be empty. It returns nil if a graph would not speed up searches. The same set
 // always gives the same graph. If the set has a Source, the graph lacks the vectors, so it can only be stored and not searched.
 //
-// Build reports its progress to the given function, passing the number of vectors that it has processed since the previous call. It stops
-// if that function returns an error.
+// Build reports its progress to the callback "step", passing the number of vectors processed since the previous call. Build stops if the
+// callback returns an error.
 func Build(s *Set, step func(vectors int) error) (*Graph, error) {
 	n := s.Len()
 	g := &Graph{Set: s, Twins: make([]uint32, n)}
 	if g.Quantizer, g.Codes = quantize(s); g.Codes == nil && s.Metric == DotProduct {
-		// Build no graph, because the set has no usable quantized codes. A graph needs distances, and a dot product becomes a distance
-		// only in those codes (see Quantizer.lift).
+		// Build no graph, because the set has no usable quantized codes. A graph needs distances. For the metric DotProduct, only the
+		// codes provide distances (see Quantizer.lift).
 		return nil, step(n)
 	}
 	if s.Source != nil {
@@ -97,8 +97,8 @@ func (b *builder) chainTwins() (firsts []uint32) {
 
 const (
 	leastWidth = 48
-	// To choose the beam width, a build makes test searches for the ten nearest neighbors of a vector. The first constant is the number of
-	// these searches. The second is how many neighbors they may miss in total for a width to be accepted.
+	// To choose the beam width, a build makes calibrationProbes test searches, each for the ten nearest neighbors of a vector. A width is
+	// accepted if these searches miss at most calibrationMisses neighbors in total.
 	calibrationProbes, calibrationMisses = 100, 20
 )
 

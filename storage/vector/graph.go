@@ -20,10 +20,10 @@ type Graph struct {
 	Quantizer *Quantizer
 	Codes     []int8
 	// Links holds the neighbor lists of all vectors, level by level. Each list has room for Degree neighbors. If a vector has fewer, the
-	// constant named none marks the end of its list.
+	// constant "none" marks the end of its list.
 	Links []uint32
-	// Twins links the vectors that the graph cannot tell apart into chains. Twins[i] is the next vector in the chain of vector i, or 0 at
-	// its end. Only the first vector of a chain has links in the graph.
+	// Twins holds chains of vectors that look equal to the graph. Twins[i] is the next vector in the chain of vector i, or 0 at the
+	// chain's end. Only the first vector of a chain has links in the graph.
 	Twins []uint32
 	// Width is the beam width (the number of candidates kept) with which a search finds nearly all of the ten nearest vectors. The more
 	// evenly the vectors fill their space, the larger it is.
@@ -66,8 +66,8 @@ type walker struct {
 	starts   []int
 	codeSize int
 	source   Source // nil if the arrays are in memory
-	// asked is a reused buffer for the positions that are passed to the Source. The array after it is a reused buffer for the result of
-	// walker.distances.
+	// The field "asked" is a reused buffer for the positions that are passed to the Source. The field "measured" is a reused buffer for
+	// the result of walker.distances.
 	asked    [1]uint32
 	measured [Batch]float32
 	// beam holds the nearest vectors so far, in order.
@@ -110,7 +110,7 @@ func (w *walker) links(level int, at uint32) []uint32 {
 	return w.Links[list*Degree:][:Degree]
 }
 
-// twinOf returns the next vector in a chain of vectors that the graph cannot tell apart (see Graph.Twins), or 0 at the end of the chain.
+// twinOf returns the next vector in a chain of vectors that look equal to the graph (see Graph.Twins), or 0 at the end of the chain.
 func (w *walker) twinOf(at uint32) uint32 {
 	switch {
 	case w.source == nil:
@@ -182,7 +182,7 @@ func (w *walker) distance(p *point, at uint32) float32 {
 	return w.between(p.floats, w.Set.At(at))
 }
 
-// between returns the distance between two vectors that are given as floats, not as quantized codes.
+// This method returns the distance between two vectors that are given as floats, not as quantized codes.
 func (w *walker) between(a, b []float32) (d float32) {
 	if w.Set.Metric == Euclidean {
 		d = best.Distance(a, b)
@@ -205,8 +205,8 @@ func (w *walker) enter(p *point, level int) {
 	}
 }
 
-// walk searches one level of the graph, starting from the vectors in the beam. The beam is the list of the vectors nearest to p that were
-// found so far, and the last argument limits its length. The search ends when no link from the beam leads to a nearer vector.
+// This method searches one level of the graph, starting from the vectors in the beam. The beam lists the vectors nearest to p that were
+// found so far, and holds at most "width" of them. The search ends when no link from the beam leads to a nearer vector.
 func (w *walker) walk(p *point, level, width int) {
 	for i := range w.beam {
 		w.beam[i].expanded = false
@@ -249,8 +249,8 @@ func (w *walker) visit(at uint32) {
 	}
 }
 
-// admit inserts x into the beam, which is the sorted list of the nearest vectors so far, and returns the index of x there. If the beam
-// already has the given maximum length, the farthest vector is dropped.
+// This method inserts x into the beam, which is the sorted list of the nearest vectors so far, and returns the index of x there. If the
+// beam already holds "width" vectors, the farthest one is dropped.
 func (w *walker) admit(x near, width int) int {
 	low, high := 0, len(w.beam)
 	for low < high {
@@ -268,16 +268,16 @@ func (w *walker) admit(x near, width int) int {
 	return low
 }
 
-// reranked returns how many candidates a search must score again in order to return the given number of results. The candidates are chosen
-// by their quantized codes, and are then scored by their full vectors.
+// This function returns how many candidates a search must score again in order to return "limit" results. The candidates are chosen by
+// their quantized codes, and are then scored by their full vectors.
 func reranked(limit int) int { return limit + limit/2 + 8 }
 
 // walkCost estimates the cost of a graph search. A search with the beam width w takes about as long as Sift needs to compare walkCost*w
 // vectors.
 const walkCost = 100
 
-// WidthFor returns the beam width for a search. The first argument is the number of results wanted, and the second is the number of
-// consecutive vectors to search among. It returns 0 if Sift would be faster than Search.
+// WidthFor returns the beam width for a search that wants "limit" results from a range of "count" consecutive vectors. It returns 0 if
+// Sift would be faster than Search.
 func (g *Graph) WidthFor(limit, count int) int {
 	width := max(g.Width*(limit+24)/48, g.Width, 2*limit) * (g.size() / max(count, 1))
 	if width >= count/walkCost {

@@ -17,8 +17,8 @@ type kernels struct {
 
 const codeLanes = 32
 
-// best holds the fastest kernels that give correct results on this processor. No single test machine can run all kernels, so each process
-// checks its own at startup.
+// The variable "best" holds the fastest kernels that give correct results on this processor. No single test machine can run all kernels,
+// so each process checks at startup the kernels that it could use.
 var best = func() *kernels {
 	list := append(available(), plain)
 	return list[slices.IndexFunc(list, (*kernels).agree)]

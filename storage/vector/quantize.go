@@ -102,7 +102,8 @@ func train(s *Set) *Quantizer {
 	return z
 }
 
-// quantize returns the codes of a set, or nil if they cannot tell neighbors apart, as with few dimensions or tight clusters.
+// This function returns a Quantizer and the quantized codes of a set's vectors. It returns nil if the codes are too coarse to distinguish
+// neighbors, as happens with few dimensions or tight clusters.
 func quantize(s *Set) (*Quantizer, []int8) {
 	n, size := s.Len(), s.CodeSize()
 	if size > maxCoded {

@@ -89,7 +89,8 @@ func (s *Set) Append(v []byte) {
 	*last = AppendFloats(*last, v)
 }
 
-// run returns one or more consecutive vectors from the start of the range [first, end). It may return fewer vectors than the range has.
+// This method returns one or more consecutive vectors from the start of the range [first, end). It may return fewer vectors than the range
+// has.
 func (s *Set) run(first, end uint32) []float32 {
 	if s.Source != nil {
 		return as[float32](s.Source.Run(VectorArray, first, end))

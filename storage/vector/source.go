@@ -35,7 +35,7 @@ type Source interface {
 	Run(a Array, first, end uint32) []byte
 }
 
-// as reinterprets a byte slice as a slice of numbers, without copying.
+// This function reinterprets a byte slice as a slice of numbers, without copying.
 func as[T int8 | uint32 | float32](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))/unsafe.Sizeof(T(0)))
 }
@@ -52,8 +52,8 @@ func itemsOf(s Source, a Array, at []uint32) [][]byte {
 	return items
 }
 
-// Subset selects vectors of a Set. It passes the selected positions in [first, end) to the callback, in order and at most Batch at a time.
-// A nil Subset selects all vectors.
+// Subset selects vectors of a Set. It passes the selected positions in [first, end) to the callback "take", in order and at most Batch at
+// a time. A nil Subset selects all vectors.
 type Subset func(first, end uint32, take func(at []uint32))
 
 // Where returns the Subset of the vectors that pass a test.

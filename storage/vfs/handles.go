@@ -21,7 +21,8 @@ type Handles struct {
 	limit int
 	mu    sync.Mutex // guards the rest, and Handle.slot
 	open  []*Handle  // the handles that have a descriptor
-	// hand is the cursor of the CLOCK algorithm. It is the index in the list above at which the next search for an idle descriptor begins.
+	// The field "hand" is the cursor of the CLOCK algorithm. It is the index in Handles.open at which the next search for an idle
+	// descriptor begins.
 	hand int
 }
 
@@ -71,7 +72,7 @@ type Handle struct {
 	modified int64 // the file's time in Unix nanoseconds
 	users    int32 // reads in progress, plus one after Pin
 	slot     int32 // the position in Handles.open while file is set
-	// used is true if the file has been read since Handles.closeIdle last examined this Handle.
+	// The flag "used" is true if the file has been read since Handles.closeIdle last examined this Handle.
 	used   bool
 	closed bool
 }
@@ -115,8 +116,8 @@ func (at *Place) Name(name string) (*Handle, error) {
 	return &Handle{at: at, name: name, size: info.Size, modified: info.ModTime.UnixNano()}, nil
 }
 
-// open opens the file's descriptor. If the argument is true, it also verifies that the name still refers to the same file. The caller must
-// hold h.mu.
+// This method opens the file's descriptor. If the parameter "check" is true, it also verifies that the name still refers to the same file.
+// The caller must hold h.mu.
 func (h *Handle) open(check bool) error {
 	name := path.Join(h.at.Dir, h.name)
 	f, err := h.at.FS.Open(name)
@@ -153,7 +154,7 @@ func (h *Handle) check(name string) error {
 	return nil
 }
 
-// use returns the descriptor and increments h.users. The descriptor stays open until the caller decrements that count.
+// This method returns the descriptor and increments h.users. The descriptor stays open until the caller decrements that count.
 func (h *Handle) use() (File, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -253,8 +254,8 @@ func (p *Handles) removeLocked(h *Handle) {
 	p.open[last], p.open = nil, p.open[:last]
 }
 
-// closeIdle closes one descriptor that is not in use, and reports whether it did. If the argument is false, it closes a descriptor only if
-// the limit is exceeded.
+// closeIdle closes one descriptor that is not in use, and reports whether it did. If the parameter "needed" is false, it closes a
+// descriptor only if the limit is exceeded.
 func (p *Handles) closeIdle(needed bool) bool {
 	if p == nil {
 		return false

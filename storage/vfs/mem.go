@@ -25,7 +25,8 @@ type Mem struct {
 	mu    sync.Mutex // guards the rest
 	dirs  map[string]bool
 	files map[string]*memNode
-	// The field durable holds the file names that SyncDir has made durable. The field pending lists the later changes of names, in order.
+	// The field "durable" holds the file names that SyncDir has made durable. The field "pending" lists the later changes of names, in
+	// order.
 	durable map[string]*memNode
 	pending []nameChange
 	locks   map[string]bool
@@ -36,7 +37,7 @@ type Mem struct {
 // memVolume is the size that Space reports without a capacity.
 const memVolume = 1 << 50
 
-// nameChange is a change of a folder entry. It makes a name refer to a file's content, or removes the name if the field node is nil.
+// nameChange is a change of a folder entry. It makes a name refer to a file's content, or removes the name if the field "node" is nil.
 type nameChange struct {
 	name string
 	node *memNode
@@ -52,7 +53,7 @@ type memNode struct {
 	dirty  []memMutation // writes since then, in order
 }
 
-// memMutation is a write at the given offset of a file. If the field data is nil, it is a truncation to that offset instead.
+// memMutation is a write at the offset "off" of a file. If the field "data" is nil, it is a truncation to that offset instead.
 type memMutation struct {
 	off  int64
 	data []byte
@@ -146,7 +147,7 @@ func (m *Mem) KillClone() *Mem {
 	return out
 }
 
-// pendingLocked counts the pending changes of names in a folder, from the i-th on.
+// pendingLocked counts the name changes in m.pending[i:] that belong to the folder dir.
 func (m *Mem) pendingLocked(dir string, i int) int {
 	n := 0
 	for ; i < len(m.pending); i++ {

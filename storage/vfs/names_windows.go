@@ -13,7 +13,8 @@ const (
 	sharePrefix  = devicePrefix + `UNC\`
 )
 
-// withoutDevicePrefix returns the ordinary form of a path, which may also have slashes.
+// withoutDevicePrefix returns the ordinary form of a path, without devicePrefix. Unlike the prefixed form, the ordinary form may use
+// slashes as separators.
 func withoutDevicePrefix(name string) string {
 	if rest, ok := strings.CutPrefix(name, sharePrefix); ok {
 		return `\\` + rest

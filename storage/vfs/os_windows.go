@@ -27,7 +27,8 @@ func IsBroken(err error) bool {
 		windows.ERROR_DISK_OPERATION_FAILED, windows.ERROR_NETNAME_DELETED, windows.ERROR_UNEXP_NET_ERR, syscall.EIO, syscall.EROFS)
 }
 
-// isUnsupported reports whether an error means that the file system lacks an operation. NTFS gives a file at most 1,024 names.
+// isUnsupported reports whether an error means that the file system lacks an operation. ERROR_TOO_MANY_LINKS counts too, because NTFS
+// allows at most 1,024 hard links to a file.
 func isUnsupported(err error) bool {
 	return isAny(err, errors.ErrUnsupported, windows.ERROR_INVALID_FUNCTION, windows.ERROR_TOO_MANY_LINKS, syscall.EPERM)
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // Slashed converts a path of the operating system to the slash-separated form that an FS takes. The name of a Windows share keeps its
-// backslashes. With slashes, the package "path" would shorten two leading slashes to one, and so turn the share into a folder of the
-// current drive.
+// backslashes. If they became slashes, the package "path" would shorten the two leading slashes to one, and so turn the share into a
+// folder of the current drive.
 func Slashed(name string) string {
 	name = withoutDevicePrefix(name)
 	volume := filepath.VolumeName(name)

@@ -4,7 +4,7 @@ package vfs
 
 import "os"
 
-// unknownSpace is the size reported if the system cannot tell it.
+// unknownSpace is the size that Space reports on a system where the real disk space cannot be determined.
 const unknownSpace = 1 << 50
 
 // Space implements FS. On this system it always reports free space.

@@ -28,10 +28,11 @@ type FS interface {
 	Open(name string) (File, error)
 	// Remove deletes a file.
 	Remove(name string) error
-	// Rename renames a file and replaces an existing one. Between two folders, a power cut can lose the file under both
-	// names; use Link, SyncDir and Remove instead.
+	// Rename renames a file, and replaces any existing file with the new name. If the two names are in different folders, a power cut can
+	// lose the file under both names. Use Link, SyncDir and Remove for such a move.
 	Rename(from, to string) error
-	// Link gives a file a second name, which must not exist. Both names share content and Sync.
+	// Link gives a file a second name, which must not exist yet. Both names refer to the same content, so a Sync through either one covers
+	// both.
 	Link(from, to string) error
 	// MkdirAll creates a folder and its parents.
 	MkdirAll(dir string) error
