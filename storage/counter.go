@@ -128,7 +128,7 @@ func (l *leader) lead(m *request.Mutation) (request.Mutation, error) {
 	return b.Mutation(), c.Err()
 }
 
-// read loads the stored counter shards of one row, or of the static row, into the leader's map of stored shards. It ignores deletions.
+// This method loads the stored counter shards of one row, or of the static row, into the map l.there. It ignores deletions.
 func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) error {
 	clear(l.there)
 	for _, mem := range append(slices.Clip(l.state.Frozen), l.state.Mem) {
@@ -174,8 +174,8 @@ func (l *leader) read(m *request.Mutation, static bool, clustering [][]byte) err
 	return nil
 }
 
-// note copies the local host's counter shards from the row r into the leader's map of stored shards. It skips a shard if the map already
-// has one that is at least as new. r may be nil.
+// This method copies the local host's counter shards from the row r into the map l.there. It skips a shard if the map already has one that
+// is at least as new. r may be nil.
 func (l *leader) note(r *row.Row) {
 	if r == nil {
 		return

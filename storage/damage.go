@@ -90,8 +90,8 @@ func (e *Engine) salvaging(s compaction.Store, l compaction.Live, lost []token.R
 	return e.losing(st, Loss{Ranges: lost, Since: l.MinLocal})
 }
 
-// unopenable handles a live SSTable that cannot be opened at startup. A corrupt SSTable can be spared if other replicas have its rows, or
-// if it belongs to an index, which can be rebuilt. In that case unopenable sets the SSTable aside and returns nil.
+// This method handles a live SSTable that cannot be opened at startup. The node can do without a corrupt SSTable if other replicas have
+// its rows, or if it belongs to an index, which can be rebuilt. In that case the method sets the SSTable aside and returns nil.
 func (e *Engine) unopenable(st *table.Store, d sstable.Descriptor, why error) error {
 	if !errors.Is(why, sstable.ErrCorrupt) && !errors.Is(why, ErrCorrupt) {
 		return why

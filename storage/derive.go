@@ -73,7 +73,7 @@ func (d *deriver) derive(ms []request.Mutation) error {
 	return nil
 }
 
-// partition computes the view updates for mutations that all change the same partition. st is the base table's store, and v is that
+// This method computes the view updates for mutations that all change the same partition. st is the base table's store, and v is that
 // store's state.
 func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutation) error {
 	t := v.Layout.Table
@@ -141,7 +141,7 @@ func (d *deriver) partition(st *table.Store, v *table.State, ms []*request.Mutat
 	return d.applyPending(ms[0].Token, 0)
 }
 
-// row computes the view updates for a changed row, after finding the deletions that cover it.
+// This method computes the view updates for a changed row, after finding the deletions that cover the row.
 func (d *deriver) row(views []*materialized.View, c materialized.Change, over deletions) {
 	c.Deleted = over.partition
 	if c.After != nil {
@@ -158,9 +158,9 @@ func (d *deriver) row(views []*materialized.View, c materialized.Change, over de
 	}
 }
 
-// applyPending passes the collected view updates of a base partition to the ViewRouter. It does nothing unless the updates exceed the
-// second argument, which is a size in bytes. Normally the updates later share a commit log record with the write to the base table. If
-// they are too large for that, applyPending writes them at once.
+// applyPending passes the collected view updates of a base partition to the ViewRouter. It does nothing unless the size of the updates, in
+// bytes, exceeds the parameter "above". Normally the updates later share a commit log record with the write to the base table. If they are
+// too large for that, applyPending writes them at once.
 func (d *deriver) applyPending(base token.Token, above int) error {
 	if d.bytes <= above || len(d.changes) == 0 {
 		return nil
@@ -188,8 +188,8 @@ type deletions struct {
 	ranges    *row.Ranges
 }
 
-// touched returns the deletions in the mutations, and the rows of the partition that the mutations may change. The rows are given either
-// as one slice per row, in clustering order, or as one slice for the whole partition.
+// This function returns the deletions in the mutations, and the rows of the partition that the mutations may change. The rows are given
+// either as one slice per row, in clustering order, or as one slice for the whole partition.
 func touched(t *schema.Table, ms []*request.Mutation) (over deletions, wanted []row.Slice, err error) {
 	over.partition = row.Live
 	whole := false

@@ -42,8 +42,8 @@ func (e *Engine) Drain(ctx context.Context) error {
 	return e.releaseLog()
 }
 
-// dirty reports whether a memtable holds a write that is not on disk. Entries of an index under construction do not
-// count, because the next start rebuilds it.
+// This method reports whether a memtable holds a write that is not on disk. Entries of an index under construction do not count, because
+// the next start rebuilds that index.
 func (e *Engine) dirty() bool {
 	for st := range e.tables.All().Values() {
 		if v := st.Current(); !v.Mem.Clean() || len(v.Frozen) > 0 {

@@ -103,15 +103,15 @@ type Engine struct {
 	// These are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
 	// of such a write may already hold a lock from Engine.locks.
 	bases [256]sync.Mutex
-	// change serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
+	// This mutex serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
 	change sync.Mutex
-	// The first field records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is unknown.
-	// The second field is the generation number for the next schema. The third lists the tables that have data on this node but are
-	// missing from the schema. Such tables have no store.
-	before     *manifest.Run
+	// This field records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is unknown.
+	before *manifest.Run
+	// This is the generation number for the next schema.
 	generation uint64
-	waiting    map[schema.UUID]bool
-	listed     table.Definitions // the tables of the last SetSchema
+	// This set holds the tables that have data on this node but are missing from the schema. Such tables have no store.
+	waiting map[schema.UUID]bool
+	listed  table.Definitions // the tables of the last SetSchema
 }
 
 // Open opens an engine's folder and creates any missing parts. If dir is "", the engine keeps everything in memory. The caller must call
@@ -246,8 +246,8 @@ func (e *Engine) open(dir string) error {
 	return e.openChanges()
 }
 
-// FlushLog returns when everything applied so far would survive a kill of the process. Call it before telling anyone
-// about a write. It costs almost nothing if there is nothing new.
+// FlushLog returns once all writes applied so far would survive a kill of the process. Call it before acknowledging a write. It costs
+// almost nothing if there are no new writes.
 func (e *Engine) FlushLog() error {
 	if e.log == nil {
 		return nil
@@ -316,7 +316,7 @@ func (e *Engine) Close() error {
 // Indexer returns the builder of storage-attached and SASI indexes.
 func (e *Engine) Indexer() *indexing.Indexer { return e.indexer }
 
-// HasFiles reports whether the engine keeps SSTables. An engine in memory can neither send nor receive them.
+// HasFiles reports whether the engine keeps SSTables. An engine that keeps its data only in memory can neither send nor receive SSTables.
 func (e *Engine) HasFiles() bool { return e.dir != "" }
 
 // Transfers returns the service that imports, sends and receives SSTables.

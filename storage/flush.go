@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// sequence returns the sequence number of the last commit log record. That record and all earlier ones have been applied to memtables. If
-// writes can be running, the caller must block them by holding the write gate of table.Set exclusively.
+// This method returns the sequence number of the last commit log record. That record and all earlier ones have been applied to memtables.
+// If writes can be running, the caller must block them by holding the write gate of table.Set exclusively.
 func (e *Engine) sequence() uint64 {
 	if seq := e.replayed.Load(); seq != 0 {
 		return seq

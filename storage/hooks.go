@@ -101,7 +101,7 @@ func (e *Engine) beforeDiscard(list []*table.Store, dropped bool) (failed error)
 	return failed
 }
 
-// bringing calls the Bringing hook, and then syncs the commit log so that the hook's writes are durable.
+// This method calls the Bringing hook, and then syncs the commit log so that the hook's writes are durable.
 func (e *Engine) bringing(t *schema.Table) error {
 	if h := e.hooks.Load().Bringing; h != nil {
 		h(t)

@@ -29,7 +29,7 @@ func (e *Engine) BuildIndex(ctx context.Context, table schema.UUID, name string)
 	return e.fillIndex(ctx, table, name, false)
 }
 
-// fillIndex implements BuildIndex. If the last argument is true, it fills the index even if the index is already built.
+// fillIndex implements BuildIndex. If the parameter "again" is true, it fills the index even if the index is already built.
 func (e *Engine) fillIndex(ctx context.Context, id schema.UUID, name string, again bool) error {
 	st := e.tables.Get(id)
 	if st == nil {
@@ -104,7 +104,7 @@ func (e *Engine) RebuildIndex(ctx context.Context, id schema.UUID, name string) 
 		return err
 	}
 	for _, f := range old {
-		// ErrNotLive is fine: a compaction has replaced the SSTable, which shows that it was intact.
+		// ErrNotLive is fine: a compaction has replaced the SSTable, which shows that the SSTable was intact.
 		if err := e.tables.Exchange(entries, []string{f.Descriptor().String()}, nil, nil); err != nil && !errors.Is(err, table.ErrNotLive) {
 			return err
 		}
@@ -145,7 +145,7 @@ func (e *Engine) rebuildIndexes(st *table.Store) {
 	e.buildIndexes()
 }
 
-// changeIndexes finishes a change of a store's classic (not storage-attached) indexes. The first argument lists the indexes from before
+// changeIndexes finishes a change of a store's classic (not storage-attached) indexes. The parameter "old" lists the indexes from before
 // the change. changeIndexes frees the dropped indexes, and registers the new indexes with the compaction manager. If the table is empty,
 // it also marks the new indexes as built.
 func (e *Engine) changeIndexes(old []*index.Index, st *table.Store) {

@@ -86,7 +86,7 @@ func (e *Engine) Relabel(table schema.UUID, tables ...manifest.Written) error {
 }
 
 // MarkRepaired marks data as repaired, which means that all replicas have it. It marks the given token ranges, but only in the SSTables
-// that were live at the given time. That time must come from time.Now. An SSTable that also has data of other ranges is split. SSTables
+// that were live at the time "at". That time must come from time.Now. An SSTable that also has data of other ranges is split. SSTables
 // that compaction has written since that time stay unrepaired, because they may have newer data.
 func (e *Engine) MarkRepaired(ctx context.Context, id schema.UUID, ranges token.Ranges, at time.Time) error {
 	live, err := e.Live(id)

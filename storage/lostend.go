@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/storage/manifest"
 )
 
-// A log that damage has cut short looks the same as a log whose end was torn by a power cut. Checksums cannot tell the two cases apart. So
-// the commit log and the manifest are checked against each other. Each of them shows how long the other must be at least.
+// A log that damage has cut short looks the same as a log whose end was torn by a power cut. Checksums cannot distinguish the two cases.
+// So the commit log and the manifest are checked against each other. Each of them implies a minimum length for the other.
 
 // The manifest records the last sequence number of the commit log once per sync period, but no more often than every minNotePeriod.
 const minNotePeriod, defaultNotePeriod = time.Second, 10 * time.Second
@@ -41,8 +41,8 @@ func manifestAdvice(e *Engine) string {
 		"were not flushed", path.Join(e.dir, manifest.Name), e.logDir)
 }
 
-// checkManifestEnd returns an error if the manifest has lost its last edits. It must run before the start deletes any file: an SSTable
-// that such a manifest lists as unfinished may have become the only copy of its rows.
+// checkManifestEnd returns an error if the manifest has lost its last edits. It must run before the startup deletes any file. Such a
+// manifest may list an SSTable as unfinished although that SSTable has become the only copy of its rows.
 func checkManifestEnd(e *Engine, emptied bool) error {
 	if err := e.log.CheckBeginning(); err != nil {
 		return fmt.Errorf("%w. %s", err, manifestAdvice(e))

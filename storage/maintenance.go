@@ -30,8 +30,8 @@ func (e *Engine) kick() {
 	wake.Up(e.wakeCleaner)
 }
 
-// relieved is called when a memtable has been freed. It wakes the cleaner goroutine, which deletes unneeded log segments and SSTables. It
-// wakes the maintenance loop only if writes are being throttled.
+// This method is called when a memtable has been freed. It wakes the cleaner goroutine, which deletes unneeded log segments and SSTables.
+// It wakes the maintenance loop only if writes are being throttled.
 func (e *Engine) relieved() {
 	if wake.Up(e.wakeCleaner); e.throttle.pressure.Load() != nil {
 		wake.Up(e.throttle.wake)
@@ -196,8 +196,8 @@ func (e *Engine) checkPeriods(now time.Time) (next time.Duration) {
 	return next
 }
 
-// computePressure decides how writes must be throttled when the memtables use the given number of bytes. It returns the existing pressure
-// value if that already refuses writes for the same reason, or already makes them wait for memory.
+// computePressure decides how writes must be throttled when the memtables use the given number of bytes. If writes are already being
+// refused for the same reason, or are already waiting for memory, it returns the existing pressure object.
 func (e *Engine) computePressure(used int64) *pressure {
 	old := e.throttle.pressure.Load()
 	if err := e.checkDisk(old != nil && errors.Is(old.refuse, errDiskFull), used); err != nil {
@@ -238,8 +238,8 @@ const (
 // data_disk_usage_percentage_fail_threshold.
 var errDiskFull = overloaded("Write request failed because disk usage exceeds failure threshold")
 
-// checkDisk returns errDiskFull if the volume of the data or of the commit log is full. The first parameter says whether the disk was full
-// at the previous check. The second is the size of the memtables in bytes.
+// checkDisk returns errDiskFull if the volume of the data or of the commit log is full. The parameter "was" is true if the disk was full
+// at the previous check. The parameter "used" is the size of the memtables in bytes.
 func (e *Engine) checkDisk(was bool, used int64) error {
 	left := int64(math.MaxInt64)
 	segment := int64(e.opts.SegmentSize) // the log allocates its next segment in advance
@@ -289,8 +289,8 @@ func (e *Engine) releaseLog() error {
 	return e.log.Release(seq)
 }
 
-// This method returns the error with which writes are refused when failing flushes have tied up too much memory. Flushing the healthy
-// tables could not free enough then. Otherwise it returns nil.
+// This method returns an error for refusing writes if failing flushes have tied up too much memory, and nil otherwise. Too much means that
+// flushing the healthy tables could not free enough.
 func (e *Engine) stuck() error {
 	held := int64(0)
 	var worst error

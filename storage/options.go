@@ -93,14 +93,14 @@ type Options struct {
 	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. If the
 	// commit log has no room, these writes are durable only after Sync or a flush.
 	Essential schema.UUID
-	// DiskLost makes the start give up the SSTables whose files are missing.
+	// DiskLost makes the engine, at startup, give up the SSTables whose files are missing.
 	DiskLost bool
 	// Restored says that an operator has put a snapshot of the whole node in place. It implies DiskLost.
 	Restored bool
 	// Generation identifies the generation of the metadata log that supplied the schema for Replay.
 	Generation uint64
 	// LogLost, unless nil, is called by Replay when the commit log was emptied although it may have held writes. The next start cannot
-	// detect the loss any more, so LogLost must record it durably. An error ends the replay.
+	// detect the loss any more, so LogLost must record the loss durably. An error ends the replay.
 	LogLost func() error
 	// Damaged is called when a read first finds a live SSTable damaged. LogFailed is called when the commit log fails for good. Both may
 	// be nil, and must not block.
@@ -221,15 +221,15 @@ type CompactionOptions struct {
 	Obsolete func(t *schema.Table) func(key []byte, r *row.Row) bool
 	// Now is the clock that decides when tombstones can be purged and when data expires; nil means the system clock.
 	Now func() time.Time
-	// Latest is the clock for the deletion times of new tombstones. The engine also derives numbers from it that must never repeat. This
-	// clock may be ahead of CompactionOptions.Now, which is also its default.
+	// Latest is the clock for the deletion times of new tombstones. The engine also uses it to derive numbers that must never repeat.
+	// Latest may be ahead of CompactionOptions.Now, and defaults to that clock.
 	Latest func() time.Time
 	// Horizon, unless nil, limits which tombstones are left out of the answers to other nodes. Whether a tombstone is old enough is
 	// normally decided against the read's own time. If Horizon returns an earlier time, that time is used instead.
 	Horizon func() time.Time
 }
 
-// now returns the current time from the clock that decides whether data has expired.
+// This method returns the current time from the clock that decides whether data has expired.
 func (o *Options) now() time.Time {
 	if f := o.Compaction.Now; f != nil {
 		return f()
@@ -237,8 +237,8 @@ func (o *Options) now() time.Time {
 	return time.Now()
 }
 
-// latest returns the current time from the clock CompactionOptions.Latest. The engine uses that time for new tombstones, and for numbers
-// that must not repeat.
+// This method returns the current time from the clock CompactionOptions.Latest. The engine uses that time for new tombstones, and for
+// numbers that must not repeat.
 func (o *Options) latest() time.Time {
 	if f := o.Compaction.Latest; f != nil {
 		return f()

@@ -38,7 +38,7 @@ func (e *Engine) Split(r *request.Read) *request.Split {
 	return nil
 }
 
-// DiskWaits returns the tracker that reports whether reads wait for the disk. It returns nil for an engine in memory.
+// DiskWaits returns the tracker that reports whether reads wait for the disk. It returns nil if the engine keeps its data only in memory.
 func (e *Engine) DiskWaits() *sstable.DiskWaits { return e.waits }
 
 // ReadAll returns everything that is stored of a table, as reading.Reader.Walk does. No limit on tombstones applies.

@@ -44,14 +44,14 @@ type replay struct {
 	workers []replayWorker
 	idle    sync.WaitGroup // counts unapplied batches
 	ended   sync.WaitGroup // counts running workers
-	// free holds the empty batches. There are two batches for each worker, so that one can be filled while the other is applied.
+	// This channel holds the empty batches. There are two batches for each worker, so that one can be filled while the other is applied.
 	free  chan *replayBatch
 	most  int // number of bytes to read before a batch is handed over
 	bytes int // bytes read since the last batch
 
 	// buffers holds the segment buffers; the last is being filled.
 	buffers []*segmentMemory
-	// synced names the last commit log segment that the method recapture has synced.
+	// This field names the last commit log segment that replay.recapture has synced.
 	synced string
 
 	unknown, truncated int
@@ -88,7 +88,7 @@ type replayBatch struct {
 	segment string
 }
 
-// replayItem is the start and end of a mutation in its segment. There are millions of them, so it has no pointers.
+// A replayItem holds the start and end of a mutation in its segment. It has no pointers, because a replay creates millions of these items.
 type replayItem struct {
 	prefix     uint64 // first bits of the partition's token
 	seq        uint64
@@ -122,7 +122,7 @@ func newReplay(e *Engine, s *schema.Snapshot) *replay {
 	return r
 }
 
-// buffer returns a buffer for the next segment. It waits until all mutations in that buffer are applied.
+// This method returns a buffer for the next segment. It first waits until all mutations that are still in that buffer have been applied.
 func (r *replay) buffer(size int) []byte {
 	r.give()
 	m := r.buffers[0]
@@ -272,7 +272,7 @@ func touch(segment []byte, items []replayItem) (sum byte) {
 // bucketBits is the number of token bits that select a bucket.
 const bucketBits = 14
 
-// buckets sorts a batch by the first bits of the tokens, because writes to neighbouring partitions use the same memory.
+// This type sorts a batch by the first bits of the tokens, because writes to neighbouring partitions use the same memory.
 type buckets struct {
 	ends    [1<<bucketBits + 1]uint32
 	sorted  []replayItem

@@ -14,8 +14,8 @@ import (
 )
 
 // Scrub rewrites every SSTable, including damaged ones, and returns what was lost (nodetool scrub). It drops a whole partition if the
-// partition is out of order, or if its rows are damaged or out of order. It purges nothing. The last argument is the number of concurrent
-// tasks; 0 uses all task slots.
+// partition is out of order, or if its rows are damaged or out of order. It purges nothing. The parameter "jobs" is the number of
+// concurrent tasks; 0 uses all task slots.
 //
 // Deviation: Cassandra writes out-of-order partitions to a separate SSTable.
 func (m *Manager) Scrub(ctx context.Context, table schema.UUID, jobs int) ([]Damage, error) {
@@ -27,7 +27,8 @@ func (m *Manager) Salvage(ctx context.Context, table schema.UUID) ([]Damage, err
 	return m.scrub(ctx, table, 1, true)
 }
 
-// Lossless reports whether Salvage would keep all rows of a table, as it does when only the index of an SSTable is damaged.
+// Lossless reports whether Salvage would keep all rows of a table. That is the case, for example, if only the index of an SSTable is
+// damaged.
 func (m *Manager) Lossless(ctx context.Context, table schema.UUID) (bool, error) {
 	m.mu.Lock()
 	st := m.stores[table]
@@ -107,9 +108,8 @@ func (m *Manager) probe(ctx context.Context, l *row.Layout, t Live) (map[int64]b
 	})
 }
 
-// FindDamage is the first pass of a scrub: it returns the positions of an SSTable's damaged partitions. After each partition, it passes
-// the current position in the uncompressed data to the callback. If the callback returns an error, FindDamage stops and returns that
-// error.
+// FindDamage is the first pass of a scrub: it returns the positions of an SSTable's damaged partitions. After each partition, it calls
+// "progress" with the current position in the uncompressed data. If "progress" returns an error, FindDamage stops and returns that error.
 func FindDamage(l *row.Layout, table *sstable.Projection, progress func(int64) error) (map[int64]bool, error) {
 	damaged, _, err := findDamage(l, table, progress)
 	return damaged, err
@@ -122,10 +122,10 @@ func findDamage(l *row.Layout, table *sstable.Projection, progress func(int64) e
 	defer src.Close()
 	var order merge.CheckedRows
 	damaged = map[int64]bool{}
-	// These are the last two distinct tokens of intact partitions, with the earlier token first. A lost range must begin at the earlier
-	// token, because a damaged partition may have the same token as the last intact one.
+	// The variable "last" is the token of the latest intact partition, and "sound" is the closest lower token of an intact partition. A
+	// lost range must begin at "sound", because a damaged partition may have the same token as the latest intact one.
 	var sound, last token.Token
-	// seen is the number of damaged partitions that precede the last intact partition.
+	// The variable "seen" counts the damaged partitions that precede the latest intact partition.
 	seen := 0
 	for p := src.Next(); p != nil; p = src.Next() {
 		at, tok := src.Start(), p.Token

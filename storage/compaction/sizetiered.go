@@ -5,7 +5,7 @@ import "slices"
 // sizeTiered merges SSTables of similar size. Source: SizeTieredCompactionStrategy.
 type sizeTiered struct{ o *options }
 
-// splitMin is the smallest size, in bytes, down to which a major compaction with --split-output halves its outputs. Source:
+// splitMin is the size, in bytes, at which a major compaction with --split-output stops halving its outputs. Source:
 // org.apache.cassandra.db.compaction.writers.SplittingSizeTieredCompactionWriter.
 const splitMin = 50 << 20
 
@@ -82,10 +82,9 @@ next:
 	return out
 }
 
-// interesting chooses a bucket to compact, and returns its SSTables. The two numbers are the minimum number of SSTables that a bucket must
-// have, and the maximum number to return. Among the eligible buckets, the one with the smallest SSTables is chosen. The result is nil if
-// no bucket is eligible. Source: SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not
-// count.
+// This method chooses a bucket to compact, and returns up to "most" of its SSTables. A bucket is eligible if it has "least" or more
+// SSTables. Among the eligible buckets, the one with the smallest SSTables is chosen. The result is nil if no bucket is eligible. Source:
+// SizeTieredCompactionStrategy.mostInterestingBucket. Deviation: how often an SSTable is read does not count.
 func (o *options) interesting(buckets []*bucket, least, most int) []*Table {
 	var best []*Table
 	var bestAverage int64

@@ -35,13 +35,13 @@ type slicer struct {
 	m     *Manager
 	job   *Job
 	store Store
-	// task is the template for the next slice's task. Its Level and LevelBytes continue where the last slice has ended.
+	// This field is the template for the next slice's task. Its Level and LevelBytes continue where the previous slice has ended.
 	task  Task
 	entry *Entry
 }
 
-// compact merges some SSTables of the task, and divides them into slices if that helps. The last argument is the recursion depth. It is 0
-// in the first call, which gets all inputs, and grows each time a slice is divided again.
+// This method merges the given SSTables, and divides them into slices if that helps. The parameter "round" is the recursion depth. The
+// depth is 0 in the first call, which gets all inputs of the task, and grows each time a slice is divided again.
 func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error {
 	room, err := s.m.room(s.store)
 	if err != nil {
@@ -104,7 +104,7 @@ func (s *slicer) merge(ctx context.Context, inputs []*Table) error {
 	return nil
 }
 
-// step runs one step of the task. It then deletes the files of the replaced SSTables, because the next step needs their disk space.
+// This method runs one step of the task. It then deletes the files of the replaced SSTables, because the next step needs their disk space.
 func (s *slicer) step(ctx context.Context, t *Task, entry *Entry) (*output, error) {
 	defer s.store.Reclaim()
 	return s.m.step(ctx, s.job, s.store, t, entry)
@@ -125,7 +125,7 @@ func boundsWithin(bounds []token.Token, tables []*Table) []token.Token {
 	return bounds[from:to]
 }
 
-// cutsOf divides a task into slices, and returns the tokens between the slices, in order. The last argument is the usable disk space in
+// cutsOf divides a task into slices, and returns the tokens between the slices, in order. The parameter "room" is the usable disk space in
 // bytes. If there is enough space, each slice ends where an output would end anyway.
 func cutsOf(t *Task, inputs []*Table, room int64) (cuts []token.Token) {
 	total, shardEnds := totalSize(inputs), boundsWithin(t.Bounds, inputs)
@@ -173,7 +173,7 @@ func prefixAt(tables []*Table, low, high uint64, bytes float64) uint64 {
 	return low
 }
 
-// nearest searches a sorted list for the token that is closest to the given token. It compares only the tokens' prefixes.
+// This function searches a sorted list for the token that is closest to the token "at". It compares only the tokens' prefixes.
 func nearest(tokens []token.Token, at token.Token) token.Token {
 	i := sort.Search(len(tokens)-1, func(i int) bool { return tokens[i].Prefix/2+tokens[i+1].Prefix/2 >= at.Prefix })
 	return tokens[i]

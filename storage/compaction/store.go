@@ -8,14 +8,14 @@ import (
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 
-// ErrGone is wrapped if an input of a task is no longer live, because the store was truncated or dropped.
+// ErrGone is wrapped in the error of a task whose input is no longer live, because the store was truncated or dropped.
 var ErrGone = errors.New("an SSTable of the compaction is no longer live")
 
 // Live is a live SSTable of a store.
 type Live struct {
 	*Table
-	// Projection reads the SSTable with the columns of the store's schema. If that is impossible it is nil, and Err
-	// says why.
+	// Projection reads the SSTable with the columns of the store's schema. If the SSTable cannot be read that way, Projection is nil and
+	// Err says why.
 	Projection *sstable.Projection
 	Reader     *sstable.Reader
 	Err        error

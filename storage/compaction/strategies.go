@@ -21,7 +21,7 @@ type state struct {
 
 func stateOf(t *Table) state { return state{t.Repaired(), t.Pending} }
 
-// Strategies holds a table's compaction strategies, one for each repair state. For one goroutine at a time. Source:
+// Strategies holds a table's compaction strategies, one for each repair state. It is not safe for concurrent use. Source:
 // org.apache.cassandra.db.compaction.CompactionStrategyManager.
 type Strategies struct {
 	table   *schema.Table
@@ -33,7 +33,7 @@ func NewStrategies(t *schema.Table) *Strategies {
 	return &Strategies{table: t, byState: map[state]Strategy{}}
 }
 
-// group is the SSTables of one repair state, with their strategy.
+// A group holds the SSTables of one repair state, and their strategy.
 type group struct {
 	strategy  Strategy
 	inventory *Inventory
@@ -82,7 +82,7 @@ func (s *Strategies) Next(v *Inventory) *Task {
 	return nil
 }
 
-// Major returns the tasks of a major compaction of all free SSTables.
+// Major returns the tasks of a major compaction. They cover all SSTables that are neither used by a running task nor suspected of damage.
 func (s *Strategies) Major(v *Inventory, split bool) []*Task {
 	var out []*Task
 	for _, g := range s.groups(v) {
@@ -91,7 +91,8 @@ func (s *Strategies) Major(v *Inventory, split bool) []*Task {
 	return out
 }
 
-// UserDefined returns tasks that merge the free SSTables among the given ids, one task for each repair state.
+// UserDefined returns tasks that merge the SSTables with the given ids, one task for each repair state. It leaves out SSTables that are
+// used by a running task or suspected of damage.
 func (s *Strategies) UserDefined(v *Inventory, ids map[string]bool) []*Task {
 	var out []*Task
 	for _, g := range s.groups(v) {

@@ -44,8 +44,8 @@ type Table struct {
 	First, Last Key
 
 	MinTimestamp, MaxTimestamp int64 // of all data in the SSTable
-	// These are the lowest and highest local deletion time, in seconds. The value row.NoLocal stands for data that neither expires nor is
-	// deleted.
+	// MinLocal and MaxLocal are the lowest and highest local deletion time, in seconds. The value row.NoLocal stands for data that neither
+	// expires nor is deleted.
 	MinLocal, MaxLocal int64
 	MaxTTL             int32 // seconds; 0 if nothing expires
 	DropTimes          []sstable.DropTime
@@ -185,7 +185,7 @@ func compareIDs(a, b *Table) int {
 }
 
 // fullyExpired returns the candidate SSTables that can be dropped without being read. All data in such an SSTable was deleted or has
-// expired before p.GCBefore, and its tombstones cannot hide older data in any other SSTable or memtable. The second list holds the
+// expired before p.GCBefore, and its tombstones cannot hide older data in any other SSTable or memtable. The list "overlapping" holds the
 // SSTables that overlap the candidates. memtableMin is the lowest timestamp in all memtables. Source:
 // org.apache.cassandra.db.compaction.CompactionController.getFullyExpiredSSTables.
 func fullyExpired(candidates, overlapping []*Table, p merge.Purger, memtableMin int64) []*Table {

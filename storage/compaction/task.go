@@ -31,7 +31,7 @@ const (
 	IndexBuild // the work of storage.Indexer
 )
 
-// kindNames holds the names for nodetool stop and the texts in compactionstats.
+// kindNames holds two strings for each Kind: the name that nodetool stop accepts, and the text that nodetool compactionstats shows.
 var kindNames = [...][2]string{
 	Compact: {"COMPACTION", "Compaction"}, Major: {"MAJOR_COMPACTION", "Major compaction"},
 	Tombstones:     {"TOMBSTONE_COMPACTION", "Tombstone Compaction"},
@@ -69,8 +69,8 @@ func ParseKind(name string) (k Kind, ok bool) {
 	return 0, false
 }
 
-// Provide is a value of the option provide_overlapping_tombstones. A compaction can use data from SSTables outside of it to drop obsolete
-// data from its inputs, and this option says which data it uses.
+// Provide is a value of the option provide_overlapping_tombstones. To find obsolete data in its inputs, a compaction can consult SSTables
+// that are not among those inputs. This option says which data of those other SSTables it uses.
 type Provide uint8
 
 // ProvideNone uses no data from outside the compaction. ProvideRow uses deletions. ProvideCell uses deletions and newer versions of cells.
@@ -109,8 +109,8 @@ type Task struct {
 	// AllRepaired allows purging only if all inputs are repaired (only_purge_repaired_tombstones).
 	AllRepaired bool
 	Provide     Provide
-	// Reducible allows leaving out inputs if the disk space is too low for all. It is false for SSTables chosen by a
-	// user.
+	// Reducible allows the task to leave out some inputs if there is too little disk space to merge them all. Reducible is false if a user
+	// chose the SSTables.
 	Reducible bool
 	// Relabel is true if the task's single input only changes its level, and so need not be read.
 	Relabel bool
@@ -120,7 +120,7 @@ type Task struct {
 	// goes to unrepaired SSTables.
 	RepairedAt int64
 
-	// lost is the number of damaged partitions that a scrub dropped, set while the task runs.
+	// This field counts the damaged partitions that a scrub dropped. It is set while the task runs.
 	lost int
 }
 
@@ -133,8 +133,8 @@ type Inventory struct {
 	HoldBelow int64
 	// Lapse says which expired data can be purged in addition to the tombstones from before GCBefore.
 	Lapse merge.Lapse
-	// The first list holds the live SSTables of one repair state. The second holds every live SSTable of the store, because any of them
-	// can keep a tombstone from being purged.
+	// Tables holds the live SSTables of one repair state. The field All holds every live SSTable of the store, because any of them can
+	// keep a tombstone from being purged.
 	Tables, All []*Table
 	// Running holds the ids of SSTables in running tasks.
 	Running map[string]bool
@@ -147,7 +147,8 @@ type Inventory struct {
 	Rand          *rand.Rand
 }
 
-// free returns the SSTables that a task may take. These are the SSTables that are neither suspected of damage nor used by a running task.
+// This method returns the SSTables that a task may take. These are the SSTables that are neither suspected of damage nor used by a running
+// task.
 func (v *Inventory) free() []*Table {
 	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect && !v.Running[t.ID] })
 }
@@ -174,7 +175,7 @@ type Strategy interface {
 	// Next returns the next background task, or nil. The task's inputs are neither used by a running task nor suspected of damage.
 	Next(v *Inventory) *Task
 	// Major returns the tasks of a major compaction, which together take every available SSTable once. It returns nil if no SSTable is
-	// available. The boolean argument is nodetool compact --split-output.
+	// available. The parameter "split" stands for nodetool compact --split-output.
 	Major(v *Inventory, split bool) []*Task
 	// Rewrite returns the task that merges the given SSTables, with outputs shaped as the strategy prefers. No running task may be using
 	// these SSTables. If the strategy has levels, the SSTables must all be in the same level.
@@ -223,7 +224,7 @@ func (s idSet) meets(tables []*Table) bool {
 	return slices.ContainsFunc(tables, func(t *Table) bool { return s[t.ID] })
 }
 
-// This function returns a new slice with the SSTables of the first list that are not in the second list.
+// This function returns a new slice with the elements of "tables" that are not in "drop".
 func without(tables, drop []*Table) []*Table {
 	gone := setOf(drop)
 	return lists.Filter(tables, func(t *Table) bool { return !gone[t.ID] })

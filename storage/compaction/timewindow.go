@@ -11,7 +11,7 @@ type timeWindow struct {
 	o *options
 	// newest is the start of the newest window seen so far, in seconds.
 	newest int64
-	// checked is the time of the last search for fully expired SSTables, in Unix seconds.
+	// This field holds the time of the last search for fully expired SSTables, in Unix seconds.
 	checked int64
 }
 
@@ -27,11 +27,11 @@ func (s *timeWindow) Next(v *Inventory) *Task {
 	})
 }
 
-// withExpired returns the next task of a time-based strategy. The callback makes a task from the SSTables that are available and not fully
-// expired. withExpired then adds the fully expired SSTables to that task, because dropping them costs nothing. The result is nil if there
-// is nothing to compact or drop.
+// withExpired returns the next task of a time-based strategy. The callback "choose" makes a task from the SSTables that are available and
+// not fully expired. withExpired then adds the fully expired SSTables to that task, because dropping them costs nothing. The result is nil
+// if there is nothing to compact or drop.
 //
-// The search for expired SSTables runs only periodically. The int64 pointer refers to the time of the last search, in Unix seconds.
+// The search for expired SSTables runs only periodically. The parameter "checked" points to the time of the last search, in Unix seconds.
 func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table) *Task) *Task {
 	candidates := v.free()
 	var gone []*Table
@@ -57,11 +57,12 @@ func (o *options) withExpired(v *Inventory, checked *int64, choose func([]*Table
 	return t
 }
 
-// lapsed returns the SSTables that would be fully expired if purging did not have to wait for a repair. These SSTables are compacted
-// instead of dropped. They may hold real tombstones, which must wait for the repair, and their statistics do not show whether they do.
+// This method returns the SSTables that would be fully expired if purging did not have to wait for a repair. These SSTables are compacted
+// instead of dropped, because they may hold tombstones from deletions, which must wait for the repair. An SSTable's statistics do not show
+// whether it holds such tombstones.
 //
-// The output of such a compaction holds only tombstones, and so has no TTL. Later calls still include that output in their result. If it
-// were left out, it could keep the other SSTables from being purged.
+// The output of such a compaction holds only tombstones, and so has no TTL. Later calls still include that output in their result. If the
+// output were left out, it could keep the other SSTables from being purged.
 func (v *Inventory) lapsed(candidates []*Table) []*Table {
 	if v.Lapse.Before <= v.GCBefore {
 		return nil

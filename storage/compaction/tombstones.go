@@ -8,7 +8,7 @@ import (
 
 // worthDropping reports whether compacting the SSTable t alone would purge enough tombstones. That requires three things: t is older than
 // tombstone_compaction_interval, its share of purgeable cells exceeds tombstone_threshold, and overlapping SSTables do not prevent too
-// much of the purge. The callback returns an index over all SSTables of the table. Source:
+// much of the purge. The callback "all" returns an index over all SSTables of the table. Source:
 // AbstractCompactionStrategy.worthDroppingTombstones.
 func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex) bool {
 	if o.onlyRepaired && !t.Repaired() {
@@ -53,8 +53,8 @@ func (o *options) worthDropping(v *Inventory, t *Table, all func() *overlapIndex
 	return len(others) == 0 || expired || enoughOutside(others)
 }
 
-// tombstoneTask returns a task that compacts one SSTable to purge its tombstones, or nil. The callback reports whether its first SSTable
-// is a better candidate than its second.
+// tombstoneTask returns a task that compacts one SSTable to purge its tombstones, or nil. The callback better(a, b) reports whether a is a
+// better candidate than b.
 func (o *options) tombstoneTask(v *Inventory, candidates []*Table, better func(a, b *Table) bool) *Task {
 	var best *Table
 	all := sync.OnceValue(func() *overlapIndex { return newOverlapIndex(v.All) })

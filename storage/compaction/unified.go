@@ -13,7 +13,7 @@ import (
 // UnifiedCompactionStrategy, unified.Controller; UnifiedCompactionStrategy.md.
 type unified struct {
 	o *options
-	// checked is the time of the last search for fully expired SSTables, in Unix seconds.
+	// This field holds the time of the last search for fully expired SSTables, in Unix seconds.
 	checked int64
 }
 
@@ -98,8 +98,8 @@ func (s *unified) Next(v *Inventory) *Task {
 	})
 }
 
-// pick chooses the SSTables to compact in one level. Its first result is the greatest number of SSTables that overlap in that level. Its
-// second result is the chosen SSTables, or nil if too few overlap.
+// This method chooses the SSTables to compact in one level. The result "overlap" is the greatest number of SSTables that overlap in that
+// level. The result "pick" holds the chosen SSTables, or is nil if too few overlap.
 func (s *unified) pick(v *Inventory, level int, tables []*Table) (overlap int, pick []*Table) {
 	sets := overlapSets(tables)
 	overlap = -1
@@ -158,8 +158,8 @@ func overlapSets(tables []*Table) [][]*Table {
 	return out
 }
 
-// groups forms the groups of SSTables that can be compacted together. Its input is the sets of overlapping SSTables. Each set whose size
-// reaches the given threshold starts a group. Depending on overlap_inclusion_method, neighbouring sets join the group if they share
+// This method forms the groups of SSTables that can be compacted together. Its input is the sets of overlapping SSTables. Each set whose
+// size reaches the given threshold starts a group. Depending on overlap_inclusion_method, neighbouring sets join the group if they share
 // SSTables with it. Source: org.apache.cassandra.utils.Overlaps.assignOverlapsIntoBuckets.
 func (s *unified) groups(sets [][]*Table, threshold int) (out [][][]*Table) {
 	last := -1
@@ -275,7 +275,8 @@ func leadingZeros(n int64) int {
 	return z + 1
 }
 
-// bounds divides the token space into n equal parts. It returns the end tokens of these parts that lie between the two given tokens.
+// This function divides the token space into n equal parts. It returns the end token of each part, if that token lies between "first" and
+// "last".
 func bounds(n int, first, last token.Token) []token.Token {
 	var out []token.Token
 	step := uint64(math.MaxUint64)/uint64(n) + 1 // n is a power of two times a small number; the last part takes the remainder

@@ -12,11 +12,11 @@ import (
 )
 
 // ListName is the name of a file in the first data directory. The file lists the other data directories, one per line. Without the list, a
-// starting node could not tell an unmounted disk from SSTables that an operator has removed. A start fails if the file lists a directory
-// that is missing from the settings.
+// starting node could not know whether SSTables are missing because a disk is unmounted or because an operator has removed them. A start
+// fails if the file lists a directory that is missing from the settings.
 //
-// The file has no checksum line (vfs.Seal), because older versions would read that line as a directory. Instead, an empty first and last
-// line show that the list is complete. Older versions did not write these lines.
+// The file has no checksum line (vfs.Seal), because older versions would read that line as a directory. Instead, the file begins and ends
+// with an empty line, to show that the list is complete. Older versions did not write these lines.
 const ListName = "data.directories"
 
 const maxList = 1 << 20 // bytes

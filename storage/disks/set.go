@@ -30,7 +30,7 @@ type Set struct {
 	made   map[string]bool // folders that are known to be durable
 
 	mu sync.Mutex // guards the rest
-	// turns holds the round-robin position for each folder, so that every table is spread over the directories.
+	// This map holds the round-robin position for each folder, so that every table is spread over the directories.
 	turns  map[string]int
 	chosen map[string]int // the directory that was chosen for each recent new SSTable
 }
@@ -91,7 +91,7 @@ func (s *Set) Places(name string) []string {
 	return []string{name}
 }
 
-// IsFolder reports whether the last argument refers to the same folder as tableDir, however the path is spelled. If fsys is a Set, the
+// IsFolder reports whether the path "name" refers to the same folder as tableDir, however the path is spelled. If fsys is a Set, the
 // table's folders in all data directories count.
 func IsFolder(fsys vfs.FS, tableDir, name string) bool {
 	s, ok := fsys.(*Set)
@@ -127,8 +127,8 @@ func (s *Set) find(name string) (string, error) {
 	})
 }
 
-// absent reports whether an error for a real path means only that the file is not in that path's data directory. A file also counts as
-// absent if the directory was given up, possibly because of this very error.
+// This method reports whether err means only that the file is not in the data directory of the real path "at". A file also counts as
+// absent if the node has given up that directory, possibly because of this very error.
 func (s *Set) absent(at string, err error) bool {
 	i := s.Of(at)
 	return errors.Is(err, fs.ErrNotExist) || i > 0 && s.lost[i].Load()

@@ -24,8 +24,8 @@ func (s *Set) Volumes() (out []Volume) {
 	return out
 }
 
-// roomiest returns the directories that take turns to receive new SSTables. These are the directories with at least 90% as much free space
-// as the emptiest one.
+// This method returns the directories that take turns to receive new SSTables. These are the directories with at least 90% as much free
+// space as the emptiest one.
 func (s *Set) roomiest() []Volume {
 	all, most := s.Volumes(), int64(0)
 	// The system reports no free space for any directory, so use all of them.

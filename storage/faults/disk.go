@@ -31,8 +31,8 @@ type disk struct {
 	m *Machine
 }
 
-// take subtracts the given number of bytes from the space that is left on a simulated full disk. It fails if too little space is left. A
-// negative number gives space back. If the disk is not in the condition Full, the call does nothing.
+// This method subtracts the given number of bytes from the space that is left on a simulated full disk. It fails if too little space is
+// left. A negative number gives space back. If the disk is not in the condition Full, the call does nothing.
 func (m *Machine) take(bytes int64) error {
 	if m.condition != Full {
 		return nil
@@ -44,7 +44,7 @@ func (m *Machine) take(bytes int64) error {
 	return nil
 }
 
-// takeInode accounts for the inode and the disk block of a file or folder. The argument 1 uses them up, and -1 gives them back.
+// takeInode accounts for the inode and the disk block of a file or folder. A count of 1 uses them up, and a count of -1 gives them back.
 func (m *Machine) takeInode(count int) error {
 	if m.condition == NoInodes {
 		if count > m.inodes {
@@ -64,8 +64,8 @@ func usage(info fs.FileInfo, err error) (bytes int64, names int) {
 	return st.Blocks * 512, int(st.Nlink)
 }
 
-// unlink runs the callback, which removes one name of a file. If that was the file's last name, unlink gives the file's space and inode
-// back to the simulated disk.
+// This method runs the callback "do", which removes one name of a file. If that was the file's last name, the method gives the file's
+// space and inode back to the simulated disk.
 func (m *Machine) unlink(name string, do func() error) error {
 	bytes, names := usage(os.Stat(name))
 	if err := do(); err != nil || names != 1 {

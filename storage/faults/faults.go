@@ -1,8 +1,8 @@
-// Package faults makes the clock and the disk of a running node fail, on the orders of the process that started it. Only a program built
-// with the tag faults contains it. The fault test in integration/badweek gives the orders.
+// Package faults makes the clock and the disk of a running node fail, on the orders of the node's parent process. The package is only
+// compiled into programs with the build tag "faults". The fault test in integration/badweek gives the orders.
 //
-// The first order is in the environment, so it holds from the start. Later orders come on standard input, and each gets an Answer on file
-// descriptor 3. All are JSON.
+// The first order is in an environment variable, so it holds from the start. Later orders come on standard input, and each gets an Answer
+// on file descriptor 3. Orders and answers are JSON.
 package faults
 
 import (
@@ -41,7 +41,7 @@ type Order struct {
 	Clock  time.Duration
 	Disk   Condition
 	System FileSystem
-	// If this text is set, writes and syncs fail only for the files whose names contain it.
+	// If the field Only is set, writes and syncs fail just for the files whose names contain this text.
 	Only string
 	// Stall makes all changes and syncs of the disk block for this long, counted from now.
 	Stall time.Duration

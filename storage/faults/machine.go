@@ -74,7 +74,7 @@ func (m *Machine) serve(orders io.Reader, answers io.Writer) error {
 	}
 }
 
-// Obey puts an order in force. After a power cut, changes of the disk never return.
+// Obey puts an order in force. After a power cut, any call that changes the disk blocks for ever.
 func (m *Machine) Obey(o Order) (a Answer, err error) {
 	m.ahead.Store(int64(o.Clock))
 	m.mu.Lock()
@@ -94,13 +94,13 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 // miss the jumps of the clock.
 func (m *Machine) Wall() time.Time { return time.Now().Round(0).Add(time.Duration(m.ahead.Load())) }
 
-// has reports whether the disk is in the condition c, and that condition applies to the named file.
+// This method reports whether the disk is in the condition c, and whether that condition applies to the named file.
 func (m *Machine) has(c Condition, name string) bool {
 	return m.condition == c && strings.Contains(path.Base(name), m.only)
 }
 
-// change runs a callback that writes to the disk, and subjects it to the simulated faults. It waits while the disk is stalled, and for
-// ever once the power is cut. If writes are failing, it returns EIO without running the callback.
+// This method runs the callback "do", which writes to the disk, under the simulated faults. The method waits while the disk is stalled,
+// and for ever once the power is cut. If writes are failing, it returns EIO without running the callback.
 func (m *Machine) change(op, name string, do func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

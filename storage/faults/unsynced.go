@@ -21,13 +21,13 @@ const sector = 512
 // earlier processes wrote counts as synced.
 type unsynced struct {
 	files map[string]*inode
-	// folders holds, for each folder, the changes of file names since the folder's last sync, oldest first. One change can involve several
-	// names, which survive or are lost together.
+	// This map holds, for each folder, the changes of file names since the folder's last sync, oldest first. One change can involve
+	// several names, which survive or are lost together.
 	folders map[string][][]renaming
 }
 
-// renaming records that a name in a folder has changed its target, so that a power cut can undo the change. It holds the name, and the
-// file to which the name referred before. That file is nil if the name did not exist.
+// A renaming records that a name in a folder has changed its target, so that a power cut can undo the change. The field "was" is the file
+// to which the name referred before, or nil if the name did not exist.
 type renaming struct {
 	name string
 	was  *inode
@@ -35,7 +35,7 @@ type renaming struct {
 
 // inode is a file that this process has used.
 type inode struct {
-	// real is an open descriptor of the file, which keeps the content readable after the file is deleted. The garbage collector closes it.
+	// This open descriptor keeps the file's content readable after the file is deleted. The garbage collector closes the descriptor.
 	real   *os.File
 	synced int64 // the size at the last sync
 	dirty  bool
@@ -45,7 +45,7 @@ type inode struct {
 
 type oldSector struct {
 	content [sector]byte
-	// dropped is true if a sync of this sector has failed. As in Linux, later syncs then skip the sector until it is written again.
+	// This flag is true if a sync of this sector has failed. As in Linux, later syncs then skip the sector until it is written again.
 	dropped bool
 }
 
@@ -85,8 +85,8 @@ func (u *unsynced) note(parts ...renaming) {
 	u.folders[dir] = append(u.folders[dir], parts)
 }
 
-// move runs a callback that renames a file, and records the change of names. An empty new name means that the file is removed. If the
-// boolean argument is true, the file also keeps its old name, as with a hard link.
+// This method runs the callback "do", which renames a file, and records the change of names. If "to" is empty, the file is removed
+// instead. If "keep" is true, the file also keeps its old name, as with a hard link.
 func (u *unsynced) move(from, to string, keep bool, do func() error) error {
 	n, err := u.find(from)
 	var replaced *inode
@@ -124,7 +124,7 @@ func (u *unsynced) move(from, to string, keep bool, do func() error) error {
 	return nil
 }
 
-// changing must be called before the bytes in [from, to) are modified. It saves the old content of the affected sectors.
+// This method must be called before the bytes in [from, to) are modified. It saves the old content of the affected sectors.
 func (n *inode) changing(from, to int64) error {
 	n.dirty = true
 	for i := from / sector; i*sector < to; i++ {
@@ -158,8 +158,8 @@ func (n *inode) sync() error {
 	return nil
 }
 
-// cut simulates a power cut, and returns what remains of each file that it changes. In each folder, the unsynced changes of names survive
-// up to a random point, and the later ones are undone.
+// This method simulates a power cut, and returns what remains of each file that the power cut changes. In each folder, the unsynced
+// changes of names survive up to a random point, and the later ones are undone.
 func (u *unsynced) cut(r *rand.Rand) (map[string]*Remains, error) {
 	changed := maps.Clone(u.files)
 	maps.DeleteFunc(changed, func(_ string, n *inode) bool { return !n.dirty })
@@ -186,8 +186,8 @@ func (u *unsynced) cut(r *rand.Rand) (map[string]*Remains, error) {
 	return left, nil
 }
 
-// cut returns what a power cut leaves of the file. The result has either the old size or the new size, and keeps none, some or all of the
-// unsynced sectors.
+// This method returns what a power cut leaves of the file. The result has either the old size or the new size, and keeps none, some or all
+// of the unsynced sectors.
 func (n *inode) cut(r *rand.Rand) (*Remains, error) {
 	info, err := n.real.Stat()
 	if err != nil {

@@ -42,8 +42,8 @@ func KeepSSTables(fsys vfs.FS, dir string, tables ...sstable.Descriptor) error {
 // SSTables.
 type Saver func(table, dir string, sstables []sstable.Descriptor) error
 
-// saveDropped takes the automatic snapshot that was missed because a table was dropped while the node was down, or just before a crash. t
-// is the manifest's entry for that table.
+// saveDropped takes the automatic snapshot of a dropped table at startup. The snapshot is missing if the table was dropped while the node
+// was down, or just before a crash. t is the manifest's entry for that table.
 func (r *Root) saveDropped(table, dir string, t manifest.Entry, save Saver) error {
 	names, err := r.FS.List(dir)
 	if err != nil {

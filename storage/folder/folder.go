@@ -21,8 +21,8 @@ type Folder struct {
 	Dir string // "" for an in-memory engine
 	// OfIndex marks the hidden table of an index.
 	OfIndex bool
-	// Recover sets both flags. The first is true if an operator replaced live files before the start. The second is true if the folder
-	// held nothing but live SSTables, snapshots and backups.
+	// Touched is true if an operator replaced live files before the node started. Tidy is true if the folder held nothing but live
+	// SSTables, snapshots and backups. The method Recover sets both flags.
 	Touched, Tidy bool
 
 	root *Root
@@ -54,8 +54,8 @@ func (f *Folder) Make() error {
 	return nil
 }
 
-// NextName creates the folder and returns an unused name for a new SSTable. If a crash leaves files of that name before
-// the SSTable is live, the next start removes them.
+// NextName creates the folder and returns an unused name for a new SSTable. If the node crashes before that SSTable is live, the next
+// start removes the SSTable's files.
 func (f *Folder) NextName(needs sstable.Needs) (sstable.Descriptor, error) {
 	if err := f.Make(); err != nil {
 		return sstable.Descriptor{}, err
@@ -108,8 +108,8 @@ func (f *Folder) Abandon(d sstable.Descriptor) {
 	}
 }
 
-// Link hard-links the files of an SSTable from another folder into this one. Its arguments are the source folder, the SSTable's name
-// there, and its new name here. Link writes TOC.txt and Checksums.db if they are missing or unusable.
+// Link hard-links the files of an SSTable from the folder "from" into this one. The SSTable has the name "old" there, and gets the name d
+// here. Link writes TOC.txt and Checksums.db if they are missing or unusable.
 func (f *Folder) Link(from string, old, d sstable.Descriptor) error {
 	fsys, dir := f.root.FS, f.Dir
 	components, err := sstable.Components(fsys, from, old)
@@ -149,8 +149,8 @@ func (f *Folder) RemoveUnused(list []manifest.Written) (err error) {
 const damagedDir = "damaged"
 
 // SetAside keeps a damaged SSTable for the operator, by hard-linking its files into the subfolder "damaged". The links take no space until
-// the SSTable is deleted. SetAside logs the damage, and appends its string argument to the message. A damaged SSTable of an index is
-// logged but not kept, because the index is built again.
+// the SSTable is deleted. SetAside logs the damage, and appends the text in the parameter "follows" to the message. A damaged SSTable of
+// an index is logged but not kept, because the index is built again.
 func (f *Folder) SetAside(d sstable.Descriptor, follows string) error {
 	if f.OfIndex {
 		f.root.Background.Log.Error("An SSTable of an index is damaged. The index is built again", slog.String("sstable", path.Join(f.Dir, d.String())))

@@ -126,8 +126,8 @@ func (f *Folder) RetireAll(ed manifest.Edit) manifest.Edit {
 
 // isBroughtBack is called for an SSTable that the manifest lists as removed. It reports whether an operator has since put another SSTable
 // into the folder under the same name. Such a file was modified after the last write of the manifest. If the clock has jumped, the removed
-// file can pass that test too. So the file's modification time must also differ from the second argument, which is the modification time
-// of the removed file.
+// file can pass that test too. So the file's modification time must also differ from the parameter "retired", which is the modification
+// time of the removed file.
 func (f *Folder) isBroughtBack(d sstable.Descriptor, retired int64) bool {
 	info, err := f.root.FS.Stat(path.Join(f.Dir, d.File(sstable.CompData)))
 	return err == nil && info.ModTime.UnixNano() != retired && info.ModTime.After(f.root.ended) && !info.ModTime.After(time.Now())
@@ -149,12 +149,12 @@ func (f *Folder) isForeign(d sstable.Descriptor) bool {
 }
 
 // dropReplaced handles live SSTables whose files are missing because the operator put other SSTables in their place. It removes the
-// missing SSTables from the manifest and from the given map of live SSTables. If nothing shows that the operator intended this, it returns
-// an error, because rows would be lost.
+// missing SSTables from the manifest and from the map "live". If nothing shows that the operator intended this, it returns an error,
+// because rows would be lost.
 //
-// The second map lists the SSTables that are in the folder. The slice lists SSTables that the manifest marks as removed, but whose files
-// Folder.sweep has kept. Those files do not prove that the operator was at work, because a crash can leave them too. If dropReplaced
-// succeeds, they count as the operator's files.
+// The map "here" lists the SSTables that are in the folder. The slice "spared" lists SSTables that the manifest marks as removed, but
+// whose files Folder.sweep has kept. Those files do not prove that the operator was at work, because a crash can leave them too. If
+// dropReplaced succeeds, they count as the operator's files.
 func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manifest.Written, here map[sstable.Descriptor]bool, spared []sstable.Descriptor,
 	meant bool, stats *Findings) error {
 	var gone []sstable.Descriptor

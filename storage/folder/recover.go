@@ -29,8 +29,8 @@ type Findings struct {
 	Doubtful []string
 }
 
-// Recover cleans the folder of the table t at startup, and returns the table's live SSTables. The boolean argument is true if the operator
-// has removed SSTables on purpose. Missing SSTables are then dropped from the manifest instead of causing an error.
+// Recover cleans the folder of the table t at startup, and returns the table's live SSTables. The parameter "meant" is true if the
+// operator has removed SSTables on purpose. Missing SSTables are then dropped from the manifest instead of causing an error.
 func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[sstable.Descriptor]manifest.Written, error) {
 	live := f.root.Manifest.Entry(f.ID).Live
 	here, spared, err := f.sweep(!meant, stats)
@@ -53,8 +53,8 @@ func (f *Folder) Recover(t *schema.Table, meant bool, stats *Findings) (map[ssta
 }
 
 // CheckEdits returns an error if the manifest seems to have lost the edit that completed a compaction. Two signs together point to that
-// loss: a live SSTable is missing from the folder, and an SSTable listed as unfinished is complete. The string argument is advice for the
-// operator, and is included in the error.
+// loss: a live SSTable is missing from the folder, and an SSTable listed as unfinished is complete. The parameter "advice" is a text for
+// the operator, and is included in the error.
 func (f *Folder) CheckEdits(advice string) error {
 	t := f.root.Manifest.Entry(f.ID)
 	live, begun := slices.Collect(maps.Keys(t.Live)), slices.Collect(maps.Keys(t.Begun))
@@ -70,12 +70,12 @@ func (f *Folder) CheckEdits(advice string) error {
 	return nil
 }
 
-// sweep deletes the files of removed and half-written SSTables in the folder. Its first result holds the remaining SSTables, which are
-// live or belong to the operator.
+// This method deletes the files of removed and half-written SSTables in the folder. The result "here" holds the remaining SSTables, which
+// are live or belong to the operator.
 //
-// The boolean argument makes sweep careful when live SSTables are missing. An operator may then have restored a snapshot with its old file
-// times, and the restored SSTables may be ones that the manifest lists as removed. So sweep keeps the removed SSTables that are complete,
-// and returns them as its second result.
+// If "spare" is true, the method takes care when live SSTables are missing. An operator may then have restored a snapshot with its old
+// file times, and the restored SSTables may be ones that the manifest lists as removed. So the method keeps the removed SSTables that are
+// complete, and returns them in "spared".
 func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor]bool, spared []sstable.Descriptor, err error) {
 	names, err := f.root.FS.List(f.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -85,8 +85,8 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		return nil, nil, err
 	}
 	here, tidy := map[sstable.Descriptor]bool{}, true
-	// prefix is the part that all file names of the most recent SSTable share. The files of one SSTable are adjacent in the folder's
-	// listing.
+	// This is the common prefix of the file names of the SSTable that the loop has seen last. The files of one SSTable are adjacent in the
+	// folder's listing.
 	prefix := ""
 	for _, n := range names {
 		if prefix != "" && len(n) > len(prefix) && strings.HasPrefix(n, prefix) {

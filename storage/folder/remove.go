@@ -68,8 +68,8 @@ func removeAllSSTables(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// RemoveIndexes deletes the SSTables of classic (not storage-attached) indexes below a table's folder. The last argument lists the index
-// folders to keep. Their names are compared without regard to case.
+// RemoveIndexes deletes the SSTables of classic (not storage-attached) indexes below a table's folder. It skips the index folders that are
+// listed in "keep". Folder names are compared without regard to case.
 func RemoveIndexes(fsys vfs.FS, dir string, keep []string) error {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {

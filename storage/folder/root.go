@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// ErrNoFiles is returned by operations on files if the engine is in memory.
+// ErrNoFiles is returned by operations on files if the engine keeps its data only in memory.
 var ErrNoFiles = errors.New("this node keeps everything in memory and has no files")
 
 // Root is the folder of an engine. It holds the manifest, and a folder for each keyspace.
@@ -83,9 +83,9 @@ func (r *Root) Commit(ed manifest.Edit) {
 	}
 }
 
-// Conclusions returns a manifest edit that records which files an operator has replaced. Normally the next startup makes that edit. It
-// recognises such files because they are newer than the manifest. An offline tool must include the result in its own first edit. Any edit
-// makes the manifest newer than the files, so the next startup would no longer notice them.
+// Conclusions returns a manifest edit that records which files an operator has replaced. Normally the next startup makes that edit, after
+// recognising such files by their being newer than the manifest. An offline tool must include the returned edit in its own first edit. The
+// reason is that any edit makes the manifest newer than the files, so the next startup would no longer notice them.
 func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	touched := false
 	err = EachTableDir(r.FS, r.Dir, func(_, _ string, id schema.UUID, dir string) error {
@@ -106,9 +106,9 @@ func (r *Root) Conclusions() (ed manifest.Edit, err error) {
 	return ed, err
 }
 
-// SortOutUnknown handles the tables that are in the manifest but not in the given set. It always deletes the files of their indexes. The
+// SortOutUnknown handles the tables that are in the manifest but not in the set "known". It always deletes the files of their indexes. The
 // SSTables of a dropped table are passed to the Saver, if there is one, and are then deleted. A table that is not known to be dropped
-// keeps its SSTables until its schema arrives. If such a table has any SSTables, it is reported to the last callback.
+// keeps its SSTables until its schema arrives. If such a table has any SSTables, it is reported to the callback "waits".
 func (r *Root) SortOutUnknown(known map[schema.UUID]bool, dropped func(schema.UUID) bool, save Saver, waits func(id schema.UUID, dir string), stats *Findings) error {
 	// The value in this map is true if the table has files.
 	unknown := map[schema.UUID]bool{}

@@ -116,8 +116,8 @@ func (f *Folder) Version() Version {
 }
 
 // StepUp raises the folder's version. Call it before writing anything that needs version v, and write only if it returns nil. It records
-// the version first in the folder, and then in every open file that stores a version, so that older programs refuse both. It costs almost
-// nothing if the folder already has the version.
+// the version first in the folder, and then in every open file that stores a version. Older programs then refuse both the folder and those
+// files. StepUp costs almost nothing if the folder already has the version.
 func (f *Folder) StepUp(v Version) error {
 	if f == nil {
 		return nil

@@ -10,8 +10,8 @@ const (
 	Cassandra4 Mode = iota
 	// With Upgrading, clients can ask for an expiry after 2038 while no node is in the mode Cassandra4.
 	Upgrading
-	// With NoCompatibility, clients can ask for an expiry after 2038 once all nodes have left the mode Cassandra4. That stays so even if a
-	// node returns to Cassandra4.
+	// With NoCompatibility, clients can ask for an expiry after 2038 once all nodes have left the mode Cassandra4. Clients can still do so
+	// if a node later returns to Cassandra4.
 	NoCompatibility
 )
 

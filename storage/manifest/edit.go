@@ -89,7 +89,7 @@ func (e Edit) Generation(table schema.UUID, n uint64) Edit {
 	return binary.LittleEndian.AppendUint64(append(append(e, opGeneration), table[:]...), n)
 }
 
-// Built records whether a secondary index is complete. The parameter table is the id of the hidden table that stores the index.
+// Built records whether a secondary index is complete. The parameter "table" is the id of the hidden table that stores the index.
 func (e Edit) Built(table schema.UUID, built bool) Edit {
 	e = append(append(e, opBuilt), table[:]...)
 	if built {

@@ -36,7 +36,7 @@ type History struct {
 }
 
 // NewHistory returns the compaction history that is kept in an engine's folder. If the file cannot be read or written, the History passes
-// the error to the callback in the last argument.
+// the error to the callback "report".
 func NewHistory(fsys vfs.FS, dir string, now func() time.Time, report func(err error, doing string)) *History {
 	return &History{fs: fsys, name: path.Join(dir, "compactions.journal"), now: now, report: report}
 }

@@ -28,13 +28,13 @@ type Manifest struct {
 	fs     vfs.FS
 	name   string
 	folder *format.Folder
-	// writing is held while the file is written. Take it before mu.
+	// This mutex is held while the file is written. Take it before mu.
 	writing sync.Mutex
 	journal *commitlog.Journal // nil after a failure
 	content int64              // bytes of the state when it was last encoded
 	mu      sync.Mutex
 	state   state
-	// later holds changes that are in effect in memory, and will be written to the file with the next edit.
+	// These changes are already in effect in memory, and will be written to the file with the next edit.
 	later Edit
 }
 
@@ -89,7 +89,7 @@ func (m *Manifest) Commit(e Edit) error {
 	return m.replace()
 }
 
-// bloated reports whether the manifest's file has grown enough to be rewritten. The caller must hold the lock m.writing.
+// This method reports whether the manifest's file has grown enough to be rewritten. The caller must hold the lock m.writing.
 func (m *Manifest) bloated() bool {
 	over := func() bool { return m.journal.Size() > max(rewriteSize, rewriteFactor*m.content) }
 	if m.content == 0 && over() {
@@ -181,7 +181,7 @@ func (m *Manifest) IsLive(table schema.UUID, d sstable.Descriptor) (live bool) {
 	return live
 }
 
-// lastTruncation returns the last truncation. The second result is false while the manifest has edits that are not in its file yet.
+// lastTruncation returns the last truncation. The result "durable" is false while the manifest has edits that are not in its file yet.
 func (m *Manifest) lastTruncation() (t Truncation, durable bool) {
 	m.writing.Lock()
 	defer m.writing.Unlock()
@@ -216,8 +216,8 @@ func (m *Manifest) Tables() []schema.UUID {
 	return slices.Collect(maps.Keys(m.state.tables))
 }
 
-// Log returns two sequence numbers of the commit log. The log is known to be durable up to the first number. The records up to the second
-// number may have been deleted.
+// Log returns two sequence numbers of the commit log. The log is known to be durable up to "reached". The records up to "released" may
+// have been deleted.
 func (m *Manifest) Log() (reached, released uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

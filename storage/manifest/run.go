@@ -75,7 +75,8 @@ func LastRun(fsys vfs.FS, dir string) (*Run, error) {
 	return run, err
 }
 
-// encode returns the journal record for r. The argument is the Run that the previous record holds, or nil if there is no previous record.
+// This method returns the journal record for r. The parameter "before" is the Run that the previous record holds, or nil if there is no
+// previous record.
 func (r *Run) encode(before *Run) []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, r.Generation), r.Epoch)
 	var since idSet
@@ -97,7 +98,7 @@ func (r *Run) encode(before *Run) []byte {
 	return b
 }
 
-// decodeRun decodes the journal record b. The second argument is the Run that the previous record holds, or nil if there is no previous
+// decodeRun decodes the journal record b. The parameter "before" is the Run that the previous record holds, or nil if there is no previous
 // record. The result is nil if b is not a valid record at this position.
 func decodeRun(b []byte, before *Run) *Run {
 	in := row.Reader{B: b}
@@ -161,8 +162,8 @@ func (r *Run) Dropped(generation uint64, s *schema.Snapshot) (ids []schema.UUID)
 }
 
 // IsDropped reports whether a table is known to have been dropped. The caller has found the table missing from a schema, and passes that
-// schema's generation and epoch. The table counts as dropped if the run r had it, the generation equals r.Generation, and the epoch is at
-// least r.Epoch. r may be nil.
+// schema's generation and epoch. The table counts as dropped if it was in the run r, the generation equals r.Generation, and the epoch is
+// at least r.Epoch. r may be nil.
 func (r *Run) IsDropped(table schema.UUID, generation, epoch uint64) bool {
 	return r != nil && r.Had(table) && generation == r.Generation && epoch >= r.Epoch
 }
@@ -200,7 +201,7 @@ func (j *RunJournal) NoteFlushed() error {
 	return j.write(nil)
 }
 
-// NoteTruncation records the last truncation, once the manifest has it on disk.
+// NoteTruncation records the last truncation in the journal, provided that the manifest already has that truncation on disk.
 func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -218,8 +219,8 @@ func (j *RunJournal) NoteTruncation(m *Manifest) error {
 	return j.rewrite()
 }
 
-// write appends a record for the current run, or rewrites the journal if it cannot append. The argument is the Run that the previous
-// record holds, or nil if there is no previous record.
+// This method appends a record for the current run, or rewrites the journal if it cannot append. The parameter "before" is the Run that
+// the previous record holds, or nil if there is no previous record.
 func (j *RunJournal) write(before *Run) error {
 	if j.append(j.run.encode(before)) {
 		return nil
@@ -227,7 +228,7 @@ func (j *RunJournal) write(before *Run) error {
 	return j.rewrite()
 }
 
-// append appends a record and reports whether it did. It refuses when the journal has grown long enough to be rewritten.
+// This method appends a record and reports whether it did. It refuses when the journal has grown long enough to be rewritten.
 func (j *RunJournal) append(record []byte) bool {
 	whole := int64(j.run.Tables.Len() * len(schema.UUID{}))
 	return j.journal != nil && j.journal.Size() <= max(rewriteSize, 4*whole) && j.journal.Append(record) == nil

@@ -16,10 +16,10 @@ import (
 // state is the content of a manifest.
 type state struct {
 	tables map[schema.UUID]*Entry
-	// These fields are sequence numbers of the commit log. The log is known to be durable up to the first one. The records up to the
-	// second one may already have been deleted.
+	// These fields are sequence numbers of the commit log. The log is known to be durable up to "reached". The records up to "released"
+	// may already have been deleted.
 	reached, released uint64
-	// truncation is the truncation with the highest sequence number, among all tables.
+	// This is the truncation with the highest sequence number, among all tables.
 	truncation Truncation
 }
 

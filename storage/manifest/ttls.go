@@ -23,7 +23,7 @@ const ttlFileName = "longest-ttl.json"
 type TTLs struct {
 	fs   vfs.FS
 	name string
-	// missing and damaged say whether Open found the file missing or damaged.
+	// These flags are true if the file was missing, or damaged, when it was opened.
 	missing, damaged bool
 
 	mu    sync.Mutex // guards saved and the file
@@ -46,16 +46,16 @@ func (f *TTLs) Open(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// Lost reports whether the record of a table's longest TTL has been lost. The parameters say whether the table has SSTables, and whether
-// those SSTables have expiring values. If the file is damaged, the record is lost for every table with SSTables. A missing file means a
-// loss only for a table with expiring values. For other tables it is normal, because the file is first written just before an SSTable gets
-// such a value.
+// Lost reports whether the record of a table's longest TTL has been lost. The parameter hasSSTables says whether the table has SSTables,
+// and "expiring" says whether they have expiring values. If the file is damaged, the record is lost for every table with SSTables. A
+// missing file means a loss only for a table with expiring values. For other tables a missing file is normal, because the file is first
+// written just before an SSTable gets such a value.
 func (f *TTLs) Lost(hasSSTables, expiring bool) bool {
 	return f.damaged && hasSSTables || f.missing && expiring
 }
 
-// Recover records an unlimited TTL, which is the safe assumption, for each of the given tables whose longest TTL is no longer known. The
-// second argument holds the names of those tables that have expiring values. The names are used only for the warning in the log.
+// Recover records an unlimited TTL, which is the safe assumption, for each table in "lost". These are the tables whose longest TTL is no
+// longer known. The list "names" names those among them that have expiring values, and is used only for the warning in the log.
 func (f *TTLs) Recover(lost []schema.UUID, names []string, log *slog.Logger) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -82,8 +82,8 @@ func (f *TTLs) Of(table schema.UUID) int32 {
 // Forget removes the record of a table that was emptied.
 func (f *TTLs) Forget(table schema.UUID) error { return f.Set(table, func() int32 { return 0 }) }
 
-// Set durably records the longest TTL of a table. It gets that TTL by calling the given function while it holds the lock, so an older
-// value never replaces a newer one.
+// Set durably records the longest TTL of a table. It gets that TTL from the callback "longest". Set holds its lock during that call, so an
+// older value never replaces a newer one.
 func (f *TTLs) Set(table schema.UUID, longest func() int32) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

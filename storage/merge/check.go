@@ -76,7 +76,7 @@ type CheckedRows struct {
 	err   error
 }
 
-// Reset starts to check the rows of a partition. The parameter reversed is true if the rows come in reverse order.
+// Reset starts to check the rows of a partition. The parameter "reversed" is true if the rows come in reverse order.
 func (c *CheckedRows) Reset(l *row.Layout, of row.Unfiltereds, reversed bool) {
 	c.order, c.of, c.begun, c.open, c.err = unfilteredOrder{l, reversed}, of, false, row.Live, nil
 }

@@ -5,10 +5,9 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// Follow concatenates two iterators over a partition's rows and markers. The first iterator ends at the given position, and the second
-// begins there. The second iterator is opened by a callback. Follow calls that callback only when the first iterator has ended, or has
-// closed a range deletion exactly at the position. If the second iterator opens the same deletion again, the result shows one
-// uninterrupted deletion.
+// Follow concatenates two iterators over a partition's rows and markers. The iterator "head" ends at the position "at". The callback
+// "rest" opens the other iterator, which begins there. Follow calls "rest" only when "head" has ended, or has closed a range deletion
+// exactly at that position. If the other iterator opens the same deletion again, the result shows one uninterrupted deletion.
 func Follow(t *schema.Table, head row.Unfiltereds, at row.Cut, rest func() (row.Unfiltereds, error)) row.Unfiltereds {
 	return &followed{t: t, of: head, at: at, rest: rest}
 }

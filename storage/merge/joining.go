@@ -17,8 +17,8 @@ type Waiting interface {
 }
 
 // Joining merges a list of open sources with further sources that are not open yet. It opens each of those further sources only when the
-// merge reaches that source's first token. To make room for the new source, it closes one that has ended. So a scan of thousands of
-// SSTables reads only a few at a time.
+// merge reaches that source's first token. To make room for the new source, Joining closes a source that has ended. So a scan of thousands
+// of SSTables reads only a few at a time.
 func Joining(l *row.Layout, list []row.Source, waiting Waiting) row.Source {
 	if waiting.Done() {
 		return Sources(l, list)
@@ -26,7 +26,7 @@ func Joining(l *row.Layout, list []row.Source, waiting Waiting) row.Source {
 	return &sources{l: l, list: list, waiting: waiting}
 }
 
-// join opens the waiting sources that may have the next partition.
+// This method opens the waiting sources that may have the next partition.
 func (s *sources) join() {
 	for s.err == nil {
 		least := uint64(math.MaxUint64)

@@ -35,7 +35,7 @@ type sources struct {
 	rows  merger
 	part  row.Partition
 	err   error
-	// waiting has the sources that are not open yet. It is nil when there are none.
+	// This field holds the sources that are not open yet. It is nil when there are none.
 	waiting Waiting
 }
 
@@ -98,8 +98,9 @@ func (s *sources) Next() *row.Partition {
 	return &s.part
 }
 
-// first compares the next partition of source i with the lowest partition found so far, whose sources are listed in s.spent. If the
-// partitions are equal, i is added to that list. If the partition of source i is lower, i replaces the list.
+// This method compares the next partition of source i with the lowest partition found so far. The list s.spent names the sources that have
+// that lowest partition. If the two partitions are equal, i is added to the list. If the partition of source i is lower, i becomes the
+// list's only element.
 func (s *sources) first(i int) {
 	if len(s.spent) > 0 {
 		a, b := s.heads[i].part, s.heads[s.spent[0]].part

@@ -23,13 +23,13 @@ import (
 type Names struct {
 	l   *row.Layout
 	now int64
-	// The two slices list the requested regular columns and the requested static columns. The flag is true if every regular column of the
-	// table is requested.
+	// These are the requested regular columns and the requested static columns.
 	regular, static []*schema.Column
-	all             bool
-	names           []name
-	slices          []row.Slice // slices of the incomplete rows
-	staticDone      bool
+	// This flag is true if every regular column of the table is requested.
+	all        bool
+	names      []name
+	slices     []row.Slice // slices of the incomplete rows
+	staticDone bool
 
 	found      bool
 	key        []byte
@@ -61,8 +61,8 @@ const maxKeptNames = 64
 // Reset prepares n to read the given rows, and invalidates its earlier results. It returns false if Names cannot be used for this read.
 // That is the case if a slice is not a single row, if the table has counters, or if a requested column is multi-cell.
 //
-// The caller also passes the requested regular and static columns, or nil for all of them. If no static column is requested, the result
-// may lack the static row. The last argument is the current time in Unix seconds, which decides which rows have expired.
+// The parameter "columns" lists the requested regular and static columns, or is nil for all of them. If no static column is requested, the
+// result may lack the static row. The parameter "now" is the current time in Unix seconds, which decides which rows have expired.
 func (n *Names) Reset(l *row.Layout, rows []row.Slice, columns []schema.ColumnID, now int64) bool {
 	t := l.Table
 	if l.Counter || len(t.Clustering) > 0 && len(rows) == 0 {
@@ -101,7 +101,7 @@ func (n *Names) Reset(l *row.Layout, rows []row.Slice, columns []schema.ColumnID
 	return true
 }
 
-// all selects the only row of a partition in a table without clustering columns.
+// This list of slices selects the only row of a partition in a table without clustering columns.
 var all = []row.Slice{row.All}
 
 // isName reports whether a slice is a single row.
@@ -157,9 +157,9 @@ func (n *Names) Reduce(newest int64) bool {
 	return len(n.slices) > 0
 }
 
-// complete reports whether a requested row is final, so that an older source cannot change it. The last argument is the highest timestamp
-// in that source. The row is final if a deletion covers this timestamp. It is also final if its marker and all its requested cells are
-// newer than this timestamp.
+// This method reports whether a requested row is final, so that an older source cannot change it. The parameter "newest" is the highest
+// timestamp in that source. The row is final if a deletion covers this timestamp. The row is also final if its marker and all its
+// requested cells are newer than this timestamp.
 func (n *Names) complete(x *name, newest int64) bool {
 	if d := x.covered; !d.IsLive() && d.Deletes(newest) {
 		return true
@@ -178,7 +178,8 @@ func (n *Names) complete(x *name, newest int64) bool {
 	return newer(r, n.regular, newest)
 }
 
-// newer reports whether a row has a cell in each of the given columns, and all these cells are newer than the given timestamp.
+// This function reports whether a row has a cell in each of the given columns, and whether all these cells are newer than the given
+// timestamp.
 func newer(r *row.Row, columns []*schema.Column, newest int64) bool {
 	for _, c := range columns {
 		if cell := r.Cell(c.ID); cell == nil || cell.Timestamp <= newest {
@@ -237,7 +238,7 @@ func (n *Names) last() int {
 	return i
 }
 
-// stands compares the requested row x with a row or marker of a source. The result is negative if x comes first.
+// This method compares the requested row x with a row or marker of a source. The result is negative if x comes first.
 func (n *Names) stands(x *name, u *row.Unfiltered) int {
 	if u.Row != nil {
 		return row.CompareClustering(n.l.Table, x.clustering, u.Row.Clustering)
@@ -252,8 +253,8 @@ func (n *Names) cover(i int, open row.Deletion) {
 	}
 }
 
-// join merges two versions of a row and returns the result. The first version, r, may be nil, a row that belongs to a source, or one of
-// the two buffers.
+// This method merges two versions of a row and returns the result. The version r may be nil, a row that belongs to a source, or an element
+// of bufs.
 func (n *Names) join(bufs *[2]row.Row, r, other *row.Row) *row.Row {
 	if r == nil {
 		return other

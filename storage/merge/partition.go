@@ -43,15 +43,15 @@ func PartitionsIn(s *row.Scratch, l *row.Layout, parts []*row.Partition, reverse
 // smallMerge is the number of sources that can be merged without extra allocations.
 const smallMerge = 4
 
-// merger merges the rows and markers of a partition. It is reused for the next one.
+// A merger merges the rows and markers of a partition. It is reused for the next partition.
 type merger struct {
 	queue queue
 	from  []row.Unfiltereds
 	spent []int // sources whose item was returned: the next call advances them
 	// open holds the open range deletion of each source.
 	open []row.Deletion
-	// The first field is the newest open range deletion, and the second is the partition deletion. The first is row.Live unless a range
-	// deletion is open that is newer than the partition deletion.
+	// The field "deletion" is the partition deletion. The field "active" is the newest open range deletion, or row.Live if no open range
+	// deletion is newer than the partition deletion.
 	active, deletion row.Deletion
 	buf, statics     [2]row.Row
 	out              row.Unfiltered
@@ -96,8 +96,8 @@ func (m *merger) merge(dst *row.Partition, l *row.Layout, parts []*row.Partition
 	dst.Deletion, dst.Static, dst.Rows = m.deletion, static, m
 }
 
-// join merges two versions of a row and returns the result. The first version, r, may be nil, a row that belongs to a source, or one of
-// the two buffers.
+// This method merges two versions of a row and returns the result. The version r may be nil, a row that belongs to a source, or an element
+// of buf.
 func (m *merger) join(buf *[2]row.Row, r, other *row.Row, cover row.Deletion) *row.Row {
 	if r == nil {
 		return other
@@ -110,8 +110,8 @@ func (m *merger) join(buf *[2]row.Row, r, other *row.Row, cover row.Deletion) *r
 	return dst
 }
 
-// shadow applies an enclosing deletion to a row. It returns nil if nothing is left. It copies a source's row before
-// changing it.
+// This method applies an enclosing deletion to a row, and returns nil if nothing is left. A row that belongs to a source is copied before
+// it is changed.
 func (m *merger) shadow(buf *[2]row.Row, r *row.Row, active row.Deletion) *row.Row {
 	if !active.IsLive() || !r.Deletion.IsLive() || len(r.Complex) > 0 {
 		if r != &buf[0] && r != &buf[1] {
@@ -130,7 +130,7 @@ func (m *merger) shadow(buf *[2]row.Row, r *row.Row, active row.Deletion) *row.R
 	return r
 }
 
-// shadow removes what an enclosing deletion hides from a row, in place. It does not add the deletion to the row.
+// This function removes from a row, in place, the data that an enclosing deletion hides. It does not add the deletion to the row.
 func shadow(r *row.Row, active row.Deletion) {
 	own := r.Deletion
 	r.Shadow(active)
@@ -189,7 +189,7 @@ func (m *merger) advance(i int) {
 	}
 }
 
-// row merges rows into m.out and reports whether anything is left.
+// This method merges the given rows into m.out, and reports whether anything is left.
 func (m *merger) row(front []queued) bool {
 	active := m.active
 	if active.IsLive() {
@@ -209,7 +209,7 @@ func (m *merger) row(front []queued) bool {
 	return m.out.Row != nil
 }
 
-// marker merges markers into m.out and reports whether the active deletion changes there.
+// This method merges the given markers into m.out, and reports whether the active deletion changes at their position.
 func (m *merger) marker(front []queued) bool {
 	for i := range front {
 		m.open[front[i].from] = front[i].item.Marker.Opened

@@ -17,8 +17,8 @@ type Purger struct {
 	// that time.
 	GCBefore int64
 	// HoldBelow is a write timestamp. It delays the purge of tombstones with lower timestamps. Such a tombstone is purged only once its
-	// write timestamp, like its deletion time, lies before GCBefore. The deleted data then have old timestamps too, even if a fast clock
-	// wrote them. So a replica that has missed the tombstone can recognise these data as old.
+	// write timestamp, like its deletion time, lies before GCBefore. The deleted data then have old timestamps too, even if a client with
+	// a fast clock wrote them. So a replica that has missed the tombstone can recognise these data as old.
 	//
 	// For a table that is replicated to other nodes, HoldBelow is the result of the function Timeless. If HoldBelow is 0, no purge is
 	// delayed.
@@ -43,9 +43,9 @@ type Purger struct {
 	Overlap func(tok token.Token, key []byte) (least int64, any bool)
 }
 
-// Timeless returns the bound from which a table's write timestamps count as arbitrary numbers and not as times. The bound lies in the year
-// 2255. A later timestamp cannot come from a clock, so a client must have chosen it. If gc_grace_seconds is 0, Timeless returns 0, so that
-// no timestamp delays the purge of a tombstone.
+// Timeless returns a bound for a table's write timestamps. Timestamps at or above the bound count as arbitrary numbers and not as times.
+// The bound lies in the year 2255. A later timestamp cannot come from a clock, so a client must have chosen it. If gc_grace_seconds is 0,
+// Timeless returns 0, so that no timestamp delays the purge of a tombstone.
 func Timeless(t *schema.Table) int64 {
 	if t.Options.GCGraceSeconds == 0 {
 		return 0
@@ -69,8 +69,8 @@ type Lapse struct {
 	TTL int32
 }
 
-// LapseOf returns a table's rule for purging expired data by age alone, at a time in Unix seconds. Only tables with a default TTL or with
-// time window compaction get such a rule. The parameter longest is the longest TTL that the table's values have had.
+// LapseOf returns a table's rule for purging expired data by age alone, as of the time "now" in Unix seconds. Only tables with a default
+// TTL or with time window compaction get such a rule. The parameter "longest" is the longest TTL that the table's values have had.
 func LapseOf(t *schema.Table, now int64, longest int32) Lapse {
 	o := &t.Options
 	if t.View != nil || o.DefaultTTL == 0 && !strings.HasSuffix(o.Compaction["class"], "TimeWindowCompactionStrategy") {
@@ -147,8 +147,8 @@ type purgedRows struct {
 	below          int64
 	bounded, asked bool
 	ignoreGrace    bool
-	// The field open is the range deletion that is currently open in the source. The field kept is the one that is currently open in the
-	// output.
+	// The field "open" is the range deletion that is currently open in the source. The field "kept" is the one that is currently open in
+	// the output.
 	open, kept  row.Deletion
 	ahead       *row.Unfiltered
 	buf, static row.Row
@@ -162,8 +162,8 @@ func (r *purgedRows) begin(p *row.Partition) {
 	r.ignoreGrace = r.p.IgnoreGrace != nil && r.p.IgnoreGrace(p.Key)
 }
 
-// old reports whether a tombstone or an expired value may be purged. The parameter local is the time of its deletion or expiry in Unix
-// seconds, and ttl is 0 for a tombstone.
+// This method reports whether a tombstone or an expired value may be purged. The parameter "local" is the time of the deletion or expiry
+// in Unix seconds, and ttl is 0 for a tombstone.
 func (r *purgedRows) old(timestamp, local int64, ttl int32) bool {
 	lapsed := r.p.Lapse.TTL > 0 && ttl >= r.p.Lapse.TTL && local < r.p.Lapse.Before
 	young := local >= r.p.GCBefore || local != row.LongAgo && r.p.Holds(timestamp, timestamp)
@@ -222,8 +222,8 @@ func (r *purgedRows) next() *row.Unfiltered {
 // Err implements row.Unfiltereds.
 func (r *purgedRows) Err() error { return r.part.Rows.Err() }
 
-// row returns what remains of the row x after the purge, and after an enclosing deletion has been applied. The result is x itself, a copy
-// in buf, or nil.
+// This method returns what remains of the row x after the purge, and after an enclosing deletion has been applied. The result is x itself,
+// a copy in buf, or nil.
 func (r *purgedRows) row(buf, x *row.Row, active row.Deletion) *row.Row {
 	x = r.purged(buf, x, active)
 	if r.p.Strict && x != nil && x.Liveness.Timestamp == row.NoTimestamp && x.Deletion.IsLive() {
@@ -232,7 +232,8 @@ func (r *purgedRows) row(buf, x *row.Row, active row.Deletion) *row.Row {
 	return x
 }
 
-// purged returns what remains of a row under an enclosing deletion, without applying Purger.Strict.
+// This method returns what remains of the row x after the purge, and after an enclosing deletion has been applied. It ignores
+// Purger.Strict.
 func (r *purgedRows) purged(buf, x *row.Row, active row.Deletion) *row.Row {
 	hidden := !active.IsLive() || !x.Deletion.IsLive() || len(x.Complex) > 0
 	if !hidden && !r.fades(x) {
@@ -286,7 +287,7 @@ func (r *purgedRows) fades(x *row.Row) bool {
 	return false
 }
 
-// cell reports whether to keep a cell. It turns an expired one into a tombstone.
+// This method reports whether to keep a cell. It turns an expired cell into a tombstone.
 func (r *purgedRows) cell(c *row.Cell) bool {
 	if c.IsLive(r.p.Now) {
 		return true

@@ -10,11 +10,11 @@ type queue struct {
 	list  []queued
 }
 
-// queued is the next row or marker of one source, together with the index of that source.
+// A queued value holds the next row or marker of one source, together with the index of that source.
 type queued struct {
 	item *row.Unfiltered
 	from int
-	// same says that the item is equal to the previous one in the queue.
+	// This flag is true if the item is equal to the previous one in the queue.
 	same bool
 }
 

@@ -101,13 +101,12 @@ func (it *rows) NextRow() *row.Row {
 	return nil
 }
 
-// whole reports whether a row can be returned to the reader unchanged, provided that no range deletion is open. That is true for most
-// rows.
+// This method reports whether a row can be returned to the reader unchanged, provided that no range deletion is open. Most rows can.
 func (it *rows) whole(r *row.Row) bool {
 	return it.p.Deletion.IsLive() && r.Deletion.IsLive() && len(r.Complex) == 0 && !it.l.Drops && r.Liveness.Timestamp != row.NoTimestamp
 }
 
-// visible applies a deletion to the row r, and removes the data of dropped columns. The result is r itself, a copy in buf, or nil if
+// This method applies a deletion to the row r, and removes the data of dropped columns. The result is r itself, a copy in buf, or nil if
 // nothing is left.
 func (it *rows) visible(buf, r *row.Row, d row.Deletion) *row.Row {
 	if !d.IsLive() || !r.Deletion.IsLive() || len(r.Complex) > 0 {

@@ -14,10 +14,11 @@ import (
 )
 
 // ReadFolders reads the SSTables of one table in the given folders, without an engine and without a schema. It skips SSTables that a
-// transaction log marks as unfinished or replaced. It calls f with each row that is live at the given time, in Unix seconds.
+// transaction log marks as unfinished or replaced. It calls f with each row that is live at the time "now", in Unix seconds.
 //
 // f gets the row as a map from column names to values, which is valid only during the call. The map holds the key columns, the simple
-// columns and the sets. The caller must supply the names of the key columns: first the partition key columns, then the clustering columns.
+// columns and the columns of type set. The list "keys" must name the key columns: first the partition key columns, then the clustering
+// columns.
 func ReadFolders(ctx context.Context, fsys vfs.FS, dirs, keys []string, now int64, f func(values map[string][]byte) error) error {
 	var readers []*sstable.Reader
 	defer func() {

@@ -149,7 +149,7 @@ func (o *Folder) Snapshot(tag string, tables []manifest.Written) error {
 	return errors.Join(m.Write(o.fs, dir), o.fs.SyncDir(path.Dir(dir)), o.fs.SyncDir(o.Dir))
 }
 
-// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. If the last argument is true,
+// Scrub rewrites an SSTable without its damaged partitions, and returns the number of those partitions. If the parameter "intact" is true,
 // Scrub fails instead of dropping any partition.
 func (o *Folder) Scrub(ctx context.Context, w manifest.Written, intact bool) (lost int, err error) {
 	_, err = o.rewrite(ctx, w, math.MaxInt64, func(p *sstable.Projection) (row.Source, error) {

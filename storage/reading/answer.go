@@ -14,9 +14,9 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// Answer serves a replica's read for a coordinator. It appends the requested stored data to dst, in the encoding of the package named
-// answer. The coordinator merges these data with the answers of other replicas. The request r must have one key or a range. It must have
-// neither a filter nor an index, because only the merged row shows whether a row matches.
+// Answer serves a replica's read for a coordinator. It appends the requested stored data to dst, in the encoding of the package "answer".
+// The coordinator merges these data with the answers of other replicas. The request r must have one key or a range. It must have neither a
+// filter nor an index, because only the merged row shows whether a row matches.
 //
 // If r has no memory account, Answer opens one and waits until memory is free. Such a read is never refused for its size, because repairs
 // and range movements need every row. A read that is too large runs alone instead.
@@ -89,8 +89,8 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	}
 	purger := rd.opts.PurgeLimit.Purger(r.Table, now)
 	if r.ForRepair && st.Dir == "" {
-		// Purge nothing in a repair if this node runs in memory. Such a node cannot delete the data of a range that it loses. If it
-		// regains the range, it needs every tombstone to get rid of its stale rows.
+		// Purge nothing in a repair if this node keeps its data only in memory. Such a node cannot delete the data of a range that it
+		// loses. If it regains the range, it needs every tombstone to get rid of its stale rows.
 		purger.GCBefore = 0
 	}
 	a.source = asked{src, ctx}
@@ -101,7 +101,7 @@ func (a *answering) run(ctx context.Context, rd *Reader, st *table.Store, dst []
 	return append(dst, b...), err
 }
 
-// answering holds the buffers for one call of Answer. It includes a copy of the read, because other goroutines may be sending the
+// This type holds the buffers for one call of Answer. It includes a copy of the read, because other goroutines may be sending the
 // original.
 type answering struct {
 	read    request.Read

@@ -23,7 +23,7 @@ type attachedRead struct {
 	read   *request.Read
 	store  *table.Store
 	search *attached.Search
-	// near is the iterator over the row that a vector search has read most recently.
+	// This is the iterator over the row that a vector search has read most recently.
 	near row.Iterator
 }
 
@@ -134,7 +134,7 @@ func (a *attachedRead) guard(sstables int) error {
 	return nil
 }
 
-// matching reads the row to which an index entry points. It returns the row's live data if the row matches the read, and otherwise nil.
+// This method reads the row to which an index entry points. It returns the row's live data if the row matches the read, and otherwise nil.
 // The result is valid until the next call.
 func (a *attachedRead) matching(e index.Entry) (*row.Row, error) {
 	r := a.read
@@ -160,7 +160,7 @@ func (a *attachedRead) closeNear() {
 	}
 }
 
-// end notes the indexes that the search has used in the read's Notes, and closes the search.
+// This method closes the search, after recording in the read's Notes which indexes the search has used.
 func (a *attachedRead) end() {
 	for _, x := range a.search.Used() {
 		a.read.Notes.Used(x.Def.Name)
@@ -168,19 +168,20 @@ func (a *attachedRead) end() {
 	a.search.Close()
 }
 
-// searched supplies candidate rows from a search in storage-attached indexes. It implements the interface named candidates.
+// This type supplies candidate rows from a search in storage-attached indexes. It implements the interface "candidates".
 type searched struct {
 	*attachedRead
 	sources attached.Sources
-	// The field first holds the first page of candidates until that page is handed out. The field err is the error from reading that page.
+	// The field "first" holds the first page of candidates until that page is handed out. The field err is the error from reading that
+	// page.
 	first []index.Entry
 	err   error
 	// last is the last candidate that was handed out.
 	last index.Entry
-	// rest is the fallback scan, which finds the remaining candidates by testing all rows. It is nil until the search meets a damaged
+	// This is the fallback scan, which finds the remaining candidates by testing all rows. It is nil until the search meets a damaged
 	// index file.
 	rest row.Iterator
-	// The flag inPartition is true if the fallback scan may have more rows in its current partition. The flag ended is true if that scan
+	// The flag inPartition is true if the fallback scan may have more rows in its current partition. The flag "ended" is true if that scan
 	// has no more partitions.
 	inPartition, ended bool
 }
@@ -236,8 +237,8 @@ func (s *searched) close() {
 	s.end()
 }
 
-// nearest supplies the candidate rows of a vector search, which are the rows with the most similar vectors. It implements the interface
-// named candidates.
+// This type supplies the candidate rows of a vector search, which are the rows with the most similar vectors. It implements the interface
+// "candidates".
 type nearest struct {
 	*attachedRead
 	left []index.Entry

@@ -16,9 +16,9 @@ import (
 // partition.
 const maxCachedPartition = 128 << 10
 
-// cached uses the row cache to return the data that the SSTables hold of a partition. It returns nil if no SSTable has the partition. If
-// the partition is not in the cache and the read begins at its first row, the partition is added to the cache. The second result is false
-// if the cache cannot serve the read.
+// This method uses the row cache to return the data that the SSTables hold of a partition. It returns nil if no SSTable has the partition.
+// If the partition is not in the cache and the read begins at the partition's first row, the partition is added to the cache. The result
+// ok is false if the cache cannot serve the read.
 func (s *lookups) cached(tok token.Token, key []byte, slices []row.Slice) (p *row.Partition, ok bool) {
 	v, c := s.state, s.store.RowCache()
 	if c == nil || v.CachedRows == 0 || s.read.Keys == nil || s.read.BypassCache || s.read.Picker != nil || len(v.SSTables) == 0 {
@@ -96,8 +96,9 @@ func behindCut(t *schema.Table, slices []row.Slice, at row.Cut) []row.Slice {
 	return out
 }
 
-// current checks a row cache entry and returns it, or nil if it belongs to another key or is out of date. An entry is valid if it was read
-// from exactly those SSTables that may hold the partition now. A valid entry is marked as checked for the current set of SSTables.
+// This method checks a row cache entry and returns it. The result is nil if the entry belongs to another key or is out of date. An entry
+// is valid if it was read from exactly those SSTables that may hold the partition now. A valid entry is marked as checked for the current
+// set of SSTables.
 func (s *lookups) current(e rowcache.Entry, page int64, key []byte) rowcache.Entry {
 	v := s.state
 	if !e.Of(key) {
@@ -123,8 +124,8 @@ func (s *lookups) current(e rowcache.Entry, page int64, key []byte) rowcache.Ent
 	return e
 }
 
-// fill reads the first rows of a partition from the SSTables and caches them. The second result is false if no SSTable has the partition.
-// The returned entry is nil if the partition cannot be cached, or if s.err is set.
+// This method reads the first rows of a partition from the SSTables and caches them. The result "found" is false if no SSTable has the
+// partition. The returned entry is nil if the partition cannot be cached, or if s.err is set.
 func (s *lookups) fill(page int64, key []byte) (e rowcache.Entry, found bool) {
 	v := s.state
 	var asked []uint64

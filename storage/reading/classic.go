@@ -79,16 +79,17 @@ func (s *classicRead) ofPartition() bool { return s.index.OfPartition() }
 
 func (s *classicRead) close() { s.clean() }
 
-// found is called with an index entry and the row to which it points, or nil if there is no such row. It records the entry as stale if the
-// row does not have the searched value.
+// This method is called with an index entry and the row r to which the entry points. r is nil if there is no such row. The entry is
+// recorded as stale if the row does not have the searched value.
 func (s *classicRead) found(e index.Entry, r *row.Row) {
 	if s.index.Definition.Column.Kind != schema.PartitionKey && !s.index.Holds(r, s.read.Term) {
 		s.stale = append(s.stale, e)
 	}
 }
 
-// clean removes the stale index entries that the read has found. It first checks each entry again, while writers are blocked. A concurrent
-// write may put the value back into the row. That write does not lose its index entry, because it stores the row before it adds the entry.
+// This method removes the stale index entries that the read has found. It first checks each entry again, while writers are blocked. A
+// concurrent write may put the value back into the row. That write does not lose its index entry, because it stores the row before it adds
+// the entry.
 func (s *classicRead) clean() {
 	if len(s.stale) == 0 {
 		return

@@ -12,10 +12,10 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// candidates are the rows or partitions that an index of any kind finds for a read, in order.
+// This interface supplies, in order, the rows or partitions that an index of any kind finds for a read.
 type candidates interface {
-	// page appends the next candidates to dst, which must be empty. It appends nothing when all were returned. The bytes of the entries
-	// stay valid.
+	// This method appends the next candidates to dst, which must be empty. It appends nothing once all candidates have been returned. The
+	// bytes of the entries stay valid.
 	page(dst []index.Entry) ([]index.Entry, error)
 	ofPartition() bool
 	close()
@@ -28,7 +28,7 @@ type indexScan struct {
 	read   *request.Read
 	store  *table.Store
 	from   candidates
-	// classic is set if the candidates come from a classic (not storage-attached) index and the read is not reversed. The scan then
+	// This field is set if the candidates come from a classic (not storage-attached) index and the read is not reversed. The scan then
 	// reports the row that it has found for each index entry, so that the classicRead can remove stale entries.
 	classic *classicRead
 	span    request.KeyRange
@@ -48,8 +48,8 @@ type indexScan struct {
 	keys   [1][]byte
 	slices []row.Slice
 	memory row.Scratch
-	// group holds the index entries for the rows that the iterator s.part is reading. An entry is removed once it has been compared with
-	// its row.
+	// These are the index entries for the rows that the iterator s.part is reading. An entry is removed once it has been compared with its
+	// row.
 	group []index.Entry
 }
 
@@ -125,8 +125,8 @@ func (s *indexScan) openNext() bool {
 	return false
 }
 
-// open starts to read the current partition's rows to which the remaining index entries of the page point. It reports whether there is any
-// data.
+// This method takes the current partition's remaining index entries from the page, and starts to read the rows to which they point. It
+// reports whether there is any data.
 func (s *indexScan) open() bool {
 	r := s.read
 	s.closePart()
@@ -159,8 +159,8 @@ func (s *indexScan) open() bool {
 	return true
 }
 
-// sliceOf returns a slice that selects only the row to which an index entry points. The second result is false if that row lies outside
-// the read's slices.
+// sliceOf returns a slice that selects only the row to which an index entry points. The result ok is false if that row lies outside the
+// read's slices.
 func sliceOf(r *request.Read, e index.Entry) (one row.Slice, ok bool) {
 	in := row.Reader{B: e.Clustering}
 	b := row.Bound{Values: in.Values(nil, len(r.Table.Clustering)), Inclusive: true}
@@ -182,9 +182,9 @@ func (s *indexScan) NextRow() *row.Row {
 	return nil
 }
 
-// check is called with each row r that was read, and helps a classic index to find its stale entries. It passes the pending entries to
-// classicRead.found, up to and including the entry for r. That entry is passed with r, and the earlier ones with nil, because their rows
-// do not exist. If r is nil, all pending entries are passed with nil.
+// This method is called with each row r that was read, and helps a classic index to find its stale entries. It passes the pending entries
+// to classicRead.found, up to and including the entry for r. That entry is passed with r, and the earlier ones with nil, because their
+// rows do not exist. If r is nil, all pending entries are passed with nil.
 func (s *indexScan) check(r *row.Row) {
 	for s.classic != nil && len(s.group) > 0 {
 		e := s.group[0]

@@ -14,12 +14,12 @@ import (
 	"github.com/helenusdb/helenus/storage/table"
 )
 
-// lookups is a source that looks up each partition key of a read. It returns the partitions in the order of the keys.
+// This type is a source that looks up each partition key of a read. It returns the partitions in the order of the keys.
 type lookups struct {
 	reader *Reader
 	read   *request.Read
 	store  *table.Store
-	// The first field is the complete table state that the read uses. The second is an excerpt of that state, with only the SSTables that
+	// The field "all" is the complete table state that the read uses. The field "state" is an excerpt of it, with only the SSTables that
 	// may have the current key.
 	all, state *table.State
 	next       int
@@ -34,7 +34,7 @@ type lookups struct {
 // maxPooledRows bounds the memory for rows that pooled finders keep.
 const maxPooledRows = 1 << 20
 
-// finders holds the buffers that partition lookups reuse. The engine keeps them in a pool.
+// This type holds the buffers that partition lookups reuse. The engine keeps them in a pool.
 type finders struct {
 	parts  []*row.Partition
 	find   []*sstable.Finder // one for each SSTable of lookups.state
@@ -43,7 +43,7 @@ type finders struct {
 	around table.Excerpt
 }
 
-// lookups returns a source that looks up the partition keys of the read r, starting after the position r.After.
+// This method returns a source that looks up the partition keys of the read r, starting after the position r.After.
 func (rd *Reader) lookups(r *request.Read, st *table.Store, v *table.State) *lookups {
 	s := row.New[lookups](r.Scratch)
 	*s = lookups{reader: rd, read: r, store: st, all: v, state: v, passed: r.After == nil, finders: rd.finders.Get().(*finders)}
@@ -75,7 +75,7 @@ func (s *lookups) Next() *row.Partition {
 	return nil
 }
 
-// behind returns the parts of the read's slices that follow a row in reading order.
+// This method returns the parts of the read's slices that follow the given row in reading order.
 func (s *lookups) behind(clustering [][]byte) []row.Slice {
 	if len(clustering) == 0 {
 		return []row.Slice{} // a table without clustering columns has only this row
@@ -245,8 +245,8 @@ func (s *lookups) wrap(err error) error {
 	return fmt.Errorf("%s.%s: %w", s.state.Layout.Table.Keyspace, s.state.Layout.Table.Name, err)
 }
 
-// add collects the data that one source has of the current partition. It takes the timestamp of the newest partition deletion so far, and
-// returns that timestamp updated for this source.
+// This method collects the data that one source has of the current partition. The parameter "deleted" is the timestamp of the newest
+// partition deletion so far. The result is that timestamp, raised if this source has a newer deletion.
 func (s *lookups) add(p *row.Partition, deleted int64) int64 {
 	if p == nil {
 		return deleted

@@ -21,13 +21,13 @@ type measurement struct {
 	begun  time.Time
 	// key is the key of the current partition, which is reported to the samplers.
 	key []byte
-	// These fields count live rows and tombstones. The first two hold the counts for the current partition. The other two hold the sums
-	// over all earlier partitions.
+	// These fields count live rows and tombstones. The fields "live" and "tombstones" hold the counts for the current partition. allLive
+	// and allTombstones hold the sums over all earlier partitions.
 	live, tombstones, allLive, allTombstones int64
 }
 
-// measures counts a read in the table's metrics, and reports whether its duration, rows and tombstones should be measured too. It also
-// returns the histogram for the duration, or nil.
+// This method counts a read in the table's metrics, and reports whether the read's duration, rows and tombstones should be measured too.
+// It also returns the histogram for the duration, or nil.
 func (rd *Reader) measures(st *table.Store, r *request.Read) (*latency.Histogram, bool) {
 	if r.Tally != nil { // one piece of a split scan, which Split counts once
 		return nil, r.Tally.Measured
@@ -36,7 +36,7 @@ func (rd *Reader) measures(st *table.Store, r *request.Read) (*latency.Histogram
 	return times, times != nil || rd.samplers.Active()
 }
 
-// partition finishes the counts for the current partition, and starts counting for the partition with the given key.
+// This method finishes the counts for the current partition, and starts counting for the partition with the given key.
 func (m *measurement) partition(key []byte) {
 	if s := m.reader.samplers; s.Active() {
 		if len(m.key) > 0 {

@@ -81,7 +81,7 @@ func (s *sliced) NextRow() *row.Row {
 	return nil
 }
 
-// ranges returns the partitions in a read's token range. The result may include rows outside the read's slices.
+// This method returns the partitions in a read's token range. The result may include rows outside the read's slices.
 //
 // If the read continues an earlier page, the result normally begins after the partition in which that page ended. For a reversed read
 // whose page ended in the middle of a partition, the result begins with that partition.

@@ -19,8 +19,8 @@ type pickedRow struct {
 	row   *row.Row
 }
 
-// readPicked reads one row, but only the cells that r.Spans selects. It must still find out whether the row exists, and any live cell
-// makes it exist, even a cell outside the spans. If the selected cells leave that question open, a second attempt reads a few more cells.
+// readPicked reads one row, but only the cells that r.Spans selects. It must still find out whether the row exists. Any live cell makes
+// the row exist, even a cell outside the spans. If the selected cells leave that question open, a second attempt reads a few more cells.
 // If needed, a third attempt reads the whole row.
 func readPicked(ctx context.Context, rd *Reader, r *request.Read, st *table.Store) row.Iterator {
 	p := row.New[pickedRow](r.Scratch)

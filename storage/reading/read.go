@@ -102,7 +102,7 @@ func (rd *Reader) ReadStore(ctx context.Context, r *request.Read, st *table.Stor
 	return h
 }
 
-// holding is an iterator that releases its reference to a table state when it is closed.
+// This type is an iterator that releases its reference to a table state when it is closed.
 type holding struct {
 	row.Iterator
 	v *table.State
@@ -132,7 +132,7 @@ func (rd *Reader) ReadState(ctx context.Context, r *request.Read, st *table.Stor
 	return request.Resuming(it, r)
 }
 
-// within is an iterator that reads the subranges listed in request.Read.Within, one after the other.
+// This type is an iterator that reads the subranges listed in request.Read.Within, one after the other.
 type within struct {
 	row.Iterator
 	one  request.Read

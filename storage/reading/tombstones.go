@@ -26,8 +26,7 @@ func (e *TombstonesError) Error() string { return e.text }
 // Reason returns the failure reason for the client.
 func (*TombstonesError) Reason() cql.FailureReason { return cql.ReasonTooManyTombstones }
 
-// scanned counts the live rows and tombstones that a read scans. Source:
-// org.apache.cassandra.db.ReadCommand.withMetricsRecording.
+// This type counts the live rows and tombstones that a read scans. Source: org.apache.cassandra.db.ReadCommand.withMetricsRecording.
 type scanned struct {
 	reader           *Reader
 	r                *request.Read
@@ -43,8 +42,8 @@ func (rd *Reader) scans(r *request.Read) bool {
 	return rd.opts.Tombstones != TombstoneLimits{} && r.Table.Keyspace != "system" && r.Table.Keyspace != "system_schema" && !r.Narrow()
 }
 
-// row counts x as a live row if it is one, and returns the number of tombstones in x. The caller passes that number to the method
-// scanned.dead.
+// This method adds x to the count of live rows if x is live, and returns the number of tombstones in x. The caller passes that number to
+// the method scanned.dead.
 func (s *scanned) row(x *row.Row) int64 {
 	live, dead := lifeOf(x, s.r.Now, s.r.Now-int64(s.r.Table.Options.GCGraceSeconds))
 	if live {
@@ -53,7 +52,7 @@ func (s *scanned) row(x *row.Row) int64 {
 	return dead
 }
 
-// marker returns how many tombstones a range tombstone marker counts as.
+// This method returns how many tombstones a range tombstone marker counts as.
 func (s *scanned) marker(m *row.Marker) int64 {
 	grace := s.r.Now - int64(s.r.Table.Options.GCGraceSeconds)
 	if !m.Opened.IsLive() && m.Opened.Local >= grace || !m.Closed.IsLive() && m.Closed.Local >= grace {
@@ -62,9 +61,9 @@ func (s *scanned) marker(m *row.Marker) int64 {
 	return 0
 }
 
-// lifeOf reports whether a row is live at the first given time, and counts the row's tombstones. The count is the number of dead cells, or
-// 1 if the row is deleted and has no cells. Deletions from before the second given time are not counted. Cassandra would have purged them,
-// while here they may still be waiting for a repair. Both times are in Unix seconds.
+// lifeOf reports whether a row is live at the time "now", and counts the row's tombstones. The count is the number of dead cells, or 1 if
+// the row is deleted and has no cells. Deletions from before the time "grace" are not counted. Cassandra would have purged them, while
+// here they may still be waiting for a repair. Both times are in Unix seconds.
 func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	live = x.IsLive(now)
 	any := false
@@ -83,7 +82,7 @@ func lifeOf(x *row.Row, now, grace int64) (live bool, dead int64) {
 	return live, dead
 }
 
-// dead adds n to the count of tombstones, and reports whether the read may continue.
+// This method adds n to the count of tombstones, and reports whether the read may continue.
 func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 	s.tombstones += n
 	if limit := s.reader.opts.Tombstones.Fail; limit == 0 || s.tombstones <= limit {
@@ -105,8 +104,8 @@ func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 	return false
 }
 
-// end finishes the count for the partition with the given key, or for a range scan that ends with that partition. It warns if the read has
-// scanned too many tombstones.
+// This method finishes the count for the partition with the given key, or for a range scan that ends with that partition. It warns if the
+// read has scanned too many tombstones.
 func (s *scanned) end(key []byte) {
 	if t := s.r.Tally; t != nil {
 		if t.Live, t.Tombstones = s.live, s.tombstones; key != nil && s.tombstones > 0 {
@@ -134,7 +133,7 @@ type boundedRows struct {
 	key []byte
 }
 
-// bounded wraps an iterator so that it observes the tombstone limits.
+// This method wraps an iterator so that the iterator obeys the tombstone limits.
 func (rd *Reader) bounded(it row.Iterator, r *request.Read) row.Iterator {
 	if !rd.scans(r) {
 		return it

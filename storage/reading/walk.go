@@ -10,7 +10,7 @@ import (
 
 // Walk returns all partitions of a table, for background work that may take hours. Between two partitions it switches to the table's
 // latest state, so it keeps neither flushed memtables nor replaced SSTables alive. It returns all data that was stored when the walk began
-// and has not been removed since, and may also return later writes. It adds nothing to the caches. The parameter now is the time of the
+// and has not been removed since, and may also return later writes. It adds nothing to the caches. The parameter "now" is the time of the
 // read in Unix seconds.
 func (rd *Reader) Walk(ctx context.Context, st *table.Store, now int64) row.Iterator {
 	open := request.KeyBound{Open: true}

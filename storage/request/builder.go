@@ -99,8 +99,8 @@ func (b *Builder) Lend(c row.Cell) {
 	b.row.Cells = append(b.row.Cells, c)
 }
 
-// keep copies v to the scratch buffer. A nil value stays nil, and an empty one empty. If the buffer grows, earlier
-// copies stay valid.
+// This method copies v to the scratch buffer. A nil value stays nil, and an empty value stays empty. If the buffer grows, earlier copies
+// stay valid.
 func (b *Builder) keep(v []byte) []byte {
 	if len(v) == 0 {
 		return v

@@ -14,8 +14,9 @@ import (
 // maxCQL is the approximate maximum length of a read's text.
 const maxCQL = 4 << 10
 
-// CQL returns the read as a CQL statement, for warnings and the log. The parameter key is the key of the partition that is being read, and
-// is ignored for a range. The given function formats the tokens of a range. Source: org.apache.cassandra.db.ReadCommand.toCQLString.
+// CQL returns the read as a CQL statement, for warnings and the log. The parameter "key" is the key of the partition that is being read,
+// and is ignored for a range. The callback "format" formats the tokens of a range. Source:
+// org.apache.cassandra.db.ReadCommand.toCQLString.
 func (r *Read) CQL(key []byte, format func(token.Token) string) string {
 	t := r.Table
 	p := cqlPrinter{b: []byte("SELECT "), token: format}
@@ -77,7 +78,7 @@ func (p *cqlPrinter) add(words ...string) {
 	}
 }
 
-// list adds the i-th word of a comma-separated list to the text.
+// This method adds the i-th word of a comma-separated list to the text.
 func (p *cqlPrinter) list(i int, word string) {
 	if i > 0 {
 		p.add(", ")
@@ -85,8 +86,7 @@ func (p *cqlPrinter) list(i int, word string) {
 	p.add(word)
 }
 
-// term adds the condition "column operator value" to the text. If a list of values is given, that list is printed in parentheses instead
-// of the single value.
+// This method adds the condition "column operator v" to the text. If "values" is given, that list is printed in parentheses instead of v.
 func (p *cqlPrinter) term(c *schema.Column, operator string, v []byte, values ...[]byte) {
 	if len(p.b) > maxCQL {
 		return
@@ -108,8 +108,8 @@ func (p *cqlPrinter) term(c *schema.Column, operator string, v []byte, values ..
 	p.add(")")
 }
 
-// filter adds a filter's condition to the text. For CONTAINS and similar operators, the value is printed with the type of the collection's
-// elements.
+// This method adds a filter's condition to the text. For CONTAINS and similar operators, the value is printed with the type of the
+// collection's elements.
 func (p *cqlPrinter) filter(f *Filter) {
 	elems := f.Column.Type.Elems
 	switch f.Op {
@@ -137,8 +137,8 @@ func (p *cqlPrinter) element(f *Filter, t *types.Type) {
 	p.value(t, f.Value)
 }
 
-// rows prints the slices as a relation on the tuple of clustering columns. That requires that each slice is a single row, and that the
-// table has more than one clustering column. Otherwise it prints nothing and returns false.
+// This method prints the slices as a relation on the tuple of clustering columns. That requires that each slice is a single row, and that
+// the table has more than one clustering column. Otherwise the method prints nothing and returns false.
 func (p *cqlPrinter) rows(t *schema.Table, all []row.Slice) bool {
 	n := len(t.Clustering)
 	if n < 2 || slices.ContainsFunc(all, func(s row.Slice) bool {
@@ -206,8 +206,8 @@ func (p *cqlPrinter) bound(t *schema.Table, b KeyBound, operator string) {
 	p.add(") ", operator, " ", p.token(b.Token))
 }
 
-// slices prints the restrictions on the clustering columns. If each slice is a single row, it lists all these rows. Otherwise it prints
-// the first and the last bound.
+// This method prints the restrictions on the clustering columns. If each slice is a single row, the method lists all these rows. Otherwise
+// it prints the first and the last bound.
 func (p *cqlPrinter) slices(t *schema.Table, all []row.Slice) {
 	if len(all) == 0 || p.rows(t, all) {
 		return

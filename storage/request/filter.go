@@ -54,7 +54,7 @@ func (f *Filter) Match(t *schema.Table, key []byte, static, r *row.Row) bool {
 	return f.matchValue(c.Value)
 }
 
-// OfPartition reports whether the term only depends on the partition, not on its rows.
+// OfPartition reports whether the filter depends only on the partition key or on a static column, and so not on single rows.
 func (f *Filter) OfPartition() bool {
 	return f.Column.Kind == schema.PartitionKey || f.Column.Kind == schema.Static
 }
@@ -99,14 +99,14 @@ func (f *Filter) sort() {
 	}
 }
 
-// opposite is called on a filter with a negated operator, such as NOT IN. It returns a copy with the positive operator, such as IN.
+// This method is called on a filter with a negated operator, such as NOT IN. It returns a copy with the positive operator, such as IN.
 func (f *Filter) opposite() *Filter {
 	g := *f
 	g.Op -= OpNotIN - OpIN
 	return &g
 }
 
-// holds reports whether the result of a comparison satisfies the operator.
+// This method reports whether the result of a comparison satisfies the operator.
 func (o Op) holds(c int) bool {
 	switch o {
 	case OpEQ:
@@ -164,7 +164,7 @@ func (f *Filter) matchEntry(t *types.Type, k, v []byte) bool {
 	return false
 }
 
-// matchFrozen compares the elements of a frozen collection. If it is malformed, only the readable part can match.
+// matchFrozen compares the elements of a frozen collection. If the collection is malformed, only its readable part can match.
 func (f *Filter) matchFrozen(v []byte) bool {
 	t := f.Column.Type
 	if !t.IsCollection() {
@@ -192,9 +192,9 @@ func (f *Filter) matchFrozen(v []byte) bool {
 	return false
 }
 
-// KeyComponent returns the i-th value of a partition key, sharing its memory, or nil if the key is too short. A key of
-// one column is its value. A key of several columns has for each a uint16 length, the value and a zero byte. Source:
-// org.apache.cassandra.db.marshal.CompositeType.
+// KeyComponent returns the i-th value of a partition key, or nil if the key is too short. The result shares the key's memory. A key of one
+// column is just that column's value. In a key of several columns, each column is encoded as a uint16 length, the value and a zero byte.
+// Source: org.apache.cassandra.db.marshal.CompositeType.
 func KeyComponent(t *schema.Table, key []byte, i int) []byte {
 	if len(t.PartitionKey) == 1 {
 		return key
@@ -214,8 +214,8 @@ func KeyComponent(t *schema.Table, key []byte, i int) []byte {
 	}
 }
 
-// JoinKey returns the partition key for the given column values, the inverse of KeyComponent. With one column the
-// result shares its memory.
+// JoinKey returns the partition key for the given column values, and is the inverse of KeyComponent. If there is only one value, the
+// result shares that value's memory.
 func JoinKey(values [][]byte) []byte {
 	if len(values) == 1 {
 		return values[0]
@@ -240,7 +240,7 @@ func IndexTerm(key, value []byte) []byte {
 	return append(out, value...)
 }
 
-// SplitIndexTerm decodes a term that IndexTerm has encoded. The last result is false if the term is malformed.
+// SplitIndexTerm decodes a term that IndexTerm has encoded. The result ok is false if the term is malformed.
 func SplitIndexTerm(term []byte) (key, value []byte, ok bool) {
 	if len(term) < 4 {
 		return nil, nil, false
@@ -253,7 +253,7 @@ func SplitIndexTerm(term []byte) (key, value []byte, ok bool) {
 }
 
 // IndexFilter returns the filter that matches the rows which belong in the index x under the given value. An index entry whose row does
-// not match is stale. The second result is false if the index cannot contain that value.
+// not match is stale. The result ok is false if the index cannot contain that value.
 func IndexFilter(x *schema.Index, value []byte) (f Filter, ok bool) {
 	f = Filter{Column: x.Column, Op: OpEQ, Value: value}
 	switch x.Target {

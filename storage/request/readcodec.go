@@ -153,9 +153,9 @@ func appendBound(dst []byte, b *KeyBound) []byte {
 	return dst
 }
 
-// DecodeRead decodes a read, whose encoding must take up all of b. The result shares b's memory. The given function finds a table by its
-// id. If that function does not know the read's table, the result is an empty read with a nil Table. DecodeRead returns row.ErrEncoding if
-// b is malformed, or if the read names a column or index that the table lacks.
+// DecodeRead decodes a read, whose encoding must take up all of b. The result shares b's memory. The callback "lookup" finds a table by
+// its id. If the callback does not know the read's table, the result is an empty read with a nil Table. DecodeRead returns row.ErrEncoding
+// if b is malformed, or if the read names a column or index that the table lacks.
 func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error) {
 	if len(b) < 16 {
 		return nil, row.ErrEncoding
@@ -267,7 +267,7 @@ func (d *readDecoder) parts(r *Read) {
 	}
 }
 
-// nearest removes the last filter of a decoded read and turns it into r.Nearest, which AppendRead encodes as a filter.
+// This method removes the last filter of a decoded read and turns it into r.Nearest, because AppendRead encodes that field as a filter.
 func (d *readDecoder) nearest(r *Read) {
 	last := len(r.Filter) - 1
 	if last < 0 || len(r.Filter[last].Values) != 1 || len(r.Filter[last].Values[0]) != 4 {

@@ -26,7 +26,7 @@ func EncodeMutations(dst []byte, ms []Mutation) []byte {
 	return append(head, tail...)
 }
 
-// EncodeInTwo encodes mutations as EncodeMutations does, but returns the encoding in two pieces. The second piece is the data of the last
+// EncodeInTwo encodes mutations as EncodeMutations does, but returns the encoding in two pieces. The piece "tail" is the data of the last
 // mutation, which may be large and is not copied.
 func EncodeInTwo(dst []byte, ms []Mutation) (head, tail []byte) {
 	dst = binary.AppendUvarint(dst, uint64(len(ms)))
@@ -68,9 +68,9 @@ func uvarintLen(v int) int { return (bits.Len64(uint64(v)|1) + 6) / 7 }
 // minMutation is the length of the shortest mutation in a record.
 const minMutation = 16 + 1 + 8 + 1 + 1 + 1
 
-// DecodeMutations decodes a record of mutations. The given function finds a table by its id. A mutation of an unknown table gets a nil
-// Table and is not validated. All other mutations are validated completely, so later code can rely on them. Their keys and data share b's
-// memory. The only possible error is row.ErrEncoding.
+// DecodeMutations decodes a record of mutations. The callback "lookup" finds a table by its id. A mutation of an unknown table gets a nil
+// Table and is not validated. All other mutations are validated completely, so later code can rely on them. The mutations' keys and data
+// share b's memory. The only possible error is row.ErrEncoding.
 func DecodeMutations(b []byte, lookup func(schema.UUID) *schema.Table) ([]Mutation, error) {
 	var ms []Mutation
 	scratch := checkedRows.Get().(*row.Row)
@@ -101,8 +101,9 @@ func putChecked(r *row.Row) {
 	}
 }
 
-// SplitMutations calls f for each mutation in a record. f gets the number of mutations in the record, the mutation's offset, the prefix of
-// its token, and its bytes for DecodeMutation. SplitMutations returns the first error of f, or row.ErrEncoding if the record is malformed.
+// SplitMutations calls f for each mutation in a record. The parameter "count" of f is the number of mutations in the record. The parameter
+// "at" is the mutation's offset in b, "prefix" is the prefix of its token, and "one" holds its bytes for DecodeMutation. SplitMutations
+// returns the first error of f, or row.ErrEncoding if the record is malformed.
 func SplitMutations(b []byte, f func(count, at int, prefix uint64, one []byte) error) error {
 	r := row.Reader{B: b}
 	n := r.Uvarint()
@@ -132,7 +133,7 @@ func SplitMutations(b []byte, f func(count, at int, prefix uint64, one []byte) e
 	return nil
 }
 
-// DecodeMutation decodes one of the mutations that SplitMutations has found, by the rules of DecodeMutations. The given row is only a
+// DecodeMutation decodes one of the mutations that SplitMutations has found, by the rules of DecodeMutations. The row "scratch" is only a
 // buffer for the validation, and the caller can reuse it.
 func DecodeMutation(one []byte, lookup func(schema.UUID) *schema.Table, scratch *row.Row) (Mutation, error) {
 	r := row.Reader{B: one[16:]}

@@ -109,7 +109,7 @@ type Read struct {
 	AsIs bool
 	// Scratch, unless nil, provides reusable memory for the read's iterators. AppendRead does not encode it, and Clone does not copy it.
 	Scratch *row.Scratch
-	// Memory is the account to which the rows that the read holds are charged. AppendRead does not encode it.
+	// Memory is the account that is charged for the rows which the read holds. AppendRead does not encode this field.
 	Memory ram.Account
 	// Tally is set if the read is one piece of a scan that is split for several cores. The read adds its rows and tombstones to the counts
 	// in Tally, and leaves the warning about tombstones to Split.End.
@@ -157,8 +157,8 @@ func (r *Read) WantsStatic() bool {
 
 func isMultiCell(c *schema.Column) bool { return c.Type.IsMultiCell() }
 
-// Position says how far a paged read has come. The rows of the partition Key have been returned up to and including the row Clustering. If
-// Clustering is nil, the whole partition has been returned.
+// Position says how far a paged read has come. Key names a partition, and Clustering names the last row of that partition that has been
+// returned. If Clustering is nil, the whole partition has been returned.
 type Position struct {
 	Key        []byte
 	Clustering [][]byte
@@ -189,8 +189,8 @@ const (
 	OpAnalyzed    // see Analyzed
 )
 
-// Filter is one term of a row filter. It compares a column of any kind by the order of its type. A missing value never
-// matches. Source: org.apache.cassandra.db.filter.RowFilter.Expression.
+// Filter is one term of a row filter. It can test a column of any kind, and compares values in the order of the column's type. A missing
+// value never matches. Source: org.apache.cassandra.db.filter.RowFilter.Expression.
 type Filter struct {
 	Column *schema.Column
 	Op     Op

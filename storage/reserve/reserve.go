@@ -1,6 +1,6 @@
 // Package reserve keeps some disk space in reserve in a node's data folder, so that a node can recover from a full disk. Freeing space
-// itself needs space: a start, DROP and TRUNCATE all write before they remove anything. When such a write finds the disk full, FS releases
-// a piece of the reserve for it.
+// itself needs space: startup, DROP and TRUNCATE all write before they remove anything. When such a write finds the disk full, FS releases
+// a piece of the reserve for that write.
 //
 // The space is preallocated to an empty file (vfs.File.Reserve), so it adds nothing to a copy of the folder. On a file system that cannot
 // preallocate, there is no reserve.
@@ -49,7 +49,7 @@ type FS struct {
 	dir string
 
 	mu sync.Mutex // guards the rest and the reserve's file
-	// held is the size of the reserve in bytes. A new FS assumes that the previous run has left the reserve complete.
+	// This is the size of the reserve in bytes. A new FS assumes that the previous run has left the reserve complete.
 	held   int64
 	loans  []*loan
 	refill *time.Timer // nil unless Fill is due
@@ -65,8 +65,8 @@ func New(fsys vfs.FS, dir string) *FS {
 	return &FS{FS: fsys, dir: path.Clean(dir), held: Size}
 }
 
-// Lend lets files use the reserved disk space until the returned function is called. The argument is a callback. It gets a file's name
-// relative to the folder, and returns how much of the reserve that file may use.
+// Lend lets files use the reserved disk space until the returned function is called. The callback "share" gets a file's name relative to
+// the data folder, and returns how much of the reserve that file may use.
 func (r *FS) Lend(share func(name string) Share) (end func()) {
 	l := &loan{share}
 	r.mu.Lock()
@@ -199,7 +199,7 @@ func (r *FS) Create(name string) (vfs.File, error) {
 }
 
 // Open implements vfs.FS. A file that is opened this way may use the reserve only if it lies directly in the data folder. That is enough,
-// because only the journals grow after they are reopened, and they lie there.
+// because the journals lie there, and no other file grows after it is reopened.
 func (r *FS) Open(name string) (vfs.File, error) {
 	f, err := r.FS.Open(name)
 	if err != nil || path.Dir(name) != r.dir {

@@ -129,8 +129,8 @@ func appendCell(dst []byte, c *Cell, base int64, marker *Liveness) []byte {
 	return dst
 }
 
-// Body decodes the body of a row into dst. It reuses dst's slices and leaves its clustering unchanged. Values share the
-// reader's memory. It checks order and times, so after a success the cells are sorted by column.
+// Body decodes the body of a row into dst. It reuses dst's slices and leaves dst's clustering unchanged. Values share the reader's memory.
+// Body validates the order of the cells and their times, so after a success the cells are sorted by column.
 func (r *Reader) Body(dst *Row) {
 	base := r.head(dst)
 	r.cells(dst, base)
@@ -145,7 +145,7 @@ func (r *Reader) Peek() (cells int, deletes bool) {
 	return ahead.count(3), !x.Deletion.IsLive() || len(x.Complex) > 0
 }
 
-// head decodes a body up to its cells, and returns the base of its timestamps.
+// This method decodes the part of a row body that precedes the cells. It returns the base to which the body's timestamps are relative.
 func (r *Reader) head(dst *Row) int64 {
 	flags := r.Byte()
 	if flags > 15 || flags&(bodyMarker|bodyMarkerTTL) == bodyMarkerTTL {
@@ -265,7 +265,7 @@ func (r *Reader) column() schema.ColumnID {
 	return schema.ColumnID(v)
 }
 
-// count reads the number of elements that follow, each at least size bytes long.
+// This method reads the number of elements that follow. Each element takes at least "size" bytes.
 func (r *Reader) count(size int) int {
 	n := r.Uvarint()
 	if n > uint64(len(r.B)/size) {

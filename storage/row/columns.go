@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 )
 
-// Requested reports whether a read asks for the column with the given id. The first argument lists the read's columns in ascending order,
+// Requested reports whether a read asks for the column with the given id. The list "columns" holds the read's columns in ascending order,
 // and nil means all columns.
 func Requested(columns []schema.ColumnID, id schema.ColumnID) bool {
 	if invariant.Enabled {

@@ -31,7 +31,7 @@ const (
 	globalShard
 )
 
-// counterContext is a decoded context. It shares the context's memory. A malformed one has no shards.
+// counterContext is a decoded counter context. It shares the memory of the encoded context. A malformed context has no shards.
 type counterContext struct {
 	header, shards []byte
 	foreign        bool // treat local shards as remote

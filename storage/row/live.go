@@ -71,8 +71,7 @@ func (f *liveFilter) next() *Row {
 	return nil
 }
 
-// live returns the live part of the row r, or nil if there is none. The result is either r itself, or a copy in the buffer that the second
-// argument points to.
+// This method returns the live part of the row r, or nil if there is none. The result is either r itself, or a copy in the buffer *in.
 func (f *liveFilter) live(r *Row, in **Row) *Row {
 	if f.deleted.IsLive() && r.isPlain() {
 		return r

@@ -6,16 +6,16 @@ import (
 )
 
 // Merge merges two versions of a row into dst. The result has the winning row marker, row deletion, column deletions and cells, and takes
-// its clustering from the first version. Deleted data are dropped, except deleted counter cells, because a later increment needs their
-// shards. Row.Shadow hides those cells from readers.
+// its clustering from the version a. Deleted data are dropped, except deleted counter cells, because a later increment needs their shards.
+// Row.Shadow hides those cells from readers.
 //
 // dst must not be one of the two inputs. Merge reuses the slices of dst, and the result shares its bytes with the inputs.
 //
 // Source: org.apache.cassandra.db.rows.Row.Merger.
 func Merge(dst, a, b *Row, l *Layout) { MergeUnder(dst, a, b, l, Live) }
 
-// MergeUnder merges two versions of a row as Merge does. The last argument is the partition or range deletion that covers the row. That
-// deletion affects only how counters are merged.
+// MergeUnder merges two versions of a row as Merge does. The parameter "cover" is the partition or range deletion that covers the row.
+// That deletion affects only how counters are merged.
 func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	dst.Clustering = a.Clustering
 	dst.Liveness = a.Liveness
@@ -66,7 +66,7 @@ func MergeUnder(dst, a, b *Row, l *Layout, cover Deletion) {
 	}
 }
 
-// mergeComplex merges two sorted lists of column deletions. The last argument is the enclosing deletion. Column deletions that do not
+// mergeComplex merges two sorted lists of column deletions. The parameter "active" is the enclosing deletion. Column deletions that do not
 // supersede it are redundant, and are dropped.
 func mergeComplex(dst, a, b []ComplexDeletion, active Deletion) []ComplexDeletion {
 	i, j := 0, 0

@@ -20,8 +20,8 @@ const SmallRow = 4 << 10
 // MergeCopies is the number of additional copies of a row's cells that merging several versions needs. It is added to Meter.Copies.
 const MergeCopies = 2
 
-// Raise makes sure that one source is charged at least n bytes. The first argument points to the amount that this source has been charged
-// so far, and Raise updates that amount.
+// Raise makes sure that one source is charged at least n bytes. The parameter "paid" points to the amount that this source has been
+// charged so far, and Raise updates that amount.
 func (m *Meter) Raise(paid *int, n int) error {
 	if m == nil || n <= *paid {
 		return nil
@@ -33,8 +33,8 @@ func (m *Meter) Raise(paid *int, n int) error {
 	return err
 }
 
-// RaiseCells makes sure that one source is charged at least for a row with the given number of cells. The last argument is the number of
-// copies that this row needs in addition to m.Copies.
+// RaiseCells makes sure that one source is charged at least for a row with the given number of cells. The parameter "more" is the number
+// of copies that this row needs in addition to m.Copies.
 func (m *Meter) RaiseCells(paid *int, cells, more int) error {
 	if m == nil {
 		return nil

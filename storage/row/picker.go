@@ -80,8 +80,8 @@ func (p *Picker) Place(s *Span, c *Cell) int {
 	return 0
 }
 
-// Stretches finds the stretches (runs of cells in a large row) that may overlap the span s. The row has n stretches, and the given
-// function returns the first cell of stretch i. The result is a half-open range of stretch indexes.
+// Stretches finds the stretches (runs of cells in a large row) that may overlap the span s. The row has n stretches, and the callback
+// first(i) returns the first cell of stretch i. The result is a half-open range of stretch indexes.
 func (p *Picker) Stretches(s *Span, n int, first func(i int) Cell) (from, end int) {
 	place := func(i int) int {
 		c := first(i)
@@ -105,8 +105,8 @@ func (p *Picker) Pay(stretches, bytes int) bool {
 // Err returns the error with which a charge of Pay was refused, or nil.
 func (p *Picker) Err() error { return p.err }
 
-// Omit records that a source has skipped cells of the row. The argument is one of that source's cells, which a second read can fetch to
-// check that the row exists. The cell's path must stay valid.
+// Omit records that a source has skipped cells of the row. The parameter "witness" is one of that source's cells, which a second read can
+// fetch to check that the row exists. The cell's path must stay valid.
 func (p *Picker) Omit(witness Cell) {
 	p.witnesses = append(p.witnesses, Span{witness.Column, witness.Path, witness.Path})
 }
@@ -149,7 +149,8 @@ func AppendLandmarks(dst, body []byte) []byte {
 	return dst
 }
 
-// from returns a reader that is positioned at the start of a stretch (a run of Stretch cells). r must hold exactly one encoded row body.
+// This method returns a reader that is positioned at the start of a stretch (a run of Stretch cells). r must hold exactly one encoded row
+// body.
 func (r *Reader) from(landmarks []byte, stretch int) Reader {
 	return Reader{B: r.B[len(r.B)-int(binary.LittleEndian.Uint32(landmarks[4*stretch:])):]}
 }

@@ -138,8 +138,8 @@ func (rs *Ranges) Add(t *schema.Table, rt RangeTombstone) *Ranges {
 	return out
 }
 
-// overlay merges a new range deletion with the existing range deletions in the given tree, and appends the resulting ranges to the given
-// list. The new deletion must overlap or adjoin each range in that tree.
+// This function merges the new range deletion "add" with the existing range deletions in the tree "touched", and appends the resulting
+// ranges to "list". The new deletion must overlap or adjoin each range in that tree.
 func overlay(list []rangeDeletion, t *schema.Table, touched *rangeNode, add rangeDeletion) []rangeDeletion {
 	less := func(a, b Cut) bool { return CompareCuts(t, a, b) < 0 }
 	push := func(start, end Cut, d Deletion) {
@@ -167,7 +167,8 @@ func overlay(list []rangeDeletion, t *schema.Table, touched *rangeNode, add rang
 	return list
 }
 
-// pushRange appends a range. It extends the last one if that is adjacent and has the same deletion.
+// pushRange appends the range r to the list. If the list's last range adjoins r and has the same deletion, pushRange extends that range
+// instead.
 func pushRange(list []rangeDeletion, t *schema.Table, r rangeDeletion) []rangeDeletion {
 	if n := len(list); n > 0 && list[n-1].Deletion == r.Deletion && CompareCuts(t, list[n-1].end, r.start) == 0 {
 		list[n-1].end = r.end
@@ -194,7 +195,7 @@ func (rs *Ranges) Covering(clustering [][]byte) Deletion {
 	return Live
 }
 
-// From returns the range deletion that applies just after the position c in reading order, or Live if there is none. The second result is
+// From returns the range deletion that applies just after the position c in reading order, or Live if there is none. The result "until" is
 // the next position at which the deletion may change.
 func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
 	until = Cut{After: !reversed}
@@ -216,7 +217,7 @@ func (rs *Ranges) From(c Cut, reversed bool) (d Deletion, until Cut) {
 }
 
 // Markers appends to dst, in order, the markers of the range tombstones between two positions. A tombstone that extends beyond one of
-// these positions is opened or closed there. Tombstones that do not supersede the given deletion are left out. The markers share the
+// these positions is opened or closed there. Tombstones that do not supersede the deletion "under" are left out. The markers share the
 // tombstones' values.
 //
 // If dst is not empty, its last marker must be at or before the start position. If that marker is at the same position as the first new
@@ -246,7 +247,7 @@ func (rs *Ranges) Markers(dst []Marker, start, end Cut, under Deletion) []Marker
 	return dst
 }
 
-// mark appends a marker. If the last one is at the same position, the two are joined.
+// This method appends the marker m to dst. If the last marker in dst is at the same position, the two are joined.
 func (rs *Ranges) mark(dst []Marker, m Marker) []Marker {
 	n := len(dst)
 	if n == 0 || CompareCuts(rs.table, dst[n-1].Cut, m.Cut) != 0 {

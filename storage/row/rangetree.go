@@ -17,7 +17,7 @@ func scatter(n uint32) uint32 {
 	return n ^ n>>16
 }
 
-// balanced links a sorted list of nodes into a balanced tree, and returns its root.
+// This function links a sorted list of nodes into a balanced tree, and returns the root.
 func balanced(list []rangeNode, priority uint32) *rangeNode {
 	if len(list) == 0 {
 		return nil
@@ -28,7 +28,7 @@ func balanced(list []rangeNode, priority uint32) *rangeNode {
 	return n
 }
 
-// with returns a copy of n that has the given subtrees, or n itself if it has them already.
+// This method returns a copy of n that has the given subtrees, or n itself if n has them already.
 func (n *rangeNode) with(left, right *rangeNode) *rangeNode {
 	if left == n.left && right == n.right {
 		return n
@@ -36,8 +36,8 @@ func (n *rangeNode) with(left, right *rangeNode) *rangeNode {
 	return &rangeNode{n.rangeDeletion, left, right, n.priority}
 }
 
-// split divides the tree in two: the ranges that satisfy the predicate, and the other ranges. The ranges that satisfy the predicate must
-// come first in the tree.
+// This method divides the tree in two: the ranges that satisfy the predicate "before", and the other ranges. The ranges that satisfy the
+// predicate must come first in the tree.
 func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeNode) {
 	if n == nil {
 		return nil, nil
@@ -50,7 +50,7 @@ func (n *rangeNode) split(before func(*rangeDeletion) bool) (first, rest *rangeN
 	return first, n.with(rest, n.right)
 }
 
-// join returns a tree with the ranges of n, followed by the ranges of the given tree.
+// This method returns a tree with the ranges of n, followed by the ranges of the tree "later".
 func (n *rangeNode) join(later *rangeNode) *rangeNode {
 	switch {
 	case n == nil:
@@ -63,8 +63,8 @@ func (n *rangeNode) join(later *rangeNode) *rangeNode {
 	return later.with(n.join(later.left), later.right)
 }
 
-// each calls the second callback for the ranges in order, until that callback returns false. It leaves out the ranges for which the first
-// callback returns true. Those ranges must come first in the tree.
+// This method calls "visit" for the ranges in order, until "visit" returns false. It leaves out the ranges for which "skip" returns true.
+// The skipped ranges must come first in the tree.
 func (n *rangeNode) each(skip, visit func(*rangeDeletion) bool) bool {
 	for ; n != nil; n = n.right {
 		if !skip(n.rangeDeletion) && (!n.left.each(skip, visit) || !visit(n.rangeDeletion)) {

@@ -67,7 +67,7 @@ func (r *Reader) Int64() int64 {
 	return v
 }
 
-// Bytes reads a length and as many bytes. The result is never nil unless the input is malformed.
+// Bytes reads a length, and then that many bytes. The result is never nil unless the input is malformed.
 func (r *Reader) Bytes() []byte {
 	n := r.Uvarint()
 	if n > uint64(len(r.B)) {
@@ -96,7 +96,7 @@ func AppendValues(dst []byte, values [][]byte) []byte {
 	return dst
 }
 
-// Values reads a list of values and appends them to dst. The last argument is the maximum number of values that the list may have.
+// Values reads a list of values and appends them to dst. The list may have at most "limit" values.
 func (r *Reader) Values(dst [][]byte, limit int) [][]byte {
 	n := r.count(1)
 	if n > limit {
@@ -161,7 +161,7 @@ func AppendSlice(dst []byte, s Slice) []byte {
 	return AppendValues(dst, s.End.Values)
 }
 
-// Slice reads a slice. The argument is the maximum number of values that each bound may have.
+// Slice reads a slice. Each of its bounds may have at most "limit" values.
 func (r *Reader) Slice(limit int) Slice {
 	flags := r.Byte()
 	return Slice{

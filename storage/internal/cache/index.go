@@ -15,7 +15,7 @@ type bucket struct {
 	slot int32
 }
 
-// find returns the slot number of a page, or -1 if the page is not in the index.
+// This method returns the slot number of a page, or -1 if the page is not in the index.
 func (x *index) find(slots []slot, k pageKey, hash uint32) int32 {
 	if x.count == 0 {
 		return none
@@ -28,7 +28,7 @@ func (x *index) find(slots []slot, k pageKey, hash uint32) int32 {
 	}
 }
 
-// add adds a page to the index. The page must not be in the index yet.
+// This method adds a page to the index. The page must not be in the index yet.
 func (x *index) add(hash uint32, slot int32) {
 	if x.count++; 2*x.count > len(x.buckets) {
 		old := x.buckets
@@ -51,8 +51,8 @@ func (x *index) place(b bucket) {
 	x.buckets[i] = b
 }
 
-// remove removes a page that is in the index. It moves later buckets into the gap, so that a lookup does not stop at the gap before it
-// reaches its page.
+// This method removes a page that is in the index. It moves later buckets into the gap, so that a later lookup does not stop early at the
+// gap.
 func (x *index) remove(hash uint32, slot int32) {
 	mask := uint32(len(x.buckets) - 1)
 	gap := hash & mask

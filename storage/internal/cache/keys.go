@@ -18,8 +18,8 @@ const ways = 8
 type keySet struct {
 	tags [ways]uint64
 	keys [ways]keyEntry
-	// These fields implement CLOCK eviction. The clock hand points to the next slot to consider for eviction. The bit set marks each slot
-	// that was read since the hand last passed that slot.
+	// These fields implement CLOCK eviction. The field "hand" points to the next slot to consider for eviction. The field "used" has one
+	// bit for each slot, which is set if the slot was read since the hand last passed it.
 	used uint8
 	hand uint8
 }
@@ -61,7 +61,7 @@ func newKeyTable(budget int64) *keyTable {
 	return t
 }
 
-// place returns the two values that identify a key in a file: a nonzero tag and a check value.
+// This function returns the two values that identify a key in a file: a nonzero tag and a check value.
 func place(file uint64, h1, h2 int64) (tag, check uint64) {
 	m := mix(file)
 	return (uint64(h1) ^ m) | 1, uint64(h2) + m
@@ -73,7 +73,7 @@ func mix(file uint64) uint64 {
 	return m ^ m>>29
 }
 
-// shard returns the shard of a key, and the hash that selects its set.
+// This method returns the shard of a key, and the hash that selects the key's set within that shard.
 func (t *keyTable) shard(check uint64) (s *keyShard, h uint64) {
 	h = check * 0xd6e8feb86659fd93
 	return &t.shards[h%keyShards], h
@@ -182,8 +182,8 @@ func (c *Cache) PutKey(file uint64, h1, h2 int64, e Entry) {
 }
 
 // EachKey calls f with the cached keys of the given files, until f returns false. The cache stores only the low 32 bits of a file's
-// number, so the given map must translate those bits to the full number. The lowest bit of h1 is not preserved, which is harmless because
-// Key and PutKey ignore that bit.
+// number, so the map "files" must translate those bits to the full number. The lowest bit of h1 is not preserved, which is harmless
+// because Key and PutKey ignore that bit.
 func (c *Cache) EachKey(files map[uint32]uint64, f func(file uint64, h1, h2 int64, e Entry) bool) {
 	if c == nil {
 		return

@@ -17,8 +17,8 @@ type shard struct {
 	small queue
 	main  queue
 	limit int64
-	// ghosts remembers the pages that were recently evicted from the small queue. It is indexed by a page's hash. The counter shard.turn
-	// gives each eviction a number.
+	// This table remembers the pages that were recently evicted from the small queue. It is indexed by a page's hash. The counter
+	// shard.turn gives each eviction a number.
 	ghosts []ghost
 	turn   uint32
 	// These counters change under the read lock.
@@ -46,7 +46,8 @@ type queue struct {
 	pages      int64
 }
 
-// ghost remembers an evicted page by its hash and the number of its eviction. The number 0 marks an unused entry.
+// A ghost remembers an evicted page by the page's hash and the number of its eviction (the field "turn"). A turn of 0 marks an unused
+// entry.
 type ghost struct{ hash, turn uint32 }
 
 const (
@@ -77,7 +78,7 @@ func (s *shard) bound(limit int64) {
 	}
 }
 
-// remember allocates the shard's ghosts, which record the recently evicted pages.
+// This method allocates the shard's ghosts, which record the recently evicted pages.
 func (s *shard) remember() {
 	n := 64
 	for int64(n)*ghostPage < s.limit {
@@ -121,7 +122,7 @@ func (s *shard) ghostOf(hash uint32) *ghost {
 	return nil
 }
 
-// put adds a page. If the page is already cached, the last argument decides: true replaces the cached page, and false keeps it.
+// This method adds a page. A page that is already cached is replaced if "replace" is true, and kept otherwise.
 func (s *shard) put(k pageKey, hash uint32, b []byte, replace bool) {
 	size := int64(cap(b)) + overhead
 	s.mu.Lock()

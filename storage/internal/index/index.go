@@ -39,8 +39,8 @@ type Entries interface {
 	// Add adds an entry unless it exists. Remove removes one.
 	Add(value []byte, e Entry)
 	Remove(value []byte, e Entry)
-	// Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the given entry, or at that
-	// entry if the boolean argument is true. If it appends fewer entries than the limit, there are no more.
+	// Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the entry "from", or at that
+	// entry if "inclusive" is true. If it appends fewer entries than the limit, there are no more.
 	Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error)
 	// Bytes returns the memory used by the entries.
 	Bytes() int64
@@ -53,14 +53,15 @@ type tree struct {
 	shards [1 << shardBits]shard
 }
 
-// shard holds the entries of some values, sorted by prefix, value, token, key and clustering. Their bytes never change.
+// A shard holds the entries of some indexed values, sorted by prefix, value, token, key and clustering. The bytes of an entry never
+// change.
 type shard struct {
 	mu sync.RWMutex // guards memory
 	memory
 }
 
-// memory holds the entries of a shard. Removing an entry does not free its bytes, and only increments a count of dead entries. The method
-// shard.collect later replaces the whole memory with a compacted copy.
+// This type holds the entries of a shard. Removing an entry does not free its bytes, and only increments the counter "dead". The method
+// shard.collect later replaces the whole struct with a compacted copy.
 type memory struct {
 	arena slab.Arena
 	pool  slab.Pool
@@ -76,7 +77,7 @@ func New(t *schema.Table, def *schema.Index) *Index {
 	return Over(t, def, &tree{table: t, seed: maphash.MakeSeed()})
 }
 
-// Over returns an index with the given entries. It is not marked as built.
+// Over returns an index that keeps its entries in the given Entries. The index is not marked as built.
 func Over(t *schema.Table, def *schema.Index, entries Entries) *Index {
 	return &Index{Definition: def, table: t, entries: entries}
 }
@@ -100,8 +101,8 @@ func (x *Index) Add(value []byte, e Entry) { x.entries.Add(value, e) }
 // Remove returns.
 func (x *Index) Remove(value []byte, e Entry) { x.entries.Remove(value, e) }
 
-// Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the given entry, or at that entry
-// if the boolean argument is true. If it appends fewer entries than the limit, there are no more.
+// Page appends the entries for an indexed value to dst, in order, up to the given limit. It starts after the entry "from", or at that
+// entry if "inclusive" is true. If it appends fewer entries than the limit, there are no more.
 func (x *Index) Page(dst []Entry, value []byte, from Entry, inclusive bool, limit int) ([]Entry, error) {
 	return x.entries.Page(dst, value, from, inclusive, limit)
 }
@@ -154,7 +155,7 @@ func readEntry(b []byte) (value []byte, e Entry) {
 	return value, e
 }
 
-// place returns the shard for an indexed value, and the sort prefix of the entry for that value and the given token.
+// This method returns the shard for an indexed value. It also returns the sort prefix of an entry with that value and the given token.
 func (x *tree) place(value []byte, tok token.Token) (*shard, uint64) {
 	h := maphash.Bytes(x.seed, value)
 	return &x.shards[h>>(64-shardBits)], h<<shardBits&^(1<<(64-hashBits)-1) | tok.Prefix>>hashBits

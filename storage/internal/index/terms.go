@@ -24,7 +24,8 @@ func (x *Index) AddPartition(tok token.Token, key []byte) {
 	}
 }
 
-// AddRow adds the indexed values of a written row. The boolean argument is true for a static row. The clustering must be in encoded form.
+// AddRow adds the indexed values of a written row. The parameter "static" is true for a static row. The clustering must be in encoded
+// form.
 func (x *Index) AddRow(tok token.Token, key []byte, static bool, clustering []byte, r *row.Row) {
 	c := x.Definition.Column
 	if c.Kind == schema.PartitionKey || static != (c.Kind == schema.Static) {

@@ -24,8 +24,7 @@ type Indexer struct {
 	opts   Options
 	tables *table.Set
 	bg     *background.Group
-	// graphing is a semaphore that is held while the search graph of a vector index is built. Building only one graph at a time limits the
-	// memory use.
+	// This semaphore is held while the search graph of a vector index is built. Building only one graph at a time limits the memory use.
 	graphing chan struct{}
 
 	mu      sync.Mutex // guards the rest
@@ -47,7 +46,7 @@ func New(tables *table.Set, bg *background.Group, o Options) *Indexer {
 	return &Indexer{opts: o, tables: tables, bg: bg, graphing: make(chan struct{}, 1)}
 }
 
-// Prepare builds the index file of an SSTable before the SSTable becomes live. If the boolean argument is false, the search graphs of
+// Prepare builds the index file of an SSTable before the SSTable becomes live. If the parameter "graphs" is false, the search graphs of
 // vector indexes are left for later.
 func (ix *Indexer) Prepare(f *table.File, graphs bool) {
 	if err := ix.update(f, updating{graphs: graphs}); !errors.Is(err, errObsolete) {
@@ -118,8 +117,8 @@ func (ix *Indexer) catchUp(st *table.Store, how updating) (err error) {
 	for i := range 1 + len(v.Frozen) {
 		m := v.Memtable(i)
 		for _, x := range v.Attached {
-			// An engine in memory never flushes, so index entries for overwritten values would pile up. Rebuild the index when it has too
-			// many.
+			// An engine that keeps its data only in memory never flushes, so index entries for overwritten values would pile up. Rebuild
+			// the index when it has too many such entries.
 			if !m.Attached.Has(x) || st.Dir == "" && m.Attached.Bloated(x) {
 				err = errors.Join(err, m.Attached.Fill(x, func() row.Source { return m.Source(request.KeyRange{Start: open, End: open}) }))
 			}

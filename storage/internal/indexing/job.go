@@ -82,11 +82,11 @@ func (ix *Indexer) Running() (list []compaction.Info) {
 	return list
 }
 
-// updating holds the options of Indexer.update, which brings an SSTable's index file in line with the table's indexes.
+// This type holds the options of Indexer.update, which brings an SSTable's index file in line with the table's indexes.
 type updating struct {
 	graphs bool // also build the graphs
 	anew   bool // copy nothing from the previous index file
-	// stop, unless nil, is polled during the work. If it returns an error, the work ends with that error.
+	// This callback, unless nil, is polled during the work. If it returns an error, the work ends with that error.
 	stop func() error
 }
 

@@ -47,7 +47,7 @@ func (ix *Indexer) State(id schema.UUID, name string) (s IndexState) {
 }
 
 // Sources returns the indexes that a search needs from the table state v. These are the indexes of all memtables, and the index files of
-// the SSTables that the predicate selects. The caller must release the result.
+// those SSTables for which "wanted" returns true. The caller must release the result.
 func (ix *Indexer) Sources(v *table.State, wanted func(*table.SSTable) bool) attached.Sources {
 	s := attached.Sources{Indexes: v.Attached, Partitioner: ix.opts.Partitioner}
 	for i := range 1 + len(v.Frozen) {

@@ -28,7 +28,7 @@ type node struct {
 	position int32
 }
 
-// New returns an index over n spans. The callback returns the span at a given position.
+// New returns an index over n spans. The callback "span" returns the span at a given position.
 func New(n int, span func(position int) Span) Index {
 	nodes := make([]node, n)
 	for i := range nodes {
@@ -78,8 +78,8 @@ func appendOverlapping(dst []int32, tree []node, s Span) []int32 {
 	return dst
 }
 
-// Cursor returns the spans that overlap a given span one by one, ordered by where they begin. So a scan that ends early pays nothing for
-// the spans that it has not reached. A Cursor is for one goroutine.
+// A Cursor yields, one at a time, the spans that overlap a given span. They are ordered by where they begin. A scan that ends early
+// therefore pays nothing for the spans that it has not reached. A Cursor is not safe for concurrent use.
 type Cursor struct {
 	begun []int32 // positions of the spans that contain the start
 	later []node  // the spans that begin after the start, and not after the end

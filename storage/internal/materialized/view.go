@@ -19,14 +19,14 @@ import (
 type View struct {
 	base, table *schema.Table
 	filters     []request.Filter
-	// extra is the column of the view's primary key that is not in the base table's primary key, or nil.
+	// This is the column of the view's primary key that is not in the base table's primary key, or nil.
 	extra *schema.Column
-	// cells says, by column id, whether the view stores the column's cells.
+	// This slice says, by column id, whether the view stores the column's cells.
 	cells []bool
 	token func(key []byte) token.Token
 }
 
-// New returns the View for a view table and its base table. The callback computes the token of a partition key.
+// New returns the View for a view table and its base table. The callback "token" computes the token of a partition key.
 func New(base, table *schema.Table, token func(key []byte) token.Token) *View {
 	v := &View{base: base, table: table, cells: make([]bool, base.NextColumn), token: token}
 	for _, c := range table.Regular {
@@ -124,8 +124,8 @@ func (v *View) Append(dst []request.Mutation, b *request.Builder, c *Change) []r
 	return dst
 }
 
-// matches reports whether a base row satisfies the view's WHERE clause, which only refers to primary key columns.
-// In a compact table these can be null.
+// This method reports whether a base row satisfies the view's WHERE clause, which only refers to primary key columns. In a compact table,
+// such columns can be null.
 func (v *View) matches(key []byte, r *row.Row) bool {
 	if n := len(r.Clustering); n > 1 && r.Clustering[n-1] == nil {
 		return false
@@ -177,8 +177,8 @@ func (v *View) begin(b *request.Builder, c *Change, r *row.Row, e entry) {
 	}
 }
 
-// put writes the view row for the new base row. The last argument is the previous version of the base row, and cells that are unchanged
-// since that version are left out.
+// This method writes the view row for the new base row. The parameter "older" is the previous version of the base row. Cells that are
+// unchanged since that version are left out.
 func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) request.Mutation {
 	v.begin(b, c, c.After, e)
 	b.Liveness(v.marker(c.After, e, c.Now))
@@ -186,9 +186,9 @@ func (v *View) put(b *request.Builder, c *Change, e entry, older *row.Row) reque
 	return b.Mutation()
 }
 
-// remove removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the view row
-// too. Otherwise remove writes an expired row marker. A deletion would go too far: it would still hide the row's older cells if the row
-// returned to the view later.
+// This method removes the view row of the old base row. If a deletion in the base table is new enough, that deletion is applied to the
+// view row too. Otherwise the method writes an expired row marker. A deletion would go too far: it would still hide the row's older cells
+// if the row returned to the view later.
 func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	v.begin(b, c, c.Before, e)
 	if at := v.removedAt(c, e); at > c.Deleted.Timestamp {
@@ -200,8 +200,8 @@ func (v *View) remove(b *request.Builder, c *Change, e entry) request.Mutation {
 	return b.Mutation()
 }
 
-// differences writes those cells of the row r that the view stores. It skips a cell that is identical in the older version of the row. The
-// older version may be nil.
+// This method writes those cells of the row r that the view stores. It skips a cell that is identical in "older", the previous version of
+// the row. That version may be nil.
 func (v *View) differences(b *request.Builder, older, r *row.Row) {
 	for _, d := range r.Complex {
 		if v.has(d.Column) {
@@ -229,9 +229,9 @@ func holds(r *row.Row, c *row.Cell) bool {
 	return false
 }
 
-// marker returns the row marker of the view row. If the view's primary key has a column that the base table's primary key lacks, the
-// marker lives as long as that column's value. Otherwise it is the marker of the base row. In that case, live cells of base columns that
-// the view does not select also keep the view row alive.
+// This method returns the row marker of the view row. If the view's primary key has a column that the base table's primary key lacks, the
+// marker lives as long as that column's value. Otherwise the view row gets the marker of the base row. In that case, live cells of base
+// columns that the view does not select also keep the view row alive.
 func (v *View) marker(r *row.Row, e entry, now int64) row.Liveness {
 	if v.extra != nil {
 		return livenessOf(e.cell)

@@ -23,7 +23,7 @@ func (s *shard) view(p *partition, chunks slab.Chunks) view {
 	return v
 }
 
-// cover returns the newest deletion that covers a row. That is either the partition deletion or a range deletion.
+// This method returns the newest deletion that covers a row. That is either the partition deletion or a range deletion.
 func (v *view) cover(r *row.Row, static bool) row.Deletion {
 	if static || v.ranges == nil {
 		return v.del
@@ -31,15 +31,15 @@ func (v *view) cover(r *row.Row, static bool) row.Deletion {
 	return v.del.Max(v.ranges.Covering(r.Clustering))
 }
 
-// chain is a sequence of versions of one row. It starts at the newest version, and stops just before the version whose address is in the
-// field end.
+// A chain is a sequence of versions of one row. It starts at the newest version, and stops just before the version whose address is in the
+// field "end".
 type chain struct {
 	newest, end slab.Ref
 	static      bool
 }
 
-// fold merges the versions of a row, after it has charged the read's memory account for them. If the account refuses the charge, fold
-// returns nil and the read ends.
+// This method charges the read's memory account for the versions of a row, and then merges them. If the account refuses the charge, the
+// method returns nil and the read ends.
 func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
 	if it.err == nil && it.meter != nil && !it.layout.Plain {
 		it.err = it.pay(ref, static)
@@ -51,8 +51,8 @@ func (it *Iterator) fold(f *folder, ref slab.Ref, static bool) *row.Row {
 	return f.fold(it.layout, &it.view, chain{newest: ref, static: static}, it.read.Picker)
 }
 
-// pay charges the read's memory account for decoding the cells of a row. It leaves out the cells that the read's Picker charges itself.
-// The values of cells are not charged, because they stay in the memtable's arena.
+// This method charges the read's memory account for decoding the cells of a row. It leaves out the cells for which the read's Picker does
+// the charging. The values of cells are not charged, because they stay in the memtable's arena.
 func (it *Iterator) pay(ref slab.Ref, static bool) error {
 	cells, copies := 0, 0
 	for ref != 0 {
@@ -73,10 +73,10 @@ func (it *Iterator) pay(ref slab.Ref, static bool) error {
 	return it.meter.RaiseCells(&it.meter.Memtables, cells, copies)
 }
 
-// folder merges the versions of a row. The result of fold is valid until the next call and shares the arena's memory.
+// A folder merges the versions of a row. The result of its method "fold" is valid until the next call, and shares the arena's memory.
 type folder struct {
 	row row.Row
-	// more holds two more rows, allocated when a row has several versions.
+	// This field holds two more rows, which are allocated when a row has several versions.
 	more *[2]row.Row
 }
 

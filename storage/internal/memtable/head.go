@@ -28,8 +28,8 @@ func (s *shard) seekPrefix(p *partition, prefix uint64) slab.Pos {
 }
 
 // advanceHead lets readers skip the first rows of a partition if a new range deletion has deleted them completely. It does so by raising
-// the partition's head, the clustering prefix at which readers start. The parameter newest is true if the deletion is newer than all data
-// of the partition.
+// the partition's head, the clustering prefix at which readers start. The parameter "newest" is true if the deletion is newer than all
+// data of the partition.
 func (s *shard) advanceHead(l *row.Layout, p *partition, rt *row.RangeTombstone, newest bool) {
 	first := s.pool.First(&p.rows)
 	if l.Counter || !first.Valid() { // deleted counters are still needed
@@ -59,7 +59,7 @@ func (s *shard) advanceHead(l *row.Layout, p *partition, rt *row.RangeTombstone,
 	}
 }
 
-// hidden reports whether the given deletion deletes a row completely. For a large row it returns false, to avoid decoding the row.
+// This method reports whether the given deletion deletes a row completely. For a large row it returns false, to avoid decoding the row.
 func (s *shard) hidden(l *row.Layout, v *view, ref slab.Ref, d row.Deletion) bool {
 	for at := ref; at != 0; at = versionPrev(v.chunks.At(at)) {
 		if versionLandmarks(v.chunks.At(at)) != nil {

@@ -30,11 +30,11 @@ type Iterator struct {
 	tokens token.Partitioner
 	err    error
 
-	// These fields track the partitions that remain to be read. For a list of keys, the first field is the index of the next key. For a
-	// range scan, the second field holds the position. The third field is true once the iterator has moved beyond the position at which
-	// the read resumes.
-	next   int
-	parts  partsPage
+	// In a read of a list of keys, this is the index of the next key.
+	next int
+	// In a range scan, this holds the position among the partitions.
+	parts partsPage
+	// This flag is true once the iterator has moved beyond the position at which the read resumes.
 	passed bool
 
 	// These fields describe the current partition.
@@ -48,18 +48,18 @@ type Iterator struct {
 	i    int
 	// limit is the number of rows that the page may have.
 	limit int
-	// more is true if another page of rows may follow the current one.
+	// This flag is true if another page of rows may follow the current one.
 	more bool
-	// behind is the clustering of the last row before the current page, or nil if the page starts at the beginning of the partition.
+	// This is the clustering of the last row before the current page, or nil if the page starts at the beginning of the partition.
 	behind [][]byte
-	// slice is the index, in reading order, of the slice in which the page ended.
+	// This is the index, in reading order, of the slice in which the page ended.
 	slice int
 	first [firstRows]slab.Ref
 
 	rows, statics folder
 	encoded       row.Reader
 	room          row.Room
-	// meter accounts for the memory of rows, and may be nil. If the read uses only this memtable, it points to the iterator's own meter.
+	// This meter accounts for the memory of rows, and may be nil. If the read uses only this memtable, the field points to Iterator.own.
 	meter *row.Meter
 	own   row.Meter
 }
@@ -224,7 +224,7 @@ func (it *Iterator) sliceLocked(p *partition, sl *row.Slice) bool {
 	return it.noteLocked(p, pos, end, 1)
 }
 
-// noteLocked adds the addresses of rows to the current page. It covers the rows from the tree position pos to the given row.Cut. The
+// noteLocked adds the addresses of rows to the current page. It covers the rows from the tree position pos to the position "until". The
 // direction is 1 to move forward and -1 to move backward. noteLocked returns false if the page became full before the end was reached.
 //
 // Rows are rarely in the processor's cache. So noteLocked compares clustering prefixes, and reads a row only if the prefixes are equal.

@@ -5,7 +5,7 @@ import (
 	"github.com/helenusdb/helenus/storage/row"
 )
 
-// markers yields the range tombstone markers that lie within a read's slices. It finds them one by one, so that a read spends no time on
+// This type yields the range tombstone markers that lie within a read's slices. It finds them one by one, so that a read spends no time on
 // markers that it never reaches. If a range tombstone continues from one slice into an adjacent one, there is no marker between the two
 // slices.
 type markers struct {
@@ -22,7 +22,7 @@ type markers struct {
 	inside bool
 	at     row.Cut
 	open   row.Deletion
-	// found holds the markers that the search has found, but that the reader has not consumed yet.
+	// These are the markers that the search has found, but that the reader has not consumed yet.
 	found []row.Marker
 	room  [1]row.Marker
 }
@@ -99,7 +99,7 @@ func (m *markers) mark(at row.Cut, opened row.Deletion) bool {
 	return true
 }
 
-// change replaces the range tombstones from which the markers are derived with a newer set. The switch takes effect at the given position,
+// This method switches to a newer set of range tombstones as the source of the markers. The switch takes effect at the position "here",
 // which lies just after a row. The markers before that position are not affected.
 func (m *markers) change(here row.Cut, ranges *row.Ranges) {
 	for m.ranges != nil && (len(m.found) == 0 || m.compare(m.found[len(m.found)-1].Cut, here) < 0) && m.find() {

@@ -87,8 +87,7 @@ func (it *Iterator) nextParts() bool {
 	return false
 }
 
-// partsLocked adds partitions of the shard s to the scan's batch, starting where the previous batch ended. The parameter limit is the
-// maximum number to add.
+// partsLocked adds up to "limit" partitions of the shard s to the scan's batch. It starts where the previous batch ended.
 func (it *Iterator) partsLocked(s *shard, limit int) {
 	pg := &it.parts
 	pos := s.pool.First(&s.index)

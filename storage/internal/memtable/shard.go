@@ -58,10 +58,10 @@ type partition struct {
 	statics uint32   // versions of the static row since their last merge
 	del     slab.Ref // deletion
 	ranges  uint32   // index in shard.ranges, plus one
-	// rows is a tree with the address of each row's newest version. The field Mark of an entry counts the row's versions since they were
-	// last merged.
+	// This tree holds the address of each row's newest version. The field Mark of an entry counts the row's versions since they were last
+	// merged.
 	rows slab.Tree
-	// latest is the greatest timestamp that was written to the partition. It is kept per partition, because the clocks of clients disagree
+	// This is the greatest timestamp that was written to the partition. It is kept per partition, because the clocks of clients disagree
 	// too often for one maximum per shard to be useful.
 	latest int64
 }
@@ -115,8 +115,8 @@ func (s *shard) compareKey(ref slab.Ref, rest string, key []byte) int {
 // anyKey is a comparison that treats all keys as equal. With it a search goes by the token prefix alone, which partitions seldom share.
 func anyKey(uint32) int { return 0 }
 
-// holds reports whether an entry of the shard's index belongs to the given partition key. Neither the partition nor its key is likely to
-// be in the processor's cache. So holds also reads a field of the partition, which makes the two cache misses overlap.
+// This method reports whether an entry of the shard's index belongs to the given partition key. Neither the partition nor its key is
+// likely to be in the processor's cache. So the method also reads a field of the partition, which makes the two cache misses overlap.
 func (s *shard) holds(e *slab.Entry, tok token.Token, key []byte) bool {
 	return s.part(e.Ref).key != 0 && s.compareKey(slab.Ref(e.Mark), tok.Rest, key) == 0
 }
@@ -153,8 +153,8 @@ func (s *shard) partition(tok token.Token, key []byte) *partition {
 	return p
 }
 
-// row returns the address of a row's newest version, and the view that is needed to decode the row. The address is 0 if the row does not
-// exist.
+// This method returns the address of a row's newest version, and the view that is needed to decode the row. The address is 0 if the row
+// does not exist.
 func (s *shard) row(l *row.Layout, tok token.Token, key []byte, static bool, clustering [][]byte) (slab.Ref, view) {
 	p := s.find(tok, key)
 	if p == nil {
@@ -228,7 +228,7 @@ func (s *shard) apply(l *row.Layout, m *request.Mutation) error {
 	return c.Err()
 }
 
-// putRow writes an encoded row, whose clustering is in s.values. The last argument is true if the row is newer than all of its stored
+// putRow writes an encoded row, whose clustering is in s.values. The parameter "newest" is true if the row is newer than all of its stored
 // versions.
 func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byte, body row.Reader, newest bool) {
 	if prefix < s.head(p) {
@@ -246,10 +246,9 @@ func (s *shard) putRow(l *row.Layout, p *partition, prefix uint64, encoded []byt
 	e.Ref, e.Mark = uint32(ref), length
 }
 
-// replaces reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged. That requires the
-// new version to have every column that was ever written to the shard. It also requires that the shard has never had a deletion, because a
-// deletion must be kept to hide data in SSTables. The given row.Reader is positioned at the new version's body, which follows the
-// clustering.
+// This method reports whether a newer version of a row makes all older versions obsolete, so that they need not be merged. That requires
+// the new version to have every column that was ever written to the shard. It also requires that the shard has never had a deletion,
+// because a deletion must be kept to hide data in SSTables. The reader "body" is positioned just after the new version's clustering.
 func (s *shard) replaces(l *row.Layout, versions *slab.Entry, encoded []byte, body row.Reader, clustering [][]byte) bool {
 	if !l.Plain || s.stats.MinLocal != row.NoLocal || !body.HasAll(s.stats.Columns) {
 		return false

@@ -28,10 +28,10 @@ func (m *Table) SourceIn(r request.KeyRange, slices []row.Slice, meter *row.Mete
 	return s
 }
 
-// Lookup returns one partition in the form in which Source returns partitions, or nil if the partition does not exist. It reads only the
-// given slices, which must be disjoint and in stored order. A nil list selects the whole partition, and an empty list selects no rows. If
-// a range deletion reaches into a slice, one marker opens it at the start of the slice and another closes it at the end. If the parameter
-// reversed is true, rows and markers come in reverse order.
+// Lookup returns one partition in the same form as Source does, or nil if the partition does not exist. It reads only the given slices,
+// which must be disjoint and in stored order. A nil list selects the whole partition, and an empty list selects no rows. If a range
+// deletion reaches into a slice, one marker opens the deletion at the start of the slice and another closes it at the end. If the
+// parameter "reversed" is true, rows and markers come in reverse order.
 func (m *Table) Lookup(tok token.Token, key []byte, slices []row.Slice, reversed bool) *row.Partition {
 	return m.LookupIn(&request.Read{}, nil, tok, key, slices, reversed)
 }
@@ -104,7 +104,7 @@ func (s *tableSource) partition() *row.Partition {
 // partitionRows returns the rows and markers of the iterator's current partition.
 type partitionRows struct {
 	it Iterator
-	// The fields del and ranges hold the partition deletion and the range tombstones. The current markers are derived from these two.
+	// The fields "del" and "ranges" hold the partition deletion and the range tombstones. The current markers are derived from these two.
 	del     row.Deletion
 	ranges  *row.Ranges
 	markers markers
@@ -133,7 +133,7 @@ func (r *partitionRows) Next() *row.Unfiltered {
 // Err implements row.Unfiltereds.
 func (r *partitionRows) Err() error { return r.it.err }
 
-// before reports whether a range tombstone marker comes before the next row, r.ahead.
+// This method reports whether a range tombstone marker comes before the next row, r.ahead.
 func (r *partitionRows) before(m *row.Marker) bool {
 	c := m.CompareRow(r.it.layout.Table, r.ahead.Clustering)
 	return c > 0 != r.it.read.Reversed
@@ -181,7 +181,7 @@ func (r *partitionRows) hide(x *row.Row, d row.Deletion) {
 	}
 }
 
-// change applies deletions written since the last page. A new partition deletion appears as a range deletion.
+// This method applies the deletions that were written since the last page. A new partition deletion appears as a range deletion.
 func (r *partitionRows) change() {
 	it := &r.it
 	r.ranges, r.del = it.ranges, it.del

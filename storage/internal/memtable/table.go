@@ -90,9 +90,9 @@ func (m *Table) MinTimestamp() int64 { return m.Stats().MinTimestamp }
 // org.apache.cassandra.db.partitions.BTreePartitionUpdate.operationCount.
 func (m *Table) Operations() int64 { return m.sum(func(s *shard) int64 { return s.operations }) }
 
-// Raw merges all versions of a row and stores the result in *out. The boolean argument selects the static row. It reports whether the row
-// has any versions. The result includes the data that partition and range deletions hide. It also includes deleted counter cells, because
-// the replica that leads an increment continues from the counter's last value. The result shares the memtable's memory.
+// Raw merges all versions of a row and stores the result in *out. The parameter "static" selects the static row. Raw reports whether the
+// row has any versions. The merged row includes the data that partition and range deletions hide. It also includes deleted counter cells,
+// because the replica that leads an increment continues from the counter's last value. The merged row shares the memtable's memory.
 func (m *Table) Raw(tok token.Token, key []byte, static bool, clustering [][]byte, out *row.Row) bool {
 	l := m.layout.Load()
 	s := m.shard(tok)
@@ -107,8 +107,8 @@ func (m *Table) Raw(tok token.Token, key []byte, static bool, clustering [][]byt
 	return true
 }
 
-// Visit calls f with one row as a reader would see it, or with nil if the row does not exist. The boolean argument selects the static row.
-// Writers of the partition wait until f returns. f must neither use the memtable nor keep the row.
+// Visit calls f with one row as a reader would see it, or with nil if the row does not exist. The parameter "static" selects the static
+// row. Writers of the partition wait until f returns. f must neither use the memtable nor keep the row.
 func (m *Table) Visit(tok token.Token, key []byte, static bool, clustering [][]byte, f func(*row.Row)) {
 	l := m.layout.Load()
 	s := m.shard(tok)

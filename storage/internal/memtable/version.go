@@ -9,9 +9,9 @@ import (
 )
 
 // A row version has this layout in the arena: the address of the previous version (4 bytes), the size of the data (4 bytes), and the data.
-// The data are the clustering, which a static row lacks, and the body. If the bit landmarked is set in the size, the data are followed by
-// the size of the body's landmarks (4 bytes) and by the landmarks. Landmarks are offsets of cells in a large row (see
-// row.AppendLandmarks).
+// The data are the clustering, which a static row lacks, and the body. A large row also has landmarks, which are offsets of its cells (see
+// row.AppendLandmarks). In that case the bit "landmarked" is set in the size, and the data are followed by the size of the landmarks (4
+// bytes) and by the landmarks.
 const (
 	versionHeader = 8
 	landmarked    = 1 << 31
@@ -21,11 +21,11 @@ const (
 // left out. A small version is also stored without an index of its cells (landmarks).
 const smallVersion = 512
 
-// putVersion writes a new version of a row. It links the new version to the previous one, whose address is 0 for a new row. The caller
-// also passes the number of versions that the row has had since its last merge, counting the result of that merge. putVersion returns the
-// address of the newest version and the updated number.
+// putVersion writes a new version of a row, and links it to the previous version at the address prev, which is 0 for a new row. The
+// parameter "length" counts the row's versions since its last merge, including the result of that merge. putVersion returns the address of
+// the newest version and the updated count.
 //
-// It merges the versions only once that number reaches maxChain, because older versions are rarely in the processor's cache.
+// It merges the versions only once the count reaches maxChain, because older versions are rarely in the processor's cache.
 func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length uint32, encoded []byte, static bool) (slab.Ref, uint32) {
 	ref := s.writeVersion(l, prev, encoded, static)
 	if length < maxChain {
@@ -46,8 +46,9 @@ func (s *shard) putVersion(l *row.Layout, p *partition, prev slab.Ref, length ui
 	return s.mergeVersions(l, v, chain{ref, rest, static}), 1
 }
 
-// outdates guesses whether the row versions in c have deleted most of the next older version, which is at the address c.end. It tests only
-// the middle cell of that older version. A mostly deleted version is worth merging, because readers would otherwise have to skip over it.
+// This method guesses whether the row versions in c have deleted most of the next older version, which is at the address c.end. It tests
+// only the middle cell of that older version. A mostly deleted version is worth merging, because readers would otherwise have to skip over
+// it.
 func (s *shard) outdates(l *row.Layout, v *view, c chain) bool {
 	b := v.chunks.At(c.end)
 	landmarks := versionLandmarks(b)

@@ -52,7 +52,7 @@ type Limits struct {
 }
 
 // Encode encodes a partition as a row cache entry, up to the given limits. The input must be a complete partition in forward order. The
-// entry also stores the two numeric arguments. The first identifies the set of SSTables for which the entry is valid. The second lists the
+// entry also stores "set", which identifies the set of SSTables for which the entry is valid. It stores "tables" too, the numbers of the
 // SSTables that were read for the partition. Encode returns nil if the partition has rows, but not even one of them fits the limits.
 func Encode(p *row.Partition, set uint64, tables []uint64, l Limits) (Entry, error) {
 	var head, rows, starts []byte
@@ -147,7 +147,7 @@ func (m *markers) add(x *row.Marker) {
 	m.count++
 }
 
-// end adds a marker that closes the open range deletion at the given position. It does nothing if no range deletion is open.
+// This method adds a marker that closes the open range deletion at the given position. It does nothing if no range deletion is open.
 func (m *markers) end(at row.Cut) {
 	if m.open {
 		m.add(&row.Marker{Cut: at, Opened: row.Live})

@@ -17,8 +17,8 @@ type Partition struct {
 	t        *schema.Table
 	h        head
 	reversed bool
-	// The field spans lists the ranges of selected rows that have not been read yet, in reading order. The field next is the number of the
-	// next row, which lies in the first of these ranges.
+	// The field "spans" lists the ranges of selected rows that have not been read yet, in reading order. The field "next" is the number of
+	// the next row, which lies in spans[0].
 	spans   []span
 	next    int
 	marks   []row.Marker // in reading order
@@ -33,8 +33,8 @@ type Partition struct {
 type span struct{ from, to int }
 
 // Open returns the part of a cached partition that lies within the given slices. The slices must be disjoint and in stored order, and a
-// nil list selects everything. If a range deletion reaches into a slice, one marker opens it at the start of the slice and another closes
-// it at the end. If the parameter reversed is true, rows and markers come in reverse order.
+// nil list selects everything. If a range deletion reaches into a slice, one marker opens the deletion at the start of the slice and
+// another closes it at the end. If the parameter "reversed" is true, rows and markers come in reverse order.
 //
 // If the entry is not complete, everything after its last row is missing. The result is valid until the next call, and shares the entry's
 // memory.
@@ -70,7 +70,7 @@ func (p *Partition) Open(t *schema.Table, e Entry, tok token.Token, slices []row
 	return &p.Partition
 }
 
-// turn reverses the order of the selected rows and of the markers, for a read in reverse order.
+// This method reverses the order of the selected rows and of the markers, for a read in reverse order.
 func (p *Partition) turn() {
 	for i, j := 0, len(p.spans)-1; i < j; i, j = i+1, j-1 {
 		p.spans[i], p.spans[j] = p.spans[j], p.spans[i]
@@ -88,7 +88,7 @@ func (p *Partition) search(at row.Cut) int {
 	})
 }
 
-// first returns the first row of the first span in reading order.
+// This method returns the number of the row at which reading starts in p.spans[0].
 func (p *Partition) first() int {
 	if p.reversed {
 		return p.spans[0].to - 1

@@ -44,8 +44,8 @@ func (a *Arena) Alloc(n int) (Ref, []byte) {
 	return ref, b
 }
 
-// alone reports whether a new object of n bytes gets a chunk of its own. An object never gets the arena's first chunk to itself, because
-// that chunk holds the reserved address 0.
+// This method reports whether a new object of n bytes gets a chunk of its own. An object never gets the arena's first chunk to itself,
+// because that chunk holds the reserved address 0.
 func (a *Arena) alone(n int) bool {
 	return n >= largeObject && len(a.chunks) > 0 && len(a.chunks) < maxChunks/2
 }

@@ -368,8 +368,8 @@ func (p *Pool) insertUp(t *Tree, path []step, e Entry) {
 	t.height++
 }
 
-// split splits a full node. The parameter keep is the number of entries that stay in the node. The other entries move to a new right
-// sibling, which split returns.
+// This method splits a full node. The parameter "keep" is the number of entries that stay in the node. The other entries move to a new
+// right sibling, whose address is returned.
 func (p *Pool) split(at uint32, keep int, leaf bool) uint32 {
 	right := p.alloc(classes - 1)
 	l, r := p.run(at, runSize), p.run(right, runSize)

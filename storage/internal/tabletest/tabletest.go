@@ -1,4 +1,4 @@
-// Package tabletest gives tests a table in a file system in memory, without an engine and without a commit log.
+// Package tabletest gives tests a table on an in-memory file system, without an engine and without a commit log.
 package tabletest
 
 import (
@@ -26,7 +26,7 @@ type Table struct {
 	seq   uint64
 }
 
-// New returns an empty table that is closed when the test ends. If the parameter indexed is true, the column v has a storage-attached
+// New returns an empty table that is closed when the test ends. If the parameter "indexed" is true, the column v has a storage-attached
 // index named "by_v".
 func New(t testing.TB, indexed bool) *Table {
 	column := func(id schema.ColumnID, name string, kind schema.ColumnKind) []*schema.Column {
