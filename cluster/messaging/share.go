@@ -57,10 +57,8 @@ func (s *tasks) run() {
 		return
 	}
 	b := workers.Share(s.list, s.m.running.Go, func(b *workers.Backlog[task]) {
-		for some := b.TakeSome(); len(some) > 0; some = b.TakeSome() {
-			for i := range some {
-				some[i].run()
-			}
+		for t := b.Take(); t != nil; t = b.Take() {
+			t.run()
 		}
 	})
 	s.list = make([]task, 0, len(s.list))

@@ -11,8 +11,8 @@ import (
 // Most drivers open one connection to each node. So that such a client can use more than one core, a connection that receives many
 // prepared statements at once shares them with idle cores. They may then run in any order, as they do in Cassandra.
 const (
-	// mostAhead limits how many requests are decoded before the first of them runs.
-	mostAhead = 1024
+	// These two limit the number and the total bytes of the requests that are decoded before the first of them runs.
+	mostAhead, mostBytesAhead = 1024, largeMemory
 	// mostShared is the size of the largest request that is shared, in bytes.
 	mostShared = 4 << 10
 )
@@ -32,7 +32,8 @@ func (c *Conn) mayShare(n int) bool {
 	}
 	// Requests are not shared if there is a rate limit, or if the client has set THROW_ON_OVERLOAD. Both features must decide about the
 	// requests one after another.
-	return n >= backlogBytes && stage(c.stage.Load()) == stageReady && !c.throw && c.srv.rate == nil
+	return n >= backlogBytes && stage(c.stage.Load()) == stageReady && !c.throw && c.srv.rate == nil &&
+		!c.srv.large.used.Reaches(c.srv.large.limit/2) // otherwise decoding ahead could wait for the memory of a large message
 }
 
 // next returns the next message for the connection's own goroutine, or an error of the decoder.
@@ -73,11 +74,11 @@ func isShareable(e *wire.Envelope) bool {
 func (c *Conn) decodeAhead(e wire.Envelope) *ahead {
 	a := &ahead{last: e}
 	list := make([]wire.Envelope, 0, workers.WorthSharing/2)
-	for ; a.err == nil && isShareable(&a.last) && len(list) < mostAhead; a.last, a.err = c.decode() {
+	for size := 0; a.err == nil && isShareable(&a.last) && len(list) < mostAhead && size < mostBytesAhead; a.last, a.err = c.decode() {
 		if a.last.Copied { // the decoder reuses the memory of such a body for the next message
 			a.last.Body, a.last.Copied = bytes.Clone(a.last.Body), false
 		}
-		list = append(list, a.last)
+		list, size = append(list, a.last), size+len(a.last.Body)
 	}
 	h := &helpers{conn: c, in: c.in, arrived: c.arrived}
 	a.Backlog = workers.Share(list, h.start, h.serve)
@@ -113,18 +114,17 @@ func (h *helpers) serve(b *workers.Backlog[wire.Envelope]) {
 	// A helper's request is in the same state as a request whose connection was handed to a new goroutine.
 	own := &shift{relieved: true}
 	for !c.full() {
-		some := b.TakeSome()
-		if len(some) == 0 {
+		// A helper takes one request at a time, so that no other request waits behind one that meets a slow disk.
+		e := b.Take()
+		if e == nil {
 			return
 		}
-		c.served.Add(uint64(len(some)))
-		for i := range some {
-			r := requests.Get().(*Request)
-			r.fill(c, &some[i], h.arrived)
-			r.detached, r.relieved, own.passedOn = true, own, false
-			c.countRunning(r, h.in)
-			c.call(r)
-			own.end(r)
-		}
+		r := requests.Get().(*Request)
+		r.fill(c, e, h.arrived)
+		r.detached, r.relieved, own.passedOn = true, own, false
+		c.served.Add(1)
+		c.countRunning(r, h.in)
+		c.call(r)
+		own.end(r)
 	}
 }

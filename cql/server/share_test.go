@@ -2,12 +2,14 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/wire"
 )
@@ -18,6 +20,9 @@ type sharing struct {
 	meeting atomic.Int32
 	met     chan struct{}
 	once    sync.Once
+	// The field "large" is the answer to each request that asks for a large one. The field "made" counts those answers.
+	large []byte
+	made  atomic.Int32
 }
 
 func (h *sharing) NewConn(*Conn) ConnHandler { return h }
@@ -37,6 +42,9 @@ func (h *sharing) Serve(r *Request) {
 		}
 		h.meeting.Add(-1)
 		echo()
+	case "large":
+		h.made.Add(1)
+		r.Reply(wire.OpResult, append(r.Begin(), h.large...))
 	case "moves":
 		r.Go(Watch{Limit: time.Hour}, echo)
 	case "detaches":
@@ -105,6 +113,29 @@ func isClosed(ch chan struct{}) bool {
 		return true
 	default:
 		return false
+	}
+}
+
+// TestSharedAnswersWaitForReader checks that helpers produce no more answers while the client reads none.
+func TestSharedAnswersWaitForReader(t *testing.T) {
+	const requests, size = 400, 1 << 20
+	h := &sharing{large: make([]byte, size)}
+	_, addr := start(t, Options{Handler: h})
+	c := connect(t, addr, cql.V4, wire.NoCompression)
+	c.burst(slices.Repeat([]string{"quick " + noise(50)}, requests)) // lets the connection's read buffer grow
+	for i := range int16(requests) {
+		c.add(i, wire.OpExecute, 0, []byte("large "+noise(50)))
+	}
+	c.flush()
+	time.Sleep(500 * time.Millisecond)
+	// The socket's buffers take some answers, and each core may be producing one.
+	if made := h.made.Load(); made > int32(20+percore.Cores()) {
+		t.Errorf("%d answers of 1 MiB wait for the client", made)
+	}
+	for range requests {
+		if e := c.read(); len(e.Body) != size {
+			t.Fatalf("an answer has %d bytes", len(e.Body))
+		}
 	}
 }
 

@@ -10,8 +10,8 @@ const (
 	// WorthSharing is the least number of items for which a helper is called. Waking a core costs as much as several requests, and a node
 	// that keeps up with its load seldom receives so many at once.
 	WorthSharing = 128
-	// helping is the number of items that a helper takes at once.
-	helping = 32
+	// worthAnother is the least number of items that must be left for a further helper to be called.
+	worthAnother = 32
 )
 
 // Backlog is a list of work that one goroutine, the owner, has received at once. The owner works through the list from the front, and
@@ -37,7 +37,7 @@ func Share[T any](items []T, start func(func()), help func(*Backlog[T])) *Backlo
 }
 
 func (b *Backlog[T]) callHelper() {
-	if int64(len(b.items))-b.taken.Load() >= 2*helping && int(b.helpers.Add(1)) < percore.Cores() {
+	if int64(len(b.items))-b.taken.Load() >= worthAnother && int(b.helpers.Add(1)) < percore.Cores() {
 		b.start(func() {
 			b.callHelper()
 			b.help(b)
@@ -51,11 +51,4 @@ func (b *Backlog[T]) Take() *T {
 		return &b.items[i]
 	}
 	return nil
-}
-
-// TakeSome returns several items that nobody has taken. Helpers use it, so that they still have work while the owner fetches its
-// next list. It is safe for concurrent use.
-func (b *Backlog[T]) TakeSome() []T {
-	end, all := b.taken.Add(helping), int64(len(b.items))
-	return b.items[min(end-helping, all):min(end, all)]
 }

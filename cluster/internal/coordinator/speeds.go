@@ -20,7 +20,7 @@ type speeds struct {
 
 type speed struct {
 	micros atomic.Int64 // moving average
-	// answers counts the answers of the node. When many cores receive them, only a sample of the quick ones is recorded.
+	// answers counts the answers of the node. When many cores receive them, only a sample of them is recorded.
 	answers percore.Counter
 }
 
@@ -49,7 +49,7 @@ func (s *speeds) add(n *ring.Node, took time.Duration, err error) {
 	}
 	x := s.of(n.ID)
 	old := x.micros.Load()
-	if max(took.Microseconds(), old) < asleep.Microseconds() && !x.answers.Sample() {
+	if old < asleep.Microseconds() && !x.answers.Sample() {
 		return
 	}
 	x.micros.Store(old + (took.Microseconds()-old)/smoothing) // a lost update does no harm
