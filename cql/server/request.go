@@ -55,8 +55,8 @@ type Request struct {
 	bodyStart int
 }
 
-// This variable is a pool of Request values. A connection keeps using one of them until the connection ends. A detached Request goes back
-// to the pool after it has been answered.
+// This pool holds unused Request values. A connection reuses one Request for all messages that it answers on its own goroutine. If a
+// message moves to another goroutine, its Request moves with it, and goes back to the pool after the answer.
 var requests = sync.Pool{New: func() any { return new(Request) }}
 
 // outputs is a pool of buffers for answers. A connection takes a buffer for its first answer, and puts the buffer back after writing.

@@ -205,7 +205,9 @@ func (t *target) flood(workload string, addresses []string, seconds int) (f figu
 	for i, c := range conns {
 		// Each connection begins at another key, so that the connections do not write the same rows at the same time.
 		first := i * len(requests) / len(conns)
-		connections.Go(func() error { return floodOne(c, requests, first, size, began.Add(time.Duration(seconds)*time.Second), &done) })
+		connections.Go(func() error {
+			return floodOne(c, requests, first, size, began.Add(time.Duration(seconds)*time.Second), &done)
+		})
 	}
 	if err := connections.Wait(); err != nil {
 		return f, err

@@ -146,9 +146,9 @@ func (m *rowMap) entry(id uint32) (e index.Entry) {
 	return e
 }
 
-// samplesAround narrows the search for a token down to the rows between two neighbouring token samples. The predicate "above" must report
-// whether a token prefix is greater than the one that is sought. The result "before" is the row id of the last sample for which the
-// predicate is false. The result "after" is the row id of the next sample.
+// samplesAround finds the rows among which a token must lie. Every few rows, the index has a sample of the row's token. The callback
+// "above" reports whether a sample lies above the wanted token. The results are the row ids of the last sample that does not, and of the
+// next sample.
 func (m *rowMap) samplesAround(above func(prefix uint64) bool) (before, after uint32) {
 	parts := m.file.Rows
 	n := sort.Search(len(parts), func(i int) bool { return above(parts[i].Tokens.First) })

@@ -21,7 +21,7 @@ type vectorReader struct {
 	// The window inOrder serves the sequential reads of the method Run. The window "ids" reads the vectors' row ids, and the window
 	// "center" reads the graph's Center blob.
 	inOrder, ids, center window
-	// These windows serve batch reads. There is one window for each item of a batch, so that all items are valid at once.
+	// A window is a buffer that the next read into it overwrites. So each item of a batch is read into a window of its own.
 	scattered [vector.Batch]window
 	items     [vector.Batch][]byte
 	rows      rowMap

@@ -134,7 +134,7 @@ func wanted(list []*schema.Column, ids []schema.ColumnID) []*schema.Column {
 func (n *Names) Slices() []row.Slice { return n.slices }
 
 // Reduce is called before another source is read, with the highest timestamp in that source. It reports whether the source can still
-// change the result. From then on, Slices leaves out the rows that such a source cannot change.
+// change the result. Afterwards, Slices leaves out each row whose content is already newer than that timestamp.
 func (n *Names) Reduce(newest int64) bool {
 	if n.found && !n.deletion.IsLive() && n.deletion.Deletes(newest) {
 		return false

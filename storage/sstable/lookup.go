@@ -166,7 +166,7 @@ type Expectation struct {
 	k   sought
 }
 
-// In prefetches the key's Bloom filter bits in one SSTable.
+// In is called with an SSTable in which the key will soon be looked up. It prefetches the key's bits of that SSTable's Bloom filter.
 func (e *Expectation) In(r *Reader) {
 	if r.filter.size <= smallFilter || !r.murmur {
 		return

@@ -32,7 +32,7 @@ type Host struct {
 // call is a request that was sent to a host.
 type call struct {
 	from *Host
-	// life identifies the run of the sending host in which the request was sent. A run lasts from a start to a crash.
+	// This field counts how often the sending host had been started when it sent the request.
 	life  int
 	end   func(reply []byte, err error)
 	ended bool

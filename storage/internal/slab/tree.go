@@ -314,7 +314,8 @@ func (p *Pool) Refresh(t *Tree) {
 	}
 }
 
-// refresh updates the copied entries in all inner nodes of a subtree, and returns the subtree's lowest entry.
+// An inner node holds a copy of the lowest entry of each child. This method updates those copies in a whole subtree, and returns the
+// subtree's lowest entry.
 func (p *Pool) refresh(at uint32, height uint8) Entry {
 	_, entries := p.node(at)
 	for i := 0; height > 1 && i < len(entries); i++ {
