@@ -4,8 +4,8 @@ package server
 // client that reads such large answers rarely sends requests, so it does not need to be paused.
 const quiesceBytes = 64 << 10
 
-// Quiesce(true) holds back all answers until Quiesce(false) is called. Clients that wait for an answer send no new requests. So another
-// node can use this pause to close its own client connections without losing requests.
+// Quiesce holds back all answers if its argument is true, and releases them if its argument is false. Clients that wait for an answer send
+// no new requests. So another node can use this pause to close its own client connections without losing requests.
 func (s *Server) Quiesce(on bool) {
 	if s.quiesced.Swap(on); on {
 		return
