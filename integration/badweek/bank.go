@@ -38,6 +38,11 @@ func (b *bank) now() ledger { return b.change(func(*ledger) {}) }
 // close notes that the accounts are gone. A doubtful transfer may still wait in a node, so those stay.
 func (b *bank) close() { b.change(func(l *ledger) { l.open, l.acked = false, 0 }) }
 
+// doubt notes that a power cut may have undone all transfers except the first ones, whose number is durable.
+func (b *bank) doubt(durable int) {
+	b.change(func(l *ledger) { l.acked, l.doubtful = durable, l.doubtful+l.acked-durable })
+}
+
 func (b *bank) restore(saved ledger) {
 	b.change(func(l *ledger) { l.open, l.acked, l.doubtful = saved.open, saved.acked, l.doubtful+saved.doubtful })
 }

@@ -21,6 +21,7 @@ func (w *week) powerCut() {
 		return
 	}
 	all, durable := len(nodes) == len(w.members), map[*history]mark{}
+	var durableTransfers int
 	if all {
 		w.load.hold(func() {
 			for _, n := range nodes {
@@ -32,6 +33,7 @@ func (w *week) powerCut() {
 			for _, h := range w.tables.all() {
 				durable[h] = h.acknowledged()
 			}
+			durableTransfers = w.load.bank.now().acked
 		})
 	} else {
 		w.beforeCut()
@@ -41,6 +43,9 @@ func (w *week) powerCut() {
 	w.load.hold(func() {
 		for h, since := range durable {
 			h.doubt(since)
+		}
+		if len(w.members) == 1 { // only in a cluster does a transaction sync the commit log itself
+			w.load.bank.doubt(durableTransfers)
 		}
 		w.start(nodes...)
 		w.settle()
