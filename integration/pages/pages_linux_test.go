@@ -179,8 +179,8 @@ func (r *reader) block(text string) {
 			r.exports += line + "\n"
 		case starts.MatchString(line):
 			r.start(line)
-		case line == "nodetool checkup": // the roles get their further replicas a moment after a join
-			r.run("for i in $(seq 100); do nodetool checkup >/dev/null && break; sleep 0.3; done; "+line, "")
+		case strings.HasPrefix(line, "nodetool") && strings.Contains(line, " checkup"):
+			r.checkup(line)
 		case strings.HasPrefix(line, "(umask"):
 			r.run("command -v openssl || openssl() { echo 0123456789abcdef0123456789abcdef; }\n"+line, "")
 		case strings.HasPrefix(line, "helenus migrate"):
@@ -201,6 +201,27 @@ func (r *reader) block(text string) {
 			}
 		}
 	}
+}
+
+// onlyDiskIsLow matches a checkup whose only finding is a nearly full disk. That depends on the machine of the test, and not on the page.
+var onlyDiskIsLow = regexp.MustCompile(`(?s)UNSAFE +disk +Node [^\n]* free in .* 1 unsafe, 0 unknown`)
+
+// checkup runs a command with the verb checkup. It first waits for a safe cluster, because the roles get their further replicas a moment
+// after a join.
+func (r *reader) checkup(line string) {
+	for range 100 {
+		out, err := exec.Command("sh", "-c", r.exports+"nodetool checkup").Output()
+		if err == nil {
+			break
+		}
+		if onlyDiskIsLow.Match(out) {
+			r.Log("the disk of this machine is nearly full, so the verdict must be unsafe:", line)
+			line += "; test $? = 3"
+			break
+		}
+		time.Sleep(300 * time.Millisecond)
+	}
+	r.run(line, "")
 }
 
 // dialog types what a block shows after a prompt. The answers of cqlsh must be those that are printed.
