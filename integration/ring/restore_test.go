@@ -166,7 +166,8 @@ func TestRestoreOfWholeNodes(t *testing.T) {
 }
 
 // TestMemberLosesFiles gives a member an older metadata log, and later an emptied commit log after a kill. No row may be
-// missing: neither of a table that only this node has, nor of one that it shares.
+// missing: neither of a table that only this node has, nor of one that it shares. With the older log, the node cannot tell whether its
+// other files are old too. So the operator must first accept the rows that only this node has.
 func TestMemberLosesFiles(t *testing.T) {
 	t.Setenv("HELENUS_AUTO_REPAIR", "false")
 	r := ringOfSize(t, 3)
@@ -187,7 +188,6 @@ func TestMemberLosesFiles(t *testing.T) {
 		must(t, r.Kill(2))
 	}
 	check := func(keyspace string) {
-		must(t, r.Restart(2))
 		config := gocql.NewCluster(r.Host(2))
 		config.HostFilter, config.Consistency = gocql.WhiteListHostFilter(r.Host(2)), gocql.One
 		own, err := config.CreateSession()
@@ -200,8 +200,17 @@ func TestMemberLosesFiles(t *testing.T) {
 	}
 	fill("one", 1)
 	must(t, os.WriteFile(log, old, 0o600))
+	must(t, r.Restart(2))
+	eventually(t, func() error {
+		if status := nodetool(t, r, 2, "status"); !strings.Contains(status, "nodetool scrub one,") {
+			return fmt.Errorf("the node does not ask for a scrub:\n%s", status)
+		}
+		return nil
+	})
+	nodetool(t, r, 2, "scrub", "one")
 	check("one")
 	fill("three", 3)
 	must(t, os.RemoveAll(r.Dir(2)+"/data/commitlog"))
+	must(t, r.Restart(2))
 	check("three")
 }
