@@ -76,6 +76,41 @@ func TestFlush(t *testing.T) {
 	e.Close()
 }
 
+// TestPowerCutAfterKill kills an engine that has deleted a truncated SSTable but has not synced the folder. The engine starts again, and
+// then loses its power. That may undo the deletion of the files, but must not bring their rows back.
+func TestPowerCutAfterKill(t *testing.T) {
+	table, mem := kvTable("a"), vfs.NewMem()
+	var deleting atomic.Bool
+	var killed atomic.Pointer[vfs.Mem]
+	e, _ := mustOpen(t, "/d", Options{FS: &vfs.Faulty{FS: mem, Hook: func(op vfs.Op, name string) error {
+		if deleting.Load() && op == vfs.OpSyncDir && name == folder.Dir("/d", table) {
+			killed.CompareAndSwap(nil, mem.KillClone())
+		}
+		return nil
+	}}}, table)
+	defer e.Close()
+	mustApply(t, e, kv(table, 1, 1, 1, 1))
+	mustFlush(t, e)
+	deleting.Store(true)
+	if err := e.Truncate(table.ID, nil); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, func() bool { return killed.Load() != nil })
+	restarted, _ := mustOpen(t, "/d", Options{FS: killed.Load()}, table)
+	defer restarted.Close()
+	if err := restarted.manifest.Commit(nil); err != nil {
+		t.Fatal(err)
+	}
+	r := rand.New(rand.NewPCG(1, 1))
+	for range 100 {
+		after, _ := mustOpen(t, "/d", Options{FS: killed.Load().CrashClone(r)}, table)
+		got := values(t, after, table)
+		if after.Close(); got != "" {
+			t.Fatalf("truncated rows are back: %s", got)
+		}
+	}
+}
+
 // TestTruncateFlushed checks that truncating and dropping a table also removes its SSTables for good.
 func TestTruncateFlushed(t *testing.T) {
 	a, b := kvTable("a"), kvTable("b")

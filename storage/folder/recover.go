@@ -114,6 +114,13 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		void[d] = false
 	}
 	maps.Copy(void, t.Begun)
+	// A killed process may have deleted these SSTables without syncing the folder. If the manifest forgot them now, a power cut could
+	// bring their files back, and the next start would load them as files of the operator.
+	if len(void) > 0 {
+		if err := f.root.FS.SyncDir(f.Dir); err != nil {
+			return nil, nil, err
+		}
+	}
 	for d, begun := range void {
 		if here[d] && (begun && f.isForeign(d) || !begun && (f.root.Restored && replaced && !f.OfIndex || f.isBroughtBack(d, t.Dead[d]))) {
 			f.root.Manifest.Forget(f.ID, d)

@@ -56,10 +56,9 @@ func removeAllSSTables(fsys vfs.FS, dir string) error {
 			tables = append(tables, d)
 		}
 	}
-	if len(tables) > 0 {
-		if err := RemoveSSTables(fsys, dir, tables...); err != nil {
-			return err
-		}
+	// This syncs the folder even if it has no SSTables, because a killed process may have deleted them without a sync.
+	if err := RemoveSSTables(fsys, dir, tables...); err != nil {
+		return err
 	}
 	// RemoveDir fails unless the folder is empty.
 	if fsys.RemoveDir(dir) == nil {
