@@ -146,7 +146,7 @@ simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
 		$(GO) test -tags invariants ./cluster/internal/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
 	done
 
-simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a join and a schema change; make test has 40 nodes (over 20 minutes)
+simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a join and a schema change; make test has 40 nodes (about 8 minutes)
 	SIMULATOR_NODES=200 $(GO) test -tags invariants ./cluster/metadata -run TestLargeRing -count=1 -timeout 0 -v
 
 badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
