@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables encryption medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -194,6 +194,9 @@ dashboards: build ## Prometheus checks /metrics and runs the queries of public G
 sstables: build ## random schemas: Cassandra judges and serves our tables, we read its (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./sstables/run.sh
 
+encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
+
 medusa: build ## cassandra-medusa backs up and restores a node and a ring of three (needs Python 3)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./ring/medusa.sh
 
@@ -246,10 +249,10 @@ lint: ## go vet, staticcheck, formatting
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
 
-pylint: ## ruff and mypy for the Python of the benchmarks and the tutorial (needs Python 3)
-	test -x .cache/pylint/bin/mypy || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy; }
-	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/tutorial
-	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/tutorial
+pylint: ## ruff and mypy for the Python of the benchmarks, the tutorial and the reader of encrypted files (needs Python 3)
+	.cache/pylint/bin/python -c 'import mypy, cryptography' 2>/dev/null || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy cryptography; }
+	.cache/pylint/bin/ruff check --no-cache --line-length 160 integration/bench integration/encryption integration/tutorial
+	.cache/pylint/bin/mypy --strict --ignore-missing-imports --cache-dir .cache/mypy integration/bench integration/encryption integration/tutorial
 
 jslint: $(PAGE)/node_modules ## the console's type checker and eslint on the JavaScript of the tutorial (needs Node.js)
 	test -d .cache/jslint/node_modules/cassandra-driver || npm install -s --prefix .cache/jslint --ignore-scripts --no-audit --no-fund cassandra-driver@4.10.0 @eslint/js@10.0.1 @types/node@20

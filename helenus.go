@@ -26,6 +26,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -35,6 +36,10 @@ type Options struct {
 	Dir string
 	// Memory keeps all data in memory. It is gone after Close.
 	Memory bool
+	// EncryptionKeys encrypts and authenticates the files in Dir. Each element is the text of a key file, as "helenus keygen" makes it, or
+	// any line of at least 32 random ASCII characters. New files get the first key, and the others open older files. If the first element
+	// is "plain", new files are not encrypted. Data whose key is lost cannot be recovered.
+	EncryptionKeys []string
 
 	// Address is where clients connect, as host:port. Port 0 chooses a free port. An empty Address means 127.0.0.1:0, which only this
 	// machine can reach.
@@ -133,6 +138,12 @@ func (o *Options) settings() (*config.Config, error) {
 		}
 		cfg.DataDir = dir
 	}
+	if len(o.EncryptionKeys) > 0 && len(cfg.Keys) > 0 {
+		return nil, errors.New("Options has both EncryptionKeys and the setting encryption_at_rest: set one of them")
+	}
+	for _, text := range o.EncryptionKeys {
+		cfg.Keys = append(cfg.Keys, keysource.Source{Plain: text == "plain", Text: text})
+	}
 	cfg.NativePort = 0
 	if o.Address != "" {
 		host, port, err := net.SplitHostPort(o.Address)
@@ -145,6 +156,15 @@ func (o *Options) settings() (*config.Config, error) {
 		}
 	}
 	return cfg, nil
+}
+
+// Reencrypt rewrites the files that have another key than the first of Options.EncryptionKeys, or none. Clients are served meanwhile.
+// If it is interrupted, the next Open goes on with it. After its success, the other keys are needed only for snapshots.
+func (db *DB) Reencrypt(ctx context.Context) error {
+	if err := db.node.Node.Encryption.Reencrypt(ctx); err != nil {
+		return fmt.Errorf("helenus: %w", err)
+	}
+	return nil
 }
 
 // Address returns where clients connect, as host:port.

@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
+	"github.com/helenusdb/helenus/cql/client"
 )
 
 // open opens a database that is closed when the test ends.
@@ -46,6 +47,35 @@ func run(t *testing.T, db *helenus.DB, statements ...string) {
 }
 
 const keyspace = "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+
+// TestEncryptionKeys turns encryption on for a database that has rows, rotates the key, and turns encryption off.
+func TestEncryptionKeys(t *testing.T) {
+	dir, a, b := t.TempDir(), strings.Repeat("a", 32), strings.Repeat("b", 32)
+	for i, keys := range [][]string{nil, {a}, {b, a}, {b}, {"plain", b}, nil} {
+		db := open(t, helenus.Options{Dir: dir, EncryptionKeys: keys})
+		if i == 0 {
+			run(t, db, keyspace, "CREATE TABLE k.t (k int PRIMARY KEY)")
+		}
+		run(t, db, fmt.Sprintf("INSERT INTO k.t (k) VALUES (%d)", i))
+		if err := errors.Join(db.Reencrypt(t.Context()), db.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if len(keys) == 1 {
+			if _, err := helenus.Open(t.Context(), helenus.Options{Dir: dir}); err == nil || !strings.Contains(err.Error(), "is encrypted with the key") {
+				t.Fatalf("without the key: %v", err)
+			}
+		}
+	}
+	db := open(t, helenus.Options{Dir: dir})
+	c, err := client.Dial(t.Context(), db.Address(), client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if result, err := c.Query("SELECT * FROM k.t"); err != nil || len(result.Rows) != 6 {
+		t.Errorf("%d of 6 rows, %v", len(result.Rows), err)
+	}
+}
 
 // TestTwoInOneProcess checks that two databases are independent and change no process-wide state.
 func TestTwoInOneProcess(t *testing.T) {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/foreign"
+	"github.com/helenusdb/helenus/cluster/internal/atrest"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -198,7 +200,7 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 }
 
 // markExternalFolders records the owner in each separately configured folder.
-func (n *Node) markExternalFolders() error {
+func (n *core) markExternalFolders() error {
 	for _, b := range n.opts.externalFolders() {
 		m, err := format.ReadMark(n.opts.FS, b.dir)
 		if err != nil {
@@ -225,7 +227,7 @@ func (n *Node) markExternalFolders() error {
 }
 
 // takeFolder locks the data folder for this process.
-func (n *Node) takeFolder() error {
+func (n *Node) takeFolder(ctx context.Context) error {
 	o := &n.opts
 	lock := path.Join(o.Dir, lockName)
 	_, err := o.FS.Stat(lock)
@@ -235,13 +237,7 @@ func (n *Node) takeFolder() error {
 			return err
 		}
 	}
-	if err := n.disks.inspect(); err != nil {
-		return errors.Join(err, n.unlock())
-	}
-	restored, err := findNodeRestore(o.FS, o.Dir)
-	if err == nil {
-		err = o.inspect(restored)
-	}
+	restored, err := n.inspectFolder(ctx)
 	if err != nil {
 		return errors.Join(err, n.unlock())
 	}
@@ -256,6 +252,9 @@ func (n *Node) takeFolder() error {
 	if err = n.disks.probe(o.Dir, true); err == nil {
 		n.folder, err = format.Open(o.FS, o.Dir)
 	}
+	if err == nil && n.Encryption.Encrypts() {
+		err = n.folder.StepUp(format.V9)
+	}
 	if err == nil {
 		err = n.beginRestore(restored)
 	}
@@ -263,6 +262,30 @@ func (n *Node) takeFolder() error {
 		return errors.Join(err, n.unlock())
 	}
 	return nil
+}
+
+// inspectFolder returns an error if the node must not use its folders, and changes nothing. If an operator has put a snapshot into the data
+// folder to restore the node, it returns that snapshot.
+func (n *Node) inspectFolder(ctx context.Context) (*nodeRestore, error) {
+	o := &n.opts
+	encrypted := mayBeEncrypted(o)
+	// Only one file is checked at first, because the folder may be a stranger's, with millions of files.
+	if encrypted {
+		if err := o.Encryption.Check(path.Join(o.Dir, metadataName)); err != nil {
+			return nil, atrest.Refusal(err)
+		}
+	}
+	if err := n.disks.inspect(); err != nil {
+		return nil, err
+	}
+	restored, err := findNodeRestore(o.FS, o.Dir)
+	if err == nil {
+		err = o.inspect(restored)
+	}
+	if err == nil && encrypted {
+		err = n.Encryption.Check(ctx)
+	}
+	return restored, atrest.Refusal(err)
 }
 
 func (n *Node) lockFolder(lock string) (err error) {

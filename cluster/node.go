@@ -15,6 +15,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 
+	"github.com/helenusdb/helenus/cluster/internal/atrest"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/sampling"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
@@ -29,22 +30,23 @@ type Node struct {
 	// core is what all parts share: the options, the metadata, the network and the storage engine.
 	*core
 
-	Proxy     *proxy
-	Schemas   *schemaService
-	Truncator *truncator
-	Views     *viewBuilder
-	Gossiper  *gossipService
-	Hints     *hintService
-	Clients   *clientService
-	Members   *membership
-	Refills   *refillService
-	Repairs   *repairService
-	Clocks    *clockService
-	Tables    *tableOps
-	Settings  *settingsService
-	Reporter  *reporter
-	Sampling  *sampling.Service
-	Inspector *Inspector
+	Proxy      *proxy
+	Schemas    *schemaService
+	Truncator  *truncator
+	Views      *viewBuilder
+	Gossiper   *gossipService
+	Hints      *hintService
+	Clients    *clientService
+	Members    *membership
+	Refills    *refillService
+	Repairs    *repairService
+	Clocks     *clockService
+	Tables     *tableOps
+	Settings   *settingsService
+	Reporter   *reporter
+	Sampling   *sampling.Service
+	Inspector  *Inspector
+	Encryption *atrest.Service
 
 	transactions *transactionHost
 	// This lock keeps other processes out of the node's folder. It is nil for a node that keeps its data only in memory.
@@ -60,6 +62,7 @@ type Node struct {
 func newNode(o Options, random *rand.Rand) *Node {
 	c := newCore(o, random)
 	n := &Node{core: c, Proxy: newProxy(c), Schemas: &schemaService{core: c}, Truncator: &truncator{c}}
+	n.Encryption = newEncryption(c)
 	n.Views = newViewBuilder(c, n.Proxy)
 	n.Gossiper = &gossipService{core: c}
 	n.Hints = &hintService{core: c, reported: o.Handoff}
@@ -70,6 +73,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Repairs = &repairService{core: c, proxy: n.Proxy}
 	n.Clocks = &clockService{core: c, repairs: n.Repairs}
 	n.Tables = &tableOps{core: c, schemas: n.Schemas, views: n.Views, members: n.Members, refills: n.Refills, imports: newImportRepairs(n.Repairs)}
+	n.Tables.encryption = n.Encryption
 	n.Settings = &settingsService{c}
 	n.Reporter = &reporter{
 		core: c, proxy: n.Proxy, views: n.Views, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients,
@@ -104,7 +108,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 	random := newRandom()
 	n := newNode(o, random)
 	if o.Dir != "" {
-		if err := n.takeFolder(); errors.Is(err, fs.ErrPermission) {
+		if err := n.takeFolder(ctx); errors.Is(err, fs.ErrPermission) {
 			return nil, fmt.Errorf("%w: data folder %s must belong to the user that runs the node: chown it, or give %s to use another one", err, o.Dir, o.dirOption())
 		} else if err != nil {
 			return nil, err
@@ -131,6 +135,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 		return nil, errors.Join(err, n.unlock())
 	}
 	n.Gossiper.allowLateExpiry(ctx)
+	n.Encryption.Resume()
 	return n, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -21,6 +22,8 @@ type Options struct {
 	// FS is the file system that contains the data folder, Dir. If the file system is in memory and Dir is empty, nothing is persisted.
 	FS  vfs.FS
 	Dir string
+	// Encryption, unless nil, is the file system FS as one that can encrypt.
+	Encryption *crypt.FS
 	// DirOption names the option that sets Dir, for error messages. Empty means the command-line flag.
 	DirOption string
 	// Wall reads the machine's wall clock; nil means time.Now. Waits and time-outs do not use it.

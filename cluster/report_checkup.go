@@ -44,6 +44,13 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	rep := in.rep
 	f := &checkup.Facts{Version: in.above.Version, InMemory: in.above.InMemory, Settings: map[string]string{}}
 	in.above.Guards(f)
+	// The operator may just have removed the last plain files, such as a snapshot.
+	if encryption := rep.tableOps.encryption; encryption.Summary().Plain > 0 {
+		recount, cancel := context.WithTimeout(ctx, factsTime/2)
+		defer cancel()
+		_, _ = encryption.Status(recount) // after a failure, the last count is used
+	}
+	f.Encryption = rep.tableOps.encryption.Summary()
 	f.Stuck = rep.replica.Stuck().Writes()
 	shortage := rep.engine.Stats().SSTableMemory.Shortage
 	f.MemoryLacking, f.MemoryRaise = shortage.Bytes, shortage.Raise

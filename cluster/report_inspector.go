@@ -28,7 +28,7 @@ type Inspected struct {
 	Version     string
 	InMemory    bool
 	MemoryLimit int64 // bytes
-	// Guards fills in the fields of checkup.Facts that say how access to the node is protected: Logins, Permissions and OpenPort.
+	// Guards fills in the fields of checkup.Facts that say how access to the node is protected: Logins, Permissions, OpenPort and PlainTraffic.
 	Guards func(*checkup.Facts)
 	// Spelling returns the canonical form of a setting's value. For an empty value it returns the setting's default.
 	Spelling func(name, value string) string

@@ -85,6 +85,10 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	}
 	m.Own("cdc_used_bytes", "Captured changes that are not released.", changes.Used)
 	m.Own("cdc_limit_bytes", "Space for captured changes; 0 if that is off.", changes.Space)
+	encryption := rep.tableOps.encryption.Summary()
+	m.Own("encryption_enabled", "1 if new files are encrypted.", metrics.One(encryption.Key != ""))
+	m.Own("encryption_plain_files", "Files that are still plain although new files are encrypted.", int64(encryption.Plain))
+	m.Own("encryption_other_key_files", "Encrypted files that have another key than new files.", int64(encryption.OtherKeys))
 	m.Own("ready", "1 if the node serves clients.", metrics.One(rep.Ready() == nil))
 	m.Own("writes_refused", "1 while a full disk or failing flushes stop writes.", metrics.One(engine.WritesRefused != nil))
 	m.Own("compaction_slowed_tables", "Tables whose writes are slowed because their compaction is behind.", int64(engine.TablesSlowed))

@@ -26,6 +26,7 @@ func (ops *tableOps) Layout() admin.Layout {
 	l := admin.Layout{
 		Host: ops.self.ID, Cluster: s.cluster.Name, ClusterID: s.cluster.ID, Partitioner: s.cluster.Partitioner, Epoch: s.epoch,
 		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
+		Encrypted: ops.encryption.Encrypts(),
 		Migrating: s.meta.Migration.Keyspaces, Switched: s.meta.Migration.Phase == metadata.Deciding,
 	}
 	for _, x := range s.topology.Nodes() {

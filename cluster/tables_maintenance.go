@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/internal/atrest"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -25,11 +26,12 @@ import (
 // tableOps carries out what operators do to tables: flushes, compactions, checks, snapshots, imports and backups.
 type tableOps struct {
 	*core
-	schemas *schemaService
-	views   *viewBuilder
-	members *membership
-	refills *refillService
-	imports *importRepairs
+	schemas    *schemaService
+	views      *viewBuilder
+	members    *membership
+	refills    *refillService
+	imports    *importRepairs
+	encryption *atrest.Service
 }
 
 // SetCompactionThresholds implements admin.Maintainer.

@@ -253,7 +253,7 @@ func (f *fault) String() string {
 func (w *faulted) reopen(what string, fs vfs.FS) *Engine {
 	w.t.Helper()
 	o := w.options()
-	o.FS = fs
+	o.FS = w.withKeys(fs)
 	e, err := Open("/data", o)
 	if err == nil {
 		_, err = e.Replay(w.snapshot())

@@ -43,6 +43,7 @@ func (w *world) options() Options {
 	if w.wrap != nil {
 		o.FS = w.wrap(w.fs)
 	}
+	o.FS = w.withKeys(o.FS)
 	if w.v.options != nil {
 		w.v.options(&o)
 	}
@@ -361,7 +362,7 @@ func (w *world) upset() {
 }
 
 func emptyWorld(t testing.TB, seed uint64, v variant) *world {
-	w := &world{t: t, r: rand.New(rand.NewPCG(seed, 0)), fs: vfs.NewMem(), v: v, now: 1_000_000, clock: new(atomic.Int64)}
+	w := &world{t: t, r: rand.New(rand.NewPCG(seed, 0)), fs: vfs.NewMem(), keyChoice: newKeyChoice(seed), v: v, now: 1_000_000, clock: new(atomic.Int64)}
 	w.clock.Store(w.now)
 	return w
 }

@@ -27,8 +27,10 @@ type world struct {
 	fs *vfs.Mem
 	// wrap, if set, wraps fs before the engine uses it.
 	wrap func(*vfs.Mem) vfs.FS
-	e    *Engine
-	v    variant
+	// keyChoice is nil unless the files are encrypted.
+	keyChoice *rand.Rand
+	e         *Engine
+	v         variant
 	// tables are the existing tables; dead the dropped ones.
 	tables []*modelled
 	// now is the time in seconds, and the mean of the timestamps written. Timestamps far from it are not used, so that

@@ -146,7 +146,7 @@ func (w *world) verifySnapshots(c cut, e *Engine) {
 	}
 	s := c.at.snaps[w.r.IntN(len(c.at.snaps))]
 	opts := w.options()
-	opts.FS = c.fs
+	opts.FS = w.withKeys(c.fs)
 	fresh, err := Open(fmt.Sprintf("/restored%d", w.depth), opts)
 	if err == nil {
 		_, err = fresh.Replay(snapshotOf(s.at.table))
@@ -273,10 +273,10 @@ func (w *world) verify(c cut) {
 	w.t.Helper()
 	again := &cuts{r: rand.New(rand.NewPCG(w.r.Uint64(), 0)), every: 40, where: map[string]int{}, depth: w.depth + 1}
 	opts := w.options()
-	opts.FS = c.fs
+	opts.FS = w.withKeys(c.fs)
 	opts.Compaction.Now = func() time.Time { return time.Unix(c.at.now, 0) }
 	if again.depth < 2 {
-		opts.FS = &vfs.Faulty{FS: c.fs, Hook: again.hook(c.fs)}
+		opts.FS = w.withKeys(&vfs.Faulty{FS: c.fs, Hook: again.hook(c.fs)})
 		at := *c.at
 		if !c.killed {
 			at.flushed = 0 // a power cut may lose it

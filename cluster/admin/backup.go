@@ -58,6 +58,8 @@ type Layout struct {
 	Spans map[string][]Span `json:"spans"`
 	// LateExpiry says that the node can store expiry times after 2038.
 	LateExpiry bool `json:"late_expiry,omitempty"`
+	// Encrypted says that the node encrypts its files.
+	Encrypted bool `json:"encrypted,omitempty"`
 	// Migrating lists the keyspaces of a live migration.
 	Migrating []string `json:"migrating,omitempty"`
 	// Switched says that the migration has made this cluster authoritative for the keyspaces in Migrating. Until then, clients may see

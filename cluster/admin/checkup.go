@@ -79,6 +79,8 @@ type Vitals struct {
 	// InMemory says that the node has no disk.
 	InMemory bool  `json:"in_memory,omitempty"`
 	DiskFree int64 `json:"disk_free"`
+	// Encryption is left out if the node has neither keys nor encrypted files.
+	Encryption Encryption `json:"encryption,omitzero"`
 	// Hints is the size of the hints that the node stores for other nodes.
 	Hints int64 `json:"hints"`
 

@@ -48,6 +48,10 @@ type Facts struct {
 	// OpenPort says that the node's internode port is unprotected: the node listens for other nodes, and asks them for no secret or
 	// certificate.
 	OpenPort bool `json:"open_port"`
+	// PlainTraffic says that the node may exchange rows with other nodes without TLS.
+	PlainTraffic bool `json:"plain_traffic,omitempty"`
+	// Encryption is the state of the node's encryption at rest.
+	Encryption admin.Encryption `json:"encryption,omitzero"`
 	// Clock is the node's warning about its own clock, or "".
 	Clock string `json:"clock"`
 
@@ -98,6 +102,7 @@ var checks = []struct {
 	{"logins", "Clients must log in, and the first password is gone.", true, logins},
 	{"permissions", "Roles may do only what they are granted.", true, permissions},
 	{"node-port", "Strangers cannot join through the port for nodes.", true, openPorts},
+	{encryptionCheck, "All files are encrypted, and so is the traffic between nodes.", true, encryption},
 	{"roles", "The roles have enough replicas.", false, roleReplicas},
 	{"replication", "The keyspaces have enough replicas, and nodes for them.", false, dataReplicas},
 	{"racks", "The racks fit the replication.", false, racks},
@@ -121,6 +126,9 @@ func Judge(c *Cluster) admin.Checkup {
 	out := admin.Checkup{Verdict: admin.Safe}
 	silent := addresses(lists.Filter(c.Nodes, func(n Node) bool { return n.Facts == nil }))
 	for _, check := range checks {
+		if check.name == encryptionCheck && !usesEncryption(c) {
+			continue
+		}
 		found := check.find(c)
 		if more := len(found) - maxFindings; more > 1 {
 			found = append(found[:maxFindings], admin.Finding{Verdict: verdictOf(found[maxFindings:]), Problem: fmt.Sprintf("There are %d more such findings.", more)})

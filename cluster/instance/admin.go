@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/secret"
 )
 
 // adminEndpoint is the node's admin endpoint. If the endpoint is off, the field "address" is empty and the field "server" is nil.
@@ -26,7 +27,7 @@ func startAdmin(f *Options, node *cluster.Node, o admin.Options, certs *clientCe
 	log := o.Log
 	a := &adminEndpoint{log: log}
 	var err error
-	if o.Token, err = readSecret(f.AdminTokenFile, adminToken); err != nil {
+	if o.Token, err = secret.Read(f.AdminTokenFile, secret.Kind{Name: "token", MinBytes: 16, Text: true}); err != nil {
 		return nil, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}
 	}
 	host := cmp.Or(f.AdminAddress, "127.0.0.1")

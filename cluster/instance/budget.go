@@ -13,7 +13,7 @@ import (
 )
 
 // Budget divides a node's memory among its uses. A size that the operator has set explicitly is kept. The other sizes are fractions of the
-// memory limit. All fields except compactors and flushWriters are in bytes.
+// memory limit. All sizes are in bytes.
 type Budget struct {
 	// limit is the limit on the node's resident memory.
 	limit int64
@@ -37,6 +37,8 @@ type Budget struct {
 	compactors, flushWriters int
 	// compactionBytes is how much all compactions together may read in a second. 0 means no limit.
 	compactionBytes int64
+	// obeyed is true if the node has the process to itself, and the Go runtime keeps to its limit.
+	obeyed bool
 }
 
 // Each constant whose name ends in "Part" is a divisor. Dividing the memory limit by it gives the size of one part of a Budget. The part
@@ -203,6 +205,7 @@ func (b *Budget) boundPeers(p *cluster.PeerOptions) {
 
 // Obey sets the Go runtime's memory limit, unless GOMEMLIMIT is set.
 func (b *Budget) Obey() {
+	b.obeyed = true
 	if os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64 {
 		debug.SetMemoryLimit(b.heap)
 	}

@@ -20,6 +20,7 @@ func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node
 		Version: f.Version, InMemory: f.Memory, MemoryLimit: b.limit, Spelling: config.Spelling,
 		Guards: func(facts *checkup.Facts) {
 			facts.Logins, facts.Permissions, facts.OpenPort = l != nil, cfg.Authorizer == "CassandraAuthorizer", listens && !guardsPeers(cfg)
+			facts.PlainTraffic = listens && !encryptsPeers(cfg)
 		},
 		FirstPassword: func() (bool, error) {
 			if l == nil || l.password == nil {

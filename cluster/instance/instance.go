@@ -21,6 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/console"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration"
+	"github.com/helenusdb/helenus/cql/private"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -79,7 +80,7 @@ type Options struct {
 	// MetricsAddress is the host:port of an extra listener that serves metrics and health probes without a token. If it is empty, there is
 	// no such listener. MetricsNames selects the names of the metrics: "exporter", which is the default, or "jmx".
 	MetricsAddress, MetricsNames string
-	// Reconfigure reads the configuration again, for nodetool reloadseeds. It may be nil.
+	// Reconfigure reads the configuration again, for nodetool reloadseeds and reloadencryption. It may be nil.
 	Reconfigure func() (*config.Config, error)
 	// Stop asks the process to stop the node, for nodetool stopdaemon. It may be nil.
 	Stop func()
@@ -155,7 +156,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	if h, ok := log.Handler().(*logHandler); ok {
 		t.levels = h.levels
 	}
-	log = t.recent.tap(log)
+	log = t.recent.tap(slog.New(private.Hide(log.Handler(), func() bool { return t.disk.Load().Keys().KeyName() != "" })))
 	t.log = log
 	if t.open == nil {
 		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,
@@ -216,6 +217,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err != nil {
 		return err
 	}
+	r.native.disk.Store(o.Encryption)
 	r.native.controls.rails, r.native.controls.self, r.native.memory = o.Storage.Guardrails, o.Internode, o.Storage.Memory
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {
 		if o.Peers != nil {
@@ -235,12 +237,16 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	life, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	r.tasks.Go(func() { r.obeyHalts(life) })
+	if b.obeyed {
+		r.tasks.Go(func() { limitOvershoot(life, o.Storage.Memory) })
+	}
 	r.native.migration = migration.New(migration.Options{Node: r.Node, FS: o.FS, Dir: o.Dir, MaxOpenBytes: max(b.requests/2, 4<<20), Log: r.log})
 	r.tasks.Go(func() { r.native.migration.Run(life) })
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
-	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration})
+	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration},
+		encryptionControl{r.Node, cfg, f.Reconfigure})
 	inspector := newInspection(cfg, f, b, r.Node, o.Peers != nil, r.native)
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {

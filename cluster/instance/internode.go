@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/secret"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/certs"
 )
@@ -49,9 +50,9 @@ func connections(c *config.Internode, p *cluster.PeerOptions, log *slog.Logger) 
 // bySecret returns the options for encrypting internode connections with certificates that are derived from the shared secret.
 func bySecret(c *config.Internode) (o messaging.EncryptionOptions, err error) {
 	o = messaging.EncryptionOptions{InternodeEncryption: messaging.ScopeAll, Optional: c.SecretOptional, Fallback: c.SecretOptional}
-	secret, err := readSecret(c.SecretFile, internodeSecret)
+	shared, err := secret.Read(c.SecretFile, secret.Kind{Name: "secret", MinBytes: 32})
 	if err == nil {
-		o.Options, err = certs.FromSecret(secret)
+		o.Options, err = certs.FromSecret(shared)
 	}
 	return o, err
 }
@@ -60,6 +61,12 @@ func bySecret(c *config.Internode) (o messaging.EncryptionOptions, err error) {
 func guardsPeers(cfg *config.Config) bool {
 	c, e := &cfg.Internode, &cfg.Internode.Encryption
 	return c.SecretFile != "" && !c.SecretOptional || e.InternodeEncryption == "all" && !e.Optional && cmp.Or(e.RequireClientAuth, "true") == "true"
+}
+
+// encryptsPeers reports whether all connections with other nodes use TLS.
+func encryptsPeers(cfg *config.Config) bool {
+	e := &cfg.Internode.Encryption
+	return guardsPeers(cfg) || e.InternodeEncryption == "all" && !e.Optional
 }
 
 // warnIfOpen logs a warning if clients must log in, but any machine that reaches the internode port can still join the cluster.

@@ -17,10 +17,13 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
+	"github.com/helenusdb/helenus/storage/crypt"
 )
 
 // nativeTransport is a CQL server that can be turned on and off.
 type nativeTransport struct {
+	// disk encrypts the node's files. It is nil until the keys are loaded, and for a node in memory.
+	disk atomic.Pointer[crypt.FS]
 	// This pool accounts for the memory of client requests.
 	memory    *ram.Pool
 	address   netip.AddrPort

@@ -47,6 +47,7 @@ func startRecorders(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Conf
 	env := audit.Env{Log: native.log, Host: native.controls.self, Archive: func(ctx context.Context, command, path string) error {
 		return runCommand(ctx, strings.Fields(command), "%path", path)
 	}}
+	env.Encryption = logEncryption{native.disk.Load()}
 	audited := maps.Clone(cfg.Logs.Audit)
 	if audited["audit_logs_dir"] == "" && !f.Memory {
 		// The folder cannot collide with a keyspace's folder, because a keyspace's name cannot contain a hyphen.

@@ -105,6 +105,9 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	if o.Wall = f.Wall; f.Disk != nil {
 		o.FS = f.Disk(o.FS)
 	}
+	if err := encryptFiles(cfg, o); err != nil {
+		return nil, ConfigError{err}
+	}
 	if o.Dir != "" {
 		o.Disks = cluster.DiskOptions{More: cfg.MoreDataDirs, DiskPolicy: cluster.Policy(cfg.DiskPolicy), CommitPolicy: cluster.Policy(cfg.CommitPolicy)}
 		o.Disks.Probe = f.FS == nil

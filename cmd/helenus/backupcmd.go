@@ -30,9 +30,11 @@ const (
 // storeCommand returns a command whose argument is the directory or S3 bucket that holds the backups.
 func storeCommand(verb, short string, run func(context.Context, *cobra.Command, backup.Store) error) *cobra.Command {
 	var o backup.S3Options
+	var keyFile string
 	cmd := &cobra.Command{Use: verb + " STORE", Short: short, Long: short + "." + storeHelp, Args: cobra.ExactArgs(1)}
 	cmd.Flags().StringVar(&o.Endpoint, "s3-endpoint", "", "URL of the S3-compatible store (default: AWS_ENDPOINT_URL)")
 	cmd.Flags().StringVar(&o.Region, "s3-region", "", "region of the bucket (default: AWS_REGION, or what the store says)")
+	cmd.Flags().StringVar(&keyFile, "encrypt", "", "file with the key of encrypted backups, from helenus keygen")
 	cmd.Flags().BoolVar(&o.VirtualHost, "s3-virtual-host", false, "name the bucket in the host, not in the path")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Endpoint, o.Region = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(o.Region, os.Getenv("AWS_REGION"))
@@ -43,6 +45,12 @@ func storeCommand(verb, short string, run func(context.Context, *cobra.Command, 
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
+		if cmd.Flags().Changed("encrypt") && keyFile == "" {
+			return usageError{errors.New("--encrypt is empty"), cmd}
+		}
+		if s, err = partOfStore(ctx, cmd, s, keyFile); err != nil {
+			return err
+		}
 		return run(ctx, cmd, s)
 	}
 	return cmd
@@ -108,6 +116,7 @@ func backupCommand() *cobra.Command {
 	var f clusterFlags
 	var o backup.Options
 	var keep uint16
+	var plain bool
 	cmd := storeCommand("backup", "Copy a running cluster to a directory or an S3 bucket", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
 		if keep > 0 && len(o.Keyspaces) > 0 {
 			return usageError{errors.New("--keep needs a backup of all keyspaces, because it removes older backups of every keyspace"), cmd}
@@ -115,6 +124,9 @@ func backupCommand() *cobra.Command {
 		c, err := f.connect(ctx, cmd)
 		if err != nil {
 			return err
+		}
+		if _, encrypted := s.(*backup.Encrypted); c.Encrypts() && !encrypted && !plain {
+			return errors.New("this cluster encrypts its files, and the backup would be plain: give --encrypt with a key file, or --plain if that is meant")
 		}
 		bar := progressbar.New(cmd.OutOrStdout(), progressbar.Bytes)
 		defer bar.Close()
@@ -134,6 +146,8 @@ func backupCommand() *cobra.Command {
 	fs.StringSliceVar(&o.Keyspaces, "keyspace", nil, "copy only these keyspaces; system_auth has the roles")
 	fs.Uint16Var(&keep, "keep", 0, "afterwards remove all but this many of the cluster's backups (default: remove none)")
 	fs.BoolVar(&o.Verify, "verify", false, "read every SSTable back from the store, and replace damaged ones")
+	fs.BoolVar(&plain, "plain", false, "allow a plain backup of nodes that encrypt their files")
+	cmd.MarkFlagsMutuallyExclusive("plain", "encrypt")
 	fs.BoolVar(&f.skipDown, "skip-down", false, "leave out nodes that are down, if every range has a replica that is up")
 	cmd.AddCommand(storeCommand("list", "List the backups of a store", listBackups), verifyBackupCommand(), removeBackupCommand())
 	return cmd

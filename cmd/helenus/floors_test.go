@@ -18,7 +18,7 @@ const module = "github.com/helenusdb/helenus"
 // cql/backoff, cql/invariant, cql/lists, cql/percore, cql/persistent, cql/ram, cql/tuning and cql/wake. A package without a row here fails the
 // test: give it its floor before its code.
 var floors = map[string]string{
-	".": "cluster/instance cluster/instance/config storage/vfs",
+	".": "cluster/instance cluster/instance/config storage/vfs cluster/instance/keysource",
 
 	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
 
@@ -26,7 +26,8 @@ var floors = map[string]string{
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
 		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema cql/textfile cql/token cql/wire storage storage/disks storage/faults storage/format " +
-		"storage/manifest storage/offline storage/request storage/sstable storage/vfs",
+		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
+		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
 		"cql/textfile cql/types cql/wire parser/complete",
@@ -34,7 +35,7 @@ var floors = map[string]string{
 	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/loader":        "cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable",
 	"cmd/helenus/internal/backup": "cluster cluster/admin cluster/foreign cluster/ring cluster/system cmd/helenus/internal/progressbar cmd/helenus/nodetool " +
-		"cql/schema cql/token storage/folder storage/merge storage/row storage/sstable storage/vfs",
+		"cql/schema cql/token storage/folder storage/merge storage/row storage/sstable storage/vfs storage/crypt",
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail cql/textfile cql/types",
 	"cmd/helenus/internal/progressbar": "",
 
@@ -43,10 +44,10 @@ var floors = map[string]string{
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail cql/latency cql/schema cql/server cql/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
-		"storage/vfs",
+		"storage/vfs cluster/instance/keysource cluster/instance/secret cql/private storage/crypt",
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
 		"planner/session",
-	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema cql/textfile storage storage/commitlog",
+	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema cql/textfile storage storage/commitlog cluster/instance/keysource",
 	"cluster/migration": "cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema cql/socket cql/token cql/types planner planner/exec storage/request " +
@@ -58,12 +59,15 @@ var floors = map[string]string{
 		"cluster/metrics cluster/ring cluster/stream cluster/system cql cql/guardrail cql/latency cql/schema cql/token cql/types " +
 		"cql/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
 		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
-		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs",
+		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt",
 	"cluster/foreign": "cluster/ring cluster/system cql/schema cql/token cql/types storage/commitlog storage/folder storage/offline " +
 		"storage/sstable storage/transfer storage/vfs",
-	"cluster/checkup":           "cluster/admin cluster/internal/stuck cluster/ring cql cql/guardrail",
-	"cluster/internal/sampling": "cluster/admin cql/schema storage/request storage/sampler",
-	"cluster/internal/tracing":  "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
+	"cluster/instance/keysource": "cluster/instance/secret cql/certs storage/crypt",
+	"cluster/instance/secret":    "cql/textfile",
+	"cluster/internal/atrest":    "cluster/admin storage/crypt storage/disks storage/vfs",
+	"cluster/checkup":            "cluster/admin cluster/internal/stuck cluster/ring cql cql/guardrail",
+	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler cql/private",
+	"cluster/internal/tracing":   "cluster/internal/coordinator cluster/messaging cql/schema cql/token cql/types storage/request storage/row",
 	"cluster/internal/tableevents": "cluster/internal/autorepair cluster/internal/clock cluster/internal/coordinator cluster/internal/replica cluster/ring " +
 		"cql/schema cql/token storage storage/answer storage/request storage/row",
 	"cluster/internal/autorepair": "cluster/ring cql/schema cql/token",
@@ -79,7 +83,7 @@ var floors = map[string]string{
 	"cluster/hint":            "cluster/messaging cql/schema storage/format storage/vfs",
 	"cluster/internal/coordinator": "cluster/internal/paxos cluster/internal/stuck cluster/messaging cluster/ring cql cql/latency cql/schema cql/token " +
 		"storage/answer storage/merge storage/request storage/row",
-	"cluster/internal/stuck": "cql/schema storage/request",
+	"cluster/internal/stuck": "cql/schema storage/request cql/private",
 	"cluster/metrics":        "cluster/admin cql/latency cql/schema storage/table",
 	"cluster/system": "cluster/admin cluster/internal/gossip cluster/stream cql cql/schema cql/token cql/types storage/attached " +
 		"storage/compaction storage/request storage/row",
@@ -99,7 +103,7 @@ var floors = map[string]string{
 	"cluster/ring":               "cql cql/schema cql/token",
 
 	"planner/session": "cql cql/audit cql/guardrail cql/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
-		"planner/access planner/exec planner/function storage/request",
+		"planner/access planner/exec planner/function storage/request cql/private",
 	"planner/access":               "cql cql/auth cql/latency cql/schema cql/token cql/types parser parser/ast planner planner/exec",
 	"planner/exec":                 "cql cql/guardrail cql/latency cql/schema cql/token cql/types planner planner/function storage/request storage/row",
 	"planner":                      "cql cql/auth cql/guardrail cql/schema cql/token cql/types parser/ast planner/function storage/request storage/row",
@@ -129,7 +133,7 @@ var floors = map[string]string{
 	"storage/archive": "cql/schema storage/commitlog storage/format storage/internal/background storage/request storage/row storage/vfs",
 	"storage/reading": "cql cql/guardrail cql/latency cql/schema cql/token storage/answer storage/attached storage/compaction " +
 		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest " +
-		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table",
+		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table cql/private",
 	"storage/arrivals": "cql/schema cql/token storage/compaction storage/table storage/vfs",
 	"storage/internal/indexing": "cql/schema cql/token storage/attached storage/compaction storage/internal/background storage/request storage/row " +
 		"storage/sstable storage/table",
@@ -150,22 +154,24 @@ var floors = map[string]string{
 	"storage/internal/rowcache":     "cql/schema cql/token storage/row",
 	"storage/cdc":                   "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/disks":                 "storage/sstable storage/vfs",
+	"storage/crypt":                 "storage/vfs",
 	"storage/reserve":               "storage/vfs",
 	"storage/sampler":               "cql/schema",
 	"storage/answer":                "cql/schema cql/token storage/merge storage/request storage/row",
 	"storage/merge":                 "cql/schema cql/token storage/row",
 	"storage/internal/memtable":     "cql/schema cql/token cql/types storage/internal/slab storage/request storage/row",
-	"storage/sstable":               "cql/guardrail cql/schema cql/token cql/types storage/internal/cache storage/internal/prefetch storage/row storage/vfs",
-	"storage/internal/cache":        "storage/internal/prefetch",
-	"storage/internal/interval":     "",
-	"storage/internal/slab":         "storage/internal/prefetch",
-	"storage/cputime":               "",
-	"storage/internal/prefetch":     "",
-	"storage/commitlog":             "storage/format storage/vfs",
-	"storage/format":                "storage/vfs",
-	"storage/vfs":                   "",
-	"storage/request":               "cql cql/schema cql/token cql/types storage/row",
-	"storage/row":                   "cql/schema cql/token cql/types",
+	"storage/sstable": "cql/guardrail cql/schema cql/token cql/types storage/internal/cache storage/internal/prefetch storage/row storage/vfs " +
+		"storage/crypt",
+	"storage/internal/cache":    "storage/internal/prefetch",
+	"storage/internal/interval": "",
+	"storage/internal/slab":     "storage/internal/prefetch",
+	"storage/cputime":           "",
+	"storage/internal/prefetch": "",
+	"storage/commitlog":         "storage/format storage/vfs",
+	"storage/format":            "storage/vfs",
+	"storage/vfs":               "",
+	"storage/request":           "cql cql/schema cql/token cql/types storage/row",
+	"storage/row":               "cql/schema cql/token cql/types",
 
 	"cql/bench":            "cql cql/types cql/wire",
 	"cql/client/remote":    "cql cql/client cql/client/display cql/types cql/wire",
@@ -177,11 +183,12 @@ var floors = map[string]string{
 	"cql/wire":             "cql cql/types",
 	"cql/auth":             "cql cql/types",
 	"cql/certs":            "cql/textfile",
-	"cql/guardrail":        "cql cql/schema",
+	"cql/guardrail":        "cql cql/schema cql/private",
 	"cql/schema":           "cql cql/internal/lexicon cql/types",
 	"cql/internal/lexicon": "",
 	"cql/types":            "cql",
 	"cql/ram":              "cql",
+	"cql/private":          "",
 	"cql/latency":          "",
 	"cql/socket":           "",
 	"cql/percore":          "",

@@ -111,7 +111,11 @@ func TestFormats(t *testing.T) {
 		data := filepath.Join(t.TempDir(), "node")
 		unpack(t, name+".tar.gz", data)
 		for _, when := range []string{"as it was left", "after a restart"} {
-			n := start(t, command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data))
+			cmd := command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data)
+			if v >= format.V9 {
+				cmd.Env = append(cmd.Environ(), formatKey(t))
+			}
+			n := start(t, cmd)
 			r := dialRaw(t, n.addr)
 			for _, q := range readsOf(v) {
 				if got := r.rows(q); len(want[q]) == 0 || !slices.Equal(got, want[q]) {
@@ -127,6 +131,15 @@ func TestFormats(t *testing.T) {
 	}
 }
 
+// formatKey returns the variable that gives a node the key of the recorded folders, which are encrypted since format 9.
+func formatKey(t *testing.T) string {
+	name := filepath.Join(t.TempDir(), "node.key")
+	if err := os.WriteFile(name, []byte("the-key-of-the-recorded-folders-which-is-no-secret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("HELENUS_ENCRYPTION_AT_REST={keys: [{file: %q}]}", name)
+}
+
 // recordFormat writes the folder of the newest version.
 func recordFormat(t *testing.T, binary string) {
 	data, port := filepath.Join(t.TempDir(), "node"), spareport.Number(t)
@@ -137,7 +150,9 @@ func recordFormat(t *testing.T, binary string) {
 	t.Setenv("HELENUS_STORAGE_COMPATIBILITY_MODE", "NONE")
 	seed := spareport.Number(t)
 	begin := func(admin, data, internode string) *exec.Cmd {
-		return exec.Command(binary, "start", "--port", "0", "--admin-port", admin, "--data-dir", data, "--internode-port", internode, "--seeds", "127.0.0.1:"+seed)
+		cmd := exec.Command(binary, "start", "--port", "0", "--admin-port", admin, "--data-dir", data, "--internode-port", internode, "--seeds", "127.0.0.1:"+seed)
+		cmd.Env = append(cmd.Environ(), formatKey(t))
+		return cmd
 	}
 	n := start(t, begin(port, data, seed))
 	r := dialRaw(t, n.addr)

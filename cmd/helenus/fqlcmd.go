@@ -15,12 +15,19 @@ func fqlCommand() *cobra.Command {
 		Use: "fql", Short: "Print or replay a full query log", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return usageError{errors.New("a verb is missing"), cmd} },
 	}
-	cmd.AddCommand(&cobra.Command{
+	dump := &cobra.Command{
 		Use: "dump LOG...", Short: "Print the requests in folders or files of a log, as JSON lines", Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return fql.Dump(args, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			open, err := logOpener(cmd)
+			if err != nil {
+				return err
+			}
+			return fql.Dump(args, open, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
-	}, replayCommand(), &cobra.Command{
+	}
+	replay := replayCommand()
+	addKeyFlags(dump, replay)
+	cmd.AddCommand(dump, replay, &cobra.Command{
 		Use: "compare RESULTS RESULTS...", Short: "Compare the files that replay --results wrote", Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error { return fql.Compare(args, cmd.OutOrStdout()) },
 	})
@@ -42,6 +49,10 @@ func replayCommand() *cobra.Command {
 					return err
 				}
 				o.TLS = &tls.Config{RootCAs: pool}
+			}
+			var err error
+			if o.Open, err = logOpener(cmd); err != nil {
+				return err
 			}
 			return fql.Replay(cmd.Context(), args, o, cmd.OutOrStdout())
 		},

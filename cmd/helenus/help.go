@@ -14,7 +14,7 @@ var verbGroups = []struct{ title, verbs string }{
 	{"Run a node", "start demo cassandra ccm-home"},
 	{"Work with a running cluster", "cqlsh nodetool backup restore bench shrink"},
 	{"Come from Cassandra", "import migrate"},
-	{"Tools", "sstable fql metadata tokens hash-password"},
+	{"Tools", "sstable fql metadata tokens hash-password keygen decrypt"},
 	{"About this program", "settings version help"},
 }
 
@@ -30,6 +30,8 @@ var examples = map[string][]string{
 	"import":        {"import /var/lib/cassandra/data --data-dir data"},
 	"migrate":       {"migrate node1/data node2/data node3/data"},
 	"sstable":       {"sstable dump data/shop/items-*/nb-1-big-Data.db", "sstable load backup/shop/items --nodes 10.0.0.1"},
+	"keygen":        {"keygen /etc/helenus/node.key"},
+	"decrypt":       {"decrypt --key node.key data/shop/items-*/snapshots/monday items"},
 	"hash-password": {"hash-password --environment-var PASSWORD"},
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/secret"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -81,8 +82,8 @@ func (i *initFiles) list(dir, prefix string) error {
 	for _, e := range entries {
 		switch path := filepath.Join(dir, e.Name()); {
 		// In a Kubernetes volume, the folders whose names begin with ".." hold the same files again.
-		case strings.HasPrefix(e.Name(), "..") && instance.IsKubernetesVolume(dir):
-		case e.IsDir() && !strings.HasPrefix(e.Name(), ".") && e.Name() != "lost+found" && (!hasOwn || instance.IsKubernetesVolume(path)):
+		case strings.HasPrefix(e.Name(), "..") && secret.IsKubernetesVolume(dir):
+		case e.IsDir() && !strings.HasPrefix(e.Name(), ".") && e.Name() != "lost+found" && (!hasOwn || secret.IsKubernetesVolume(path)):
 			if err := i.list(path, prefix+e.Name()+"/"); err != nil {
 				return err
 			}

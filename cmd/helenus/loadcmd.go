@@ -19,7 +19,6 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/storage/sstable"
-	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 const maxLoadConnections = 1024
@@ -92,7 +91,7 @@ func loaderTLS(ca, certificate string) (c *tls.Config, err error) {
 }
 
 func load(cmd *cobra.Command, args []string, o loader.Options) error {
-	tables, err := findTables(args)
+	tables, err := findTables(cmd, args)
 	if err != nil {
 		return err
 	}
@@ -102,7 +101,7 @@ func load(cmd *cobra.Command, args []string, o loader.Options) error {
 		if at := placeOf(t.dir); o.Table == "" && (at.table != first.table || at.keyspace != first.keyspace) {
 			return fmt.Errorf("%s and %s are folders of different tables: load them one by one, or give --target-table", first.dir, at.dir)
 		}
-		void, err := sstable.Void(vfs.OS{}, t.dir)
+		void, err := sstable.Void(t.fs, t.dir)
 		if err != nil {
 			return err
 		}
@@ -113,7 +112,7 @@ func load(cmd *cobra.Command, args []string, o loader.Options) error {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s is left out: %s\n", t, sstable.VoidReason)
 			continue
 		}
-		r, err := sstable.Open(vfs.OS{}, t.dir, t.desc)
+		r, err := sstable.Open(t.fs, t.dir, t.desc)
 		if err != nil {
 			return fmt.Errorf("%s: %w", t, err)
 		}

@@ -42,11 +42,12 @@ func run(args []string) int {
 	if len(args) == 0 || args[0] != "start" && args[0] != "cassandra" { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
+		root.AddCommand(keygenCommand(), decryptCommand())
 	}
 	arrange(root)
 	root.SetArgs(folderNamedAsStep(longPassword(args)))
 	cmd, err := root.ExecuteC()
-	if err == nil {
+	if err = withKeyAdvice(cmd, err); err == nil {
 		return 0
 	}
 	if e, ok := errors.AsType[exitCode](err); ok {

@@ -29,12 +29,17 @@ func metadataCommand() *cobra.Command {
 	add := func(name, short, long string, run func(cmd *cobra.Command, l *cluster.MetadataLog) error) *cobra.Command {
 		sub := &cobra.Command{Use: name, Short: short, Long: long, Args: cobra.NoArgs}
 		sub.RunE = func(cmd *cobra.Command, _ []string) error {
-			l, err := cluster.OpenMetadataLog(ownersFS(dir), dir)
+			fsys, err := stoppedNodeFS(cmd, nil, dir)
+			if err != nil {
+				return err
+			}
+			l, err := cluster.OpenMetadataLog(fsys, dir)
 			if err != nil {
 				return err
 			}
 			return errors.Join(run(cmd, l), l.Close())
 		}
+		addKeyFlags(sub)
 		cmd.AddCommand(sub)
 		return sub
 	}

@@ -69,15 +69,18 @@ func offlineCommand(verb, short string, run func(context.Context, *toolRun) erro
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
 		o := &toolRun{out: cmd.OutOrStdout()}
-		return o.with(cfg, args[0], args[1], files, func() error { return run(ctx, o) })
+		stored, err := stoppedNodeFS(cmd, cfg, cfg.DataDir)
+		if err != nil {
+			return err
+		}
+		return o.with(vfs.Copying{FS: stored}, cfg, args[0], args[1], files, func() error { return run(ctx, o) })
 	}
 	return cmd
 }
 
 // This method locks the node's folder, opens the table, and calls the callback "run". Afterwards it closes the table and unlocks the
 // folder.
-func (o *toolRun) with(cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
-	fsys := vfs.Copying{FS: ownersFS(cfg.DataDir)}
+func (o *toolRun) with(fsys vfs.FS, cfg *config.Config, keyspace, table string, files []string, run func() error) (err error) {
 	dir, err := fsys.Abs(cfg.DataDir)
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func partitionsCommand() *cobra.Command {
 		if p.out = out; p.csv {
 			fmt.Fprintln(out, partitionColumns)
 		}
-		return errors.Join(eachTable(args, p.report), out.Flush())
+		return errors.Join(eachTable(cmd, args, p.report), out.Flush())
 	}
 	return cmd
 }

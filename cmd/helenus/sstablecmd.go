@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -33,6 +34,7 @@ func sstableCommand() *cobra.Command {
 	cmd.AddCommand(sstableDumpCommand(), sstableMetaCommand(), sstableVerifyCommand())
 	cmd.AddCommand(partitionsCommand(), loadCommand(), scrubCommand(), splitCommand(), levelResetCommand(), repairedSetCommand(), utilCommand(),
 		offlineCommand("expiredblockers", "List the SSTables that keep expired ones from being dropped", expiredBlockers))
+	addKeyFlags(cmd.Commands()...)
 	return cmd
 }
 
@@ -45,7 +47,7 @@ func sstableDumpCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Now = time.Now().Unix()
 			out := bufio.NewWriter(cmd.OutOrStdout())
-			err := eachTable(args, func(r *sstable.Reader, _ string) error { return r.Dump(out, o) })
+			err := eachTable(cmd, args, func(r *sstable.Reader, _ string) error { return r.Dump(out, o) })
 			return errors.Join(err, out.Flush())
 		},
 	}
@@ -79,7 +81,7 @@ func sstableMetaCommand() *cobra.Command {
 				return usageError{fmt.Errorf("--timestamp-unit %q is not MICROSECONDS, MILLISECONDS or SECONDS", unit), cmd}
 			}
 			out := bufio.NewWriter(cmd.OutOrStdout())
-			err := eachTable(args, func(r *sstable.Reader, _ string) error { return r.Describe(out, o) })
+			err := eachTable(cmd, args, func(r *sstable.Reader, _ string) error { return r.Describe(out, o) })
 			return errors.Join(err, out.Flush())
 		},
 	}
@@ -95,12 +97,15 @@ func sstableVerifyCommand() *cobra.Command {
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			bad := 0
-			tables, err := findTables(args)
+			tables, err := findTables(cmd, args)
 			for _, t := range tables {
 				err := t.open(func(r *sstable.Reader, _ string) error { return cmp.Or(r.Verify(), r.Spoilt()) })
 				if err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "%s: ok\n", t)
 					continue
+				}
+				if crypt.IsKeyError(err) {
+					return err
 				}
 				bad++
 				fmt.Fprintf(cmd.OutOrStdout(), "%s: %v\n", t, err)
@@ -115,6 +120,7 @@ func sstableVerifyCommand() *cobra.Command {
 
 // tableFile is an SSTable named on the command line.
 type tableFile struct {
+	fs   vfs.FS
 	dir  string
 	desc sstable.Descriptor
 }
@@ -124,7 +130,7 @@ func (t tableFile) String() string { return path.Join(t.dir, t.desc.String()) }
 
 // open opens the SSTable, calls f with it, and closes it.
 func (t tableFile) open(f func(r *sstable.Reader, dir string) error) error {
-	r, err := sstable.Open(vfs.OS{}, t.dir, t.desc)
+	r, err := sstable.Open(t.fs, t.dir, t.desc)
 	if err != nil {
 		return err
 	}
@@ -133,8 +139,8 @@ func (t tableFile) open(f func(r *sstable.Reader, dir string) error) error {
 }
 
 // eachTable calls f for each SSTable that args names. It stops at the first error, and adds the SSTable's name to that error.
-func eachTable(args []string, f func(r *sstable.Reader, dir string) error) error {
-	tables, err := findTables(args)
+func eachTable(cmd *cobra.Command, args []string, f func(r *sstable.Reader, dir string) error) error {
+	tables, err := findTables(cmd, args)
 	if err != nil {
 		return err
 	}
@@ -147,7 +153,11 @@ func eachTable(args []string, f func(r *sstable.Reader, dir string) error) error
 }
 
 // findTables returns the SSTables that the arguments name. Each argument is a file of an SSTable, or a folder of SSTables.
-func findTables(args []string) ([]tableFile, error) {
+func findTables(cmd *cobra.Command, args []string) ([]tableFile, error) {
+	fsys, err := decryptingFS(cmd)
+	if err != nil {
+		return nil, err
+	}
 	var out []tableFile
 	for _, arg := range args {
 		info, err := os.Stat(arg)
@@ -159,20 +169,20 @@ func findTables(args []string) ([]tableFile, error) {
 			if err != nil {
 				return out, fmt.Errorf("%s: %w", arg, err)
 			}
-			out = append(out, tableFile{vfs.Slashed(filepath.Dir(arg)), desc})
+			out = append(out, tableFile{fsys, vfs.Slashed(filepath.Dir(arg)), desc})
 			continue
 		}
-		if err := sstable.CheckNames(vfs.OS{}, vfs.Slashed(arg)); err != nil {
+		if err := sstable.CheckNames(fsys, vfs.Slashed(arg)); err != nil {
 			return out, err
 		}
-		descs, err := sstable.List(vfs.OS{}, vfs.Slashed(arg))
+		descs, err := sstable.List(fsys, vfs.Slashed(arg))
 		if err != nil {
 			return out, fmt.Errorf("%s: %w", arg, err)
 		}
 		if len(descs) == 0 {
 			return out, fmt.Errorf("%s: there are no tables in this folder", arg)
 		}
-		out = lists.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{vfs.Slashed(arg), d} })
+		out = lists.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{fsys, vfs.Slashed(arg), d} })
 	}
 	return out, nil
 }

@@ -34,7 +34,7 @@ func numbered(n int) *Request {
 }
 
 func readNumbers(path string) (numbers []int, err error) {
-	r, err := NewReader(path)
+	r, err := NewReader(path, func(path string) (io.ReadCloser, error) { return os.Open(path) })
 	for err == nil {
 		var e *Entry
 		if e, err = r.Next(); e == nil {

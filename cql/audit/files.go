@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"maps"
 	"math"
@@ -24,6 +25,23 @@ type Env struct {
 	Host netip.AddrPort
 	// Archive runs archive_command for a file.
 	Archive func(ctx context.Context, command, path string) error
+	// Encryption may be nil, and the files are plain then.
+	Encryption Encryption
+}
+
+// Encryption encrypts the files of a log, because their records quote users' data.
+type Encryption interface {
+	// KeyName returns the name of the key that new files get, or "" if they are plain.
+	KeyName() string
+	// Open opens an empty file, and encrypts what is written to it.
+	Open(path string) (File, error)
+}
+
+// File is a file of a log that is being written.
+type File interface {
+	io.WriterAt
+	io.Closer
+	Sync() error
 }
 
 // The name of a log file has two parts: a prefix that shows the kind of log, and the file's creation time.
@@ -44,13 +62,15 @@ type files struct {
 
 	size   int64
 	began  time.Time
+	key    string // the name of the current file's key
 	rolled chan struct{}
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
 
-	// mu guards the field "file". The goroutine that archives old files reads that field, while the writer may replace it.
+	// mu guards the current file and its path. The goroutine that archives old files reads them, while the writer may replace them.
 	mu   sync.Mutex
-	file *os.File
+	file File
+	path string
 }
 
 // start begins writing the log, and returns the queue for its records. It creates the first file right away, so that an unusable folder is
@@ -74,19 +94,43 @@ func (f *files) create() error {
 	f.began, f.size = time.Now(), 0
 	// The file's name contains the time, so with a coarse clock the name may already exist. In that case, try the next nanosecond.
 	for at := f.began.UTC(); ; at = at.Add(1) {
-		var err error
-		f.file, err = os.OpenFile(filepath.Join(f.dir, f.prefix+at.Format(nameTime)+f.suffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
-		if !errors.Is(err, os.ErrExist) {
+		f.path = filepath.Join(f.dir, f.prefix+at.Format(nameTime)+f.suffix)
+		if err := f.createLocked(); !errors.Is(err, os.ErrExist) {
 			return err
 		}
 	}
 }
 
-// Write appends whole records to the log. If the current file is due to roll, Write closes it first, even if there is nothing to append.
-// After an error the next records go to a new file, so that no record follows a partial one.
+// createLocked creates the file f.path, and makes it the current file.
+func (f *files) createLocked() error {
+	created, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	if err != nil {
+		return err
+	}
+	if f.key = f.keyName(); f.key == "" {
+		f.file = created
+		return nil
+	}
+	_ = created.Close() // it is empty
+	encrypted, err := f.env.Encryption.Open(f.path)
+	if err == nil {
+		f.file = encrypted
+	}
+	return err
+}
+
+func (f *files) keyName() string {
+	if f.env.Encryption == nil {
+		return ""
+	}
+	return f.env.Encryption.KeyName()
+}
+
+// Write appends whole records to the log. If the current file is due to roll, or the key has changed, Write closes it first, even if there
+// is nothing to append. After an error the next records go to a new file, so that no record follows a partial one.
 func (f *files) Write(records []byte) (int, error) {
 	cycle := cycles[f.o["roll_cycle"]]
-	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) {
+	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) || f.key != f.keyName() {
 		if err := f.finish(); err != nil {
 			f.env.Log.Error("A log file may be incomplete", slog.Any("reason", err))
 		}
@@ -103,7 +147,7 @@ func (f *files) Write(records []byte) (int, error) {
 	if f.size == 0 {
 		data = append([]byte(f.head), records...)
 	}
-	n, err := f.file.Write(data)
+	n, err := f.file.WriteAt(data, f.size)
 	if f.size += int64(n); err != nil {
 		return 0, errors.Join(err, f.finish())
 	}
@@ -117,7 +161,7 @@ func (f *files) finish() error {
 	}
 	err := errors.Join(f.file.Sync(), f.file.Close())
 	if f.size == 0 {
-		err = os.Remove(f.file.Name())
+		err = os.Remove(f.path)
 	}
 	f.mu.Lock()
 	f.file = nil
@@ -151,7 +195,7 @@ func (f *files) keep(ctx context.Context) {
 	for {
 		f.mu.Lock()
 		paths, err := list(f.dir, f.prefix)
-		paths = slices.DeleteFunc(paths, func(p string) bool { return f.file != nil && p == f.file.Name() })
+		paths = slices.DeleteFunc(paths, func(p string) bool { return f.file != nil && p == f.path })
 		f.mu.Unlock()
 		if strings.TrimSpace(f.o["archive_command"]) == "" {
 			err = errors.Join(err, f.prune(paths))

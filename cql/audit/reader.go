@@ -40,20 +40,24 @@ var ErrPartial = errors.New("the file ends within a record")
 type Reader struct {
 	// paths lists the files that have not been read yet.
 	paths []string
-	file  *os.File
+	open  Opener
+	file  io.ReadCloser
 	in    *bufio.Reader
 }
 
+// Opener opens a file of a log, and decrypts it if it is encrypted.
+type Opener func(path string) (io.ReadCloser, error)
+
 // NewReader opens the log in a folder, or one of its files.
-func NewReader(path string) (*Reader, error) {
+func NewReader(path string, open Opener) (*Reader, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return &Reader{paths: []string{path}}, err
+		return &Reader{paths: []string{path}, open: open}, err
 	}
 	paths, err := list(path, queryPrefix)
 	if err == nil && len(paths) == 0 {
 		err = fmt.Errorf("%s has no full query log of Helenus", path)
 	}
-	return &Reader{paths: paths}, err
+	return &Reader{paths: paths, open: open}, err
 }
 
 // Close closes the current file.
@@ -87,7 +91,7 @@ func (r *Reader) Next() (*Entry, error) {
 
 func (r *Reader) read() (_ *Entry, err error) {
 	if r.file == nil {
-		if r.file, err = os.Open(r.paths[0]); err != nil {
+		if r.file, err = r.open(r.paths[0]); err != nil {
 			return nil, err
 		}
 		r.in = bufio.NewReader(r.file)

@@ -1,12 +1,15 @@
 package guardrail
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/helenusdb/helenus/cql/private"
 )
 
 // Rails holds the guardrails in force on a node. It is safe for concurrent use.
@@ -97,9 +100,10 @@ func (r *Rails) logViolation(rule Rule, l level, text string) {
 	if !allowed {
 		return
 	}
+	ctx := private.Quoting("Guardrail " + cmp.Or(rules[rule].name, rules[rule].stem) + " violated")
 	if l == fail {
-		r.log.Error(text)
+		r.log.ErrorContext(ctx, text)
 	} else {
-		r.log.Warn(text)
+		r.log.WarnContext(ctx, text)
 	}
 }

@@ -49,6 +49,14 @@ tls:
   # A Secret of the type kubernetes.io/tls. With it, clients need TLS. A renewed certificate needs no restart.
   secret: ""
 
+encryption:
+  # A Secret with keys from helenus keygen. With it, the nodes encrypt their files, and backups are encrypted too.
+  secret: ""
+  # The entries of that Secret that the nodes use. New files get the first one. The word plain in the first place turns encryption off.
+  keys: [key]
+  # The entry of that Secret that encrypts backups.
+  backupKey: key
+
 serviceMonitor:
   enabled: false
   interval: 30s

@@ -150,7 +150,7 @@ func (w *week) backUp() {
 	w.backedUp = w.save(func(name string) ledger {
 		through := w.anyNode().address
 		return w.duringTransfers(func() {
-			w.command("backup", w.spell(w.store()), "--name", name, "--keyspace", keyspace, "--host", through)
+			w.storeCommand("backup", w.spell(w.store()), "--name", name, "--keyspace", keyspace, "--host", through)
 		})
 	})
 }
@@ -164,7 +164,7 @@ func (w *week) restore() {
 	w.load.hold(func() {
 		w.dropKeyspace()
 		w.define("CREATE KEYSPACE IF NOT EXISTS week WITH " + w.replicationOption())
-		w.command("restore", w.spell(w.store()), "--host", w.anyNode().address)
+		w.storeCommand("restore", w.spell(w.store()), "--host", w.anyNode().address)
 		w.unrestored = false
 		for h, saved := range w.backedUp.tables {
 			h.restore(saved)

@@ -16,6 +16,9 @@ func (w *week) createKeyspace() {
 		for _, h := range w.tables.all() {
 			w.define(w.tables.create(h)...)
 		}
+		if w.tables.marked {
+			w.define(createMarked...)
+		}
 	})
 }
 
@@ -162,5 +165,8 @@ func (w *week) closeWeek() {
 	if w.unrestored {
 		w.check()
 		w.restore()
+	}
+	if w.tables.marked {
+		w.checkMarker()
 	}
 }

@@ -20,6 +20,7 @@ type programs struct{ current, old string }
 // fleet is the machines of one week, in a block of loopback addresses of their own.
 type fleet struct {
 	surroundings
+	keyring
 	programs programs
 	dir      string
 	env      []string
@@ -111,6 +112,8 @@ func (f *fleet) launch(n *node, words ...string) {
 	program, env := f.programs.current, append(env, f.env...)
 	if n.old {
 		program = f.programs.old
+	} else if len(f.keys) > 0 {
+		flags = append(flags, "--config", "cassandra.yaml")
 	}
 	for _, word := range words {
 		if strings.Contains(word, "=") {

@@ -85,6 +85,9 @@ func (l *load) operate() {
 			return scan(l.session, a, l.consistency(), h.name, h, h.acknowledged())
 		},
 	}
+	if t.marked {
+		operations = append(operations, l.writeMarked, l.writeMarked)
+	}
 	l.through(pick(l.rand, operations))
 }
 

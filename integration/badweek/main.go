@@ -5,7 +5,7 @@
 //
 // A seed fixes the steps and the choices within them, but not the timing. So a replay may need several tries.
 //
-//	go run ./badweek [-seeds n] [-first seed] [-steps n] [-old program]
+//	go run ./badweek [-seeds n] [-first seed] [-steps n] [-old program] [-encrypt]
 //	go run ./badweek -replay 'ring:7 truncate:3 join:12' [-seeds tries]
 //	go run ./badweek -upgrade -old program
 package main
@@ -39,6 +39,7 @@ func main() {
 	replay := flag.String("replay", "", "run these steps instead of drawn ones")
 	omitted := flag.String("without", "", "kinds of steps to leave out, with commas, to look past a known fault")
 	sought := flag.String("until", "", "kinds of steps, with commas: run only the weeks that have them in this order, up to there, the shortest first")
+	encrypt := flag.Bool("encrypt", false, "encrypt the files, change the keys, start nodes with wrong keys, and search all files for marked rows")
 	upgrade := flag.Bool("upgrade", false, "only upgrade a ring from -old, node by node, under a heavy load")
 	flag.StringVar(&c.programs.current, "program", "", "the program under test, built with the tag faults; by default it is built now")
 	flag.StringVar(&c.programs.old, "old", "", "the program of an older version; without it no step changes versions")
@@ -69,7 +70,11 @@ func main() {
 		}
 	default:
 		seeds, planOf := seedsFrom(*first, *count), func(seed uint64) plan {
-			p := draw(seed, *steps, c.programs.old != "").without(strings.Split(*omitted, ","))
+			p := draw(seed, *steps, c.programs.old != "")
+			if *encrypt {
+				p = p.withKeySteps(seed)
+			}
+			p = p.without(strings.Split(*omitted, ","))
 			if *sought != "" {
 				return p.until(strings.Split(*sought, ","))
 			}

@@ -91,6 +91,9 @@ var kinds = []kind{
 	{"rewind", 1, calm | sound, (*week).rewind},
 	{"backup", 1, calm | sound, (*week).backUp},
 	{"restore", 2, calm | sound, (*week).restore},
+
+	{"rekey", 0, calm | sound, (*week).rekey},
+	{"wrongkey", 0, calm | sound, (*week).wrongKey},
 }
 
 // closing ends every week.

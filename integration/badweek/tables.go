@@ -22,10 +22,12 @@ type tables struct {
 	grace int
 	// readRepair is NONE in some weeks, so that the checks leave stale replicas stale.
 	readRepair string
+	// marked says that the week has a table of marked rows too.
+	marked bool
 }
 
 func newTables(grace int, readRepair string) *tables {
-	return &tables{newHistory("plain"), newHistory("viewed"), newHistory("locks"), newHistory("counters"), grace, readRepair}
+	return &tables{newHistory("plain"), newHistory("viewed"), newHistory("locks"), newHistory("counters"), grace, readRepair, false}
 }
 
 func (t *tables) all() []*history { return []*history{t.plain, t.viewed, t.locks, t.counters} }

@@ -89,6 +89,9 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	var application sync.WaitGroup
 	stop := make(chan struct{})
 	res.fault = caught(func() {
+		if p.hasKeys() {
+			w.beginKeys(p[0])
+		}
 		for i, s := range p {
 			if ctx.Err() != nil {
 				return

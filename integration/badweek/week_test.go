@@ -11,7 +11,7 @@ import (
 // The weeks of make test.
 const firstSeed, weeks, steps = 20, 6, 15
 
-// TestWeeks runs a few seeds. make badweek runs hundreds, and with an older version.
+// TestWeeks runs a few seeds, a third of them with encryption. make badweek runs hundreds, and with an older version.
 func TestWeeks(t *testing.T) {
 	spareport.NeedAddresses(t)
 	program, err := buildProgram()
@@ -19,7 +19,13 @@ func TestWeeks(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := campaign{runner: runner{programs: programs{current: program}, pace: usualPace}, jobs: weeks, out: t.Output()}
-	if err := c.run(seedsFrom(firstSeed, weeks), func(seed uint64) plan { return draw(seed, steps, false) }); err != nil {
+	planOf := func(seed uint64) plan {
+		if seed%3 == 0 {
+			return draw(seed, steps, false).withKeySteps(seed)
+		}
+		return draw(seed, steps, false)
+	}
+	if err := c.run(seedsFrom(firstSeed, weeks), planOf); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -44,7 +50,7 @@ func TestPlansCanBeReplayed(t *testing.T) {
 		if again, err := parse(p.String()); err != nil || !slices.Equal(again, p) || !slices.Equal(draw(seed, 30, true), p) {
 			t.Fatalf("%v is read as %v, %v", p, again, err)
 		}
-		for _, s := range p {
+		for _, s := range p.withKeySteps(seed) {
 			drawn[s.kind] = true
 		}
 		if p := draw(seed, 30, false); p.needsOld() {

@@ -35,7 +35,11 @@ const (
 func runDense(bin, dir string) (err error) {
 	*memtable = *limit / 4 // Helenus's own share. The size of a flush decides how often data are written again.
 	r := &denseRun{disks: map[*target]*slowDisk{}}
-	for _, name := range []string{"helenus", "cassandra"} {
+	rival, programs := "Cassandra", map[string]string{"helenus": bin}
+	if *before != "" {
+		rival, programs["before"] = "before", *before
+	}
+	for _, name := range []string{"helenus", strings.ToLower(rival)} {
 		data := filepath.Join(dir, name)
 		disk, failed := mountSlowDisk(data)
 		if failed != nil {
@@ -43,9 +47,9 @@ func runDense(bin, dir string) (err error) {
 		}
 		defer func() { err = errors.Join(err, disk.unmount()) }()
 		var t *target
-		if name == "helenus" {
+		if program := programs[name]; program != "" {
 			yaml := fmt.Sprintf("memory_limit: %dMiB\ncommitlog_directory: %s-log\n", *limit, data)
-			if t, err = launchHelenus(name, bin, dir, yaml+memtables()+denseSettings); err != nil {
+			if t, err = launchHelenus(name, program, dir, yaml+memtables()+denseSettings); err != nil {
 				return err
 			}
 		} else if cassandra, why := launchCassandra("data_file_directories: [" + data + "]\n" + denseSettings); cassandra != nil {
@@ -65,7 +69,7 @@ func runDense(bin, dir string) (err error) {
 		t.data, r.targets, r.disks[t] = disk.backing, append(r.targets, t), disk
 	}
 	fmt.Printf("memory_limit %d MiB, a disk that takes %v, the system's cache emptied every %v\n\n", *limit, diskLatency, evictEvery)
-	fmt.Printf("%-44s %12s %12s %7s\n", "", "Helenus", "Cassandra", "ratio")
+	fmt.Printf("%-44s %12s %12s %7s\n", "", "Helenus", rival, "ratio")
 	if err := errors.Join(r.reads(), r.peak("while filling and reading")); err != nil {
 		return err
 	}
@@ -84,7 +88,7 @@ func runDense(bin, dir string) (err error) {
 
 // judge prints one figure for each server. It records a missed target if Helenus's figure is greater than share times Cassandra's figure.
 func (r *denseRun) judge(name, unit string, values []float64, share float64) {
-	if line(name, unit, values); len(values) == 2 && values[0] > share*values[1] {
+	if line(name, unit, values); len(values) == 2 && *before == "" && values[0] > share*values[1] {
 		r.missed = append(r.missed, fmt.Sprintf("%s, %s: the ratio should be at most %.2f", name, unit, share))
 	}
 }

@@ -56,7 +56,8 @@ var (
 	shaped  = flag.Bool("shapes", false, "measure many shapes of work, each also at ten times its size")
 	indexes = flag.Bool("index", false, "measure indexes and vector searches")
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
-	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far or -ring; with -index it replaces Cassandra")
+	encrypt = flag.Bool("encrypt", false, "encrypt the files of Helenus at rest; -before with the same program then shows what that costs")
+	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far or -ring; with -index or -dense it replaces Cassandra")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
 	memtable = flag.Int("memtable", 0, "memory for memtables in MiB, for both servers; 0 means their defaults")
@@ -277,6 +278,13 @@ func (t *target) compact() error {
 // launchHelenus starts a node with some lines of cassandra.yaml.
 func launchHelenus(name, bin, dir, yaml string) (*target, error) {
 	config, data := filepath.Join(dir, name+".yaml"), filepath.Join(dir, name)
+	if *encrypt && name != "before" {
+		key := filepath.Join(dir, name+".key")
+		if err := try(exec.Command(bin, "keygen", key)); err != nil {
+			return nil, err
+		}
+		yaml += "\nencryption_at_rest: {keys: [{file: " + strconv.Quote(key) + "}]}\n"
+	}
 	if err := os.WriteFile(config, []byte(yaml), 0o600); err != nil {
 		return nil, err
 	}

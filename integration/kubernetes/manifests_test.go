@@ -52,6 +52,13 @@ func TestManifests(t *testing.T) {
 		}
 	}
 
+	encrypted := c.run("helm template db " + chart + " -f testdata/all-values.yaml")
+	for _, want := range []string{"file: /keys/new", "file: /keys/old", "--encrypt /keys/backup"} {
+		if !strings.Contains(encrypted, want) || strings.Count(encrypted, "mountPath: /keys") != 3 { // the nodes, the backup and the restore
+			t.Errorf("the manifests lack %q, or other pods get the keys", want)
+		}
+	}
+
 	// No controller runs here, so the job of a shrink never ends.
 	c.run("helm install db " + chart + " --set replicas=3")
 	if out, err := c.try("helm upgrade db " + chart + " --set replicas=1 --timeout 5s"); err == nil || !strings.Contains(out, "db-helenus-shrink") {

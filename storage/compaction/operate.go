@@ -15,6 +15,9 @@ import (
 // ErrUnknownStore is returned for a table that is not registered.
 var ErrUnknownStore = errors.New("the compaction manager does not know the table")
 
+// errGaveWay is the reason why a job is stopped when an operator's command needs all SSTables of its table.
+var errGaveWay = fmt.Errorf("%w in favour of another operation on the table", ErrStopped)
+
 // slot waits for a free task slot, unless the job is stopped first. The caller releases the slot by calling Manager.free.
 func (m *Manager) slot(ctx context.Context, job *Job) error {
 	wake := context.AfterFunc(ctx, func() {
@@ -87,7 +90,7 @@ func (m *Manager) claimPlan(table schema.UUID, exclusive bool, p plan) ([]*Task,
 	}
 	if exclusive && !m.closed {
 		st.held++
-		m.stopJobsLocked(table, fmt.Errorf("%w in favour of another operation on the table", ErrStopped))
+		m.stopJobsLocked(table, errGaveWay)
 		st.held--
 		wake.Up(m.wake)
 	}

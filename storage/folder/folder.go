@@ -109,7 +109,8 @@ func (f *Folder) Abandon(d sstable.Descriptor) {
 }
 
 // Link hard-links the files of an SSTable from the folder "from" into this one. The SSTable has the name "old" there, and gets the name d
-// here. Link writes TOC.txt and Checksums.db if they are missing or unusable.
+// here. Link writes TOC.txt and Checksums.db if they are missing or unusable. It copies a file that is plain while this node
+// encrypts, or that has another key than new files.
 func (f *Folder) Link(from string, old, d sstable.Descriptor) error {
 	fsys, dir := f.root.FS, f.Dir
 	components, err := sstable.Components(fsys, from, old)
@@ -117,7 +118,13 @@ func (f *Folder) Link(from string, old, d sstable.Descriptor) error {
 		return err
 	}
 	for _, c := range components {
-		if err := fsys.Link(path.Join(from, old.File(c)), path.Join(dir, d.File(c))); err != nil {
+		source, target := path.Join(from, old.File(c)), path.Join(dir, d.File(c))
+		if info, failed := fsys.Stat(source); failed == nil && info.Stale {
+			err = vfs.CopyInsteadOfLink(fsys, source, target)
+		} else {
+			err = fsys.Link(source, target)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -29,9 +29,10 @@ const (
 	V6 Version = 6 // a live migration in the metadata log
 	V7 Version = 7 // expiry times after 2038, which earlier programs would cut short
 	V8 Version = 8 // transactional tables in the schema, and the votes on their transactions
+	V9 Version = 9 // encrypted files (storage/crypt)
 
 	// Newest is the latest version that this program knows.
-	Newest = V8
+	Newest = V9
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

@@ -1,6 +1,7 @@
 package sstable
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -133,10 +134,10 @@ func List(fsys vfs.FS, dir string) ([]Descriptor, error) {
 // maxTOC limits the size of TOC.txt, which lists several components for each storage-attached index.
 const maxTOC = 16 << 20
 
-// readTOC returns the components listed in TOC.txt, or nil if that is missing or incomplete.
+// readTOC returns the components listed in TOC.txt, or nil if that is missing, damaged or incomplete.
 func readTOC(fsys vfs.FS, dir string, d Descriptor) ([]string, error) {
 	b, err := readSmall(fsys, dir, d.File(CompTOC), maxTOC)
-	if isMissing(err) {
+	if isMissing(err) || errors.Is(err, ErrCorrupt) {
 		return nil, nil
 	}
 	components := strings.Fields(string(b))
@@ -177,6 +178,14 @@ func Components(fsys vfs.FS, dir string, d Descriptor) ([]string, error) {
 		}
 	}
 	return there, nil
+}
+
+// IsStale reports whether a file of an SSTable has another key than new files get. See vfs.Info.Stale.
+func IsStale(fsys vfs.FS, dir string, d Descriptor) bool {
+	return slices.ContainsFunc(components[:], func(c string) bool {
+		info, err := fsys.Stat(path.Join(dir, d.File(c)))
+		return err == nil && info.Stale
+	})
 }
 
 // WriteTOC writes and syncs the TOC.txt of an SSTable with the given components.

@@ -1,6 +1,7 @@
 package sstable
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -209,7 +211,7 @@ func (r *Reader) readStatistics() (err error) {
 	r.stats = &Statistics{}
 	r.stats.Stats.sparse = slim
 	if err := r.stats.parseFile(*b, name, r.desc.Version); err != nil {
-		return err
+		return cmp.Or(crypt.Explain(r.fs, r.path(name)), err) // a node without keys sees an encrypted file as it is stored
 	}
 	if r.statsSum, r.statsSize = crc32.Checksum(*b, castagnoli), int32(len(*b)); slim {
 		r.charge(fixedBytes + r.stats.slim())

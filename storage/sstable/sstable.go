@@ -46,8 +46,11 @@ func corrupt(file string, offset int64, format string, args ...any) error {
 	return &CorruptError{File: file, Offset: offset, Reason: fmt.Sprintf(format, args...)}
 }
 
-// ioError adds the file's name and the offset to an error of the file system.
+// ioError adds the file's name and the offset to an error of the file system. An encrypted block that is not authentic counts as damage.
 func ioError(file string, offset int64, err error) error {
+	if errors.Is(err, vfs.ErrDamaged) {
+		return corrupt(file, offset, "an encrypted block is not authentic")
+	}
 	return fmt.Errorf("%s at offset %d: %w", file, offset, err)
 }
 

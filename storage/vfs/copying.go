@@ -20,16 +20,21 @@ func (c Copying) Link(from, to string) error {
 	if err := c.FS.Link(from, to); !isUnsupported(err) {
 		return err
 	}
-	if _, err := c.Stat(to); err == nil {
+	return CopyInsteadOfLink(c.FS, from, to)
+}
+
+// CopyInsteadOfLink copies a file to a name that must not exist yet. The copy appears whole or not at all. Its folder is not synced.
+func CopyInsteadOfLink(fsys FS, from, to string) error {
+	if _, err := fsys.Stat(to); err == nil {
 		return &fs.PathError{Op: "link", Path: to, Err: fs.ErrExist}
 	}
-	err := CopyFile(context.Background(), c.FS, from, to+copySuffix)
+	err := CopyFile(context.Background(), fsys, from, to+copySuffix)
 	if err == nil {
-		err = c.Rename(to+copySuffix, to)
+		err = fsys.Rename(to+copySuffix, to)
 	}
 	if err != nil {
 		// A failure is ignored, because a leftover copy only wastes space.
-		_ = c.Remove(to + copySuffix)
+		_ = fsys.Remove(to + copySuffix)
 	}
 	return err
 }

@@ -3,6 +3,8 @@ package vfs
 import (
 	"errors"
 	"fmt"
+	"io"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -14,10 +16,13 @@ var clutter = []string{
 	"Thumbs.db", "desktop.ini", "$RECYCLE.BIN", "System Volume Information", ".snapshot", ".snapshots", ".zfs", "@eaDir",
 }
 
-// IsClutter reports whether a name belongs to a file that version control, desktops, file servers or Probe may leave in any folder. Such a
-// file does not show that the folder is in use, and is left alone.
+// RewriteName is the name of a file that is about to replace another file of its folder, with the same content under another key.
+const RewriteName = ".helenus-rewrite"
+
+// IsClutter reports whether a name belongs to a file that version control, desktops, file servers, Probe or a rewrite may leave in any
+// folder. Such a file does not show that the folder is in use, and is left alone.
 func IsClutter(name string) bool {
-	return slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash") || strings.HasPrefix(name, probeName)
+	return name == RewriteName || slices.Contains(clutter, name) || strings.HasPrefix(name, "._") || strings.HasPrefix(name, ".Trash") || strings.HasPrefix(name, probeName)
 }
 
 // WriteFile writes and syncs a file, but not its folder.
@@ -62,4 +67,16 @@ func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	return b, nil
+}
+
+// OpenReader opens a file to be read from its beginning to its end.
+func OpenReader(fsys FS, name string) (io.ReadCloser, error) {
+	f, err := fsys.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{io.NewSectionReader(f, 0, math.MaxInt64), f}, nil
 }

@@ -12,7 +12,7 @@ import (
 // Cassandra's tools read the same files, and their parsers ignore only white space.
 const sealSize = 32 + 1
 
-// ErrDamaged is wrapped by the error for a file that does not match its seal.
+// ErrDamaged is wrapped by the error for a file that does not match its seal, or that has an encrypted block which is not authentic.
 var ErrDamaged = errors.New("the file is damaged: its checksum does not match")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

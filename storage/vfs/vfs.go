@@ -77,6 +77,8 @@ type Info struct {
 	Dir     bool
 	Size    int64 // in bytes; 0 for a folder
 	ModTime time.Time
+	// Stale is set by a file system that encrypts. It says that the file is not stored as a new file would be: with another key, or without one.
+	Stale bool
 
 	// identity lets Same recognise the file under another name. It is nil if the file system gives a file only one path.
 	identity fs.FileInfo

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cluster"
+	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -50,7 +51,8 @@ type Config struct {
 	PhiConvictThreshold      float64
 	Internode                Internode
 	Streaming                Streaming
-	DataDir, CommitlogDir    string // an empty CommitlogDir means a folder in DataDir
+	Keys                     []keysource.Source // the entries of encryption_at_rest
+	DataDir, CommitlogDir    string             // an empty CommitlogDir means a folder in DataDir
 	MoreDataDirs             []string
 	DiskPolicy, CommitPolicy string
 	Snitch, DC, Rack         string

@@ -19,7 +19,7 @@ import (
 var securitySettings = []string{
 	"authenticator", "authorizer", "network_authorizer", "cidr_authorizer", "internode_authenticator", "internode_secret_file",
 	"client_encryption_options", "server_encryption_options", "admin_encryption_options", "audit_logging_options",
-	"superuser_password", "superuser_password_file",
+	"superuser_password", "superuser_password_file", AtRestName,
 }
 
 // securityOptions lists options that have an effect only inside the block of one of the securitySettings.
@@ -45,7 +45,7 @@ func CheckUnknown(name, value string) error {
 		return nil
 	}
 	if strings.HasPrefix(name, "transparent_data_encryption_options") && truths[strings.ToLower(value)] {
-		return fmt.Errorf("%s: Helenus does not encrypt its files, so it does not start: encrypt the volume, and turn this off", name)
+		return fmt.Errorf("%s: Helenus does not have this setting, so it does not start: set encryption_at_rest or encrypt the volume, and turn this off", name)
 	}
 	if slices.Contains(securityOptions, name) {
 		return fmt.Errorf("%s belongs into a block such as client_encryption_options: indent it; %s", name, refused)

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/private"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -69,7 +70,8 @@ func (s *Service) ScheduleSampling(a admin.Sampling) error {
 			all, _ := s.Sample(ctx, a)
 			for _, name := range a.Samplers {
 				for _, x := range all[name] {
-					s.Log.Info("Sampled", slog.String("sampler", name), slog.String("table", x.Table), slog.String("value", x.Value), slog.Int64("count", x.Count))
+					s.Log.InfoContext(private.Quoting("Sampled"), "Sampled", slog.String("sampler", name), slog.String("table", x.Table),
+						slog.String("value", x.Value), slog.Int64("count", x.Count))
 				}
 			}
 			select {

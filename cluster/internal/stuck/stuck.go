@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/private"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -105,7 +106,8 @@ func (l *List) Note(kind Kind, t *schema.Table, key []byte, cause error) {
 	}
 	if l.logged < MaxWrites {
 		l.logged++
-		l.log.Warn("A decided write cannot be applied yet", slog.String("kind", string(kind)), slog.String("table", w.Table), slog.String("key", w.Key),
+		const message = "A decided write cannot be applied yet"
+		l.log.WarnContext(private.Quoting(message), message, slog.String("kind", string(kind)), slog.String("table", w.Table), slog.String("key", w.Key),
 			slog.String("reason", w.Cause))
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 // This function merges several full query logs by time, and calls f for every entry. If a file ends in the middle of a record, a warning
 // goes to the writer "notes".
-func each(paths []string, notes io.Writer, f func(*audit.Entry) error) error {
+func each(paths []string, open audit.Opener, notes io.Writer, f func(*audit.Entry) error) error {
 	readers, heads := make([]*audit.Reader, len(paths)), make([]*audit.Entry, len(paths))
 	advance := func(i int) (err error) {
 		for heads[i], err = readers[i].Next(); errors.Is(err, audit.ErrPartial); heads[i], err = readers[i].Next() {
@@ -28,7 +28,7 @@ func each(paths []string, notes io.Writer, f func(*audit.Entry) error) error {
 	}
 	for i, path := range paths {
 		var err error
-		if readers[i], err = audit.NewReader(path); err != nil {
+		if readers[i], err = audit.NewReader(path, open); err != nil {
 			return err
 		}
 		defer readers[i].Close()
@@ -95,11 +95,11 @@ func statementsOf(e *audit.Entry) (list []statement) {
 }
 
 // Dump prints the entries of logs, one JSON object per line.
-func Dump(paths []string, out, notes io.Writer) error {
+func Dump(paths []string, open audit.Opener, out, notes io.Writer) error {
 	w := bufio.NewWriter(out)
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
-	err := each(paths, notes, func(e *audit.Entry) error {
+	err := each(paths, open, notes, func(e *audit.Entry) error {
 		p := e.Params()
 		d := dumped{
 			Time: e.At.UTC(), Protocol: int(e.Version), Keyspace: e.Keyspace, Consistency: p.Consistency.String(), Timestamp: p.Timestamp,

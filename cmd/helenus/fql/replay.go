@@ -24,6 +24,8 @@ import (
 
 // Options say where and what to replay.
 type Options struct {
+	// Open opens the files of the logs.
+	Open audit.Opener
 	// Targets are of the form [user:password@]host[:port].
 	Targets []string
 	TLS     *tls.Config
@@ -58,7 +60,7 @@ func Replay(ctx context.Context, paths []string, o Options, out io.Writer) (err 
 	}
 	var sent, skipped, failed, differing int
 	var clock int64
-	err = each(paths, out, func(e *audit.Entry) error {
+	err = each(paths, o.Open, out, func(e *audit.Entry) error {
 		if o.skips(e) {
 			skipped++
 			return nil

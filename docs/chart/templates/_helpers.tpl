@@ -72,6 +72,7 @@ annotations: {{ (.Values.jobs).podAnnotations | default dict | toJson }}
 {{/* The spec of a pod that runs a script against the ring. It takes the keys root, script, ring and s3. */}}
 {{- define "helenus.task" -}}
 {{- $backup := .root.Values.backup -}}
+{{- $keys := and .s3 (.root.Values.encryption).secret -}}
 {{ include "helenus.pod" .root }}
 {{- /* The job before an upgrade runs before that upgrade has created an account. */}}
 {{- if and (include "helenus.account" .root) (not (and .ring .root.Values.serviceAccount.create)) }}
@@ -108,7 +109,13 @@ containers:
     volumeMounts:
       - {name: secrets, mountPath: /secrets, readOnly: true}
       - {name: tmp, mountPath: /tmp}
+      {{- if $keys }}
+      - {name: keys, mountPath: /keys, readOnly: true}
+      {{- end }}
 volumes:
+  {{- with $keys }}
+  - {name: keys, secret: {secretName: {{ quote . }}, defaultMode: 288}}
+  {{- end }}
   - name: secrets
     # Argo CD runs the hook of an upgrade also before the first install, when there is no Secret yet.
     secret: {secretName: {{ include "helenus.secret" .root | quote }}, defaultMode: 288, optional: true}

@@ -95,6 +95,9 @@ spec:
         {{- if .Values.tls.secret }}
         - {name: tls, mountPath: /tls, readOnly: true}
         {{- end }}
+        {{- if (.Values.encryption).secret }}
+        - {name: keys, mountPath: /keys, readOnly: true}
+        {{- end }}
         {{- range .Values.extraVolumeMounts }}
         - {{ toJson . }}
         {{- end }}
@@ -105,6 +108,9 @@ spec:
     - {name: tmp, emptyDir: {}}
     {{- with .Values.tls.secret }}
     - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
+    {{- end }}
+    {{- with (.Values.encryption).secret }}
+    - {name: keys, secret: {secretName: {{ quote . }}, defaultMode: 288}}
     {{- end }}
     {{- range .Values.extraVolumes }}
     - {{ toJson . }}

@@ -6,5 +6,12 @@
 {{- if .Values.tls.secret }}
 {{- $_ := set $own "client_encryption_options" (dict "enabled" true "optional" false "keystore" "/tls") }}
 {{- end }}
+{{- if (.Values.encryption).secret }}
+{{- $keys := list }}
+{{- range .Values.encryption.keys | default (list "key") }}
+{{- $keys = append $keys (ternary "plain" (dict "file" (print "/keys/" .)) (eq . "plain")) }}
+{{- end }}
+{{- $_ := set $own "encryption_at_rest" (dict "keys" $keys) }}
+{{- end }}
 {{- toYaml (mergeOverwrite $own .Values.settings) }}
 {{- end }}

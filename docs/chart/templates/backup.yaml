@@ -1,5 +1,8 @@
 {{- $name := include "helenus.name" . }}
 {{- $ring := `"$STORE" --host "$FIRST" --admin-token-file /secrets/admin-token` }}
+{{- if (.Values.encryption).secret }}
+{{- $ring = print $ring " --encrypt /keys/" (.Values.encryption.backupKey | default "key") }}
+{{- end }}
 {{- with .Values.backup.schedule }}
 apiVersion: batch/v1
 kind: CronJob

@@ -8,6 +8,7 @@ settings: {read_request_timeout: 7s, tombstone_failure_threshold: 10000000}
 initFiles:
   1.cql: "  INSERT INTO a.b (k) VALUES ('{{ .Text }}');\r\n---\n"
 tls: {secret: server}
+encryption: {secret: keys, keys: [new, old], backupKey: backup}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
 backup: {schedule: "0 3 * * *", store: "s3://bucket/db", s3Endpoint: "https://s3.example", secret: s3, restore: monday, keep: 7, deadlineSeconds: 3600}
 extraEnv: [{name: TZ, value: UTC}]

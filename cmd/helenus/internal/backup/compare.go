@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
+	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 const (
@@ -92,7 +93,7 @@ func (r *restorer) tally(ctx context.Context, t *schema.Table, now, latest int64
 		if err != nil {
 			return total, err
 		}
-		reader, err := x.open(x.dir, t)
+		reader, err := x.open(vfs.OS{}, x.dir, t)
 		if err != nil {
 			return total, err
 		}

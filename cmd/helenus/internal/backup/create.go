@@ -47,6 +47,11 @@ const (
 
 // Create makes a backup, or continues the incomplete one of that name.
 func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, error) {
+	if e, ok := s.(*Encrypted); ok {
+		if err := e.announce(ctx); err != nil {
+			return nil, err
+		}
+	}
 	var release func()
 	m, err := load(ctx, s, o.Name)
 	switch {

@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -31,7 +32,9 @@ type delivery struct {
 
 	// dir is a temporary folder. For each receiving node, it holds a new SSTable with only that node's partitions. It also holds the
 	// original SSTable, if the original was downloaded from a backup store.
-	dir    string
+	dir string
+	// This file system holds dir and the original SSTable.
+	fs     vfs.FS
 	reader *sstable.Reader
 	// The field "owned" holds the token ranges of the node that wrote the SSTable.
 	owned spans
@@ -76,6 +79,9 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	if d.owned, err = parseSpans(d.partitioner, d.manifest.Spans[d.source.Host][d.table.Keyspace]); err != nil {
 		return err
 	}
+	if d.fs, err = d.temporaryFS(); err != nil {
+		return err
+	}
 	dir, err := os.MkdirTemp(d.TempDir, "helenus-restore-")
 	if err != nil {
 		return err
@@ -86,7 +92,7 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 		err = d.download(ctx)
 	}
 	if err == nil {
-		d.reader, err = d.source.open(d.files(), d.table)
+		d.reader, err = d.source.open(d.fs, d.files(), d.table)
 	}
 	if err != nil {
 		return err
@@ -108,17 +114,27 @@ func (d *delivery) deliver(ctx context.Context, to []receiver) (err error) {
 	return nil
 }
 
+// temporaryFS returns the file system for the temporary SSTables. If the backup or the cluster is encrypted, so are these SSTables, with a
+// key that exists only in memory.
+func (d *delivery) temporaryFS() (vfs.FS, error) {
+	if _, encrypted := d.store.(*Encrypted); !encrypted && !d.cluster.Encrypts() {
+		return vfs.OS{}, nil
+	}
+	keys, err := crypt.Ephemeral()
+	return crypt.New(vfs.OS{}, keys), err
+}
+
 // This method returns the local folder that contains the SSTable's files.
 func (d *delivery) files() string { return cmp.Or(d.source.dir, d.dir) }
 
 // download fetches the SSTable from the store.
 func (d *delivery) download(ctx context.Context) error {
 	for c := range d.source.Sizes {
-		f, err := os.Create(path.Join(d.dir, d.source.file(c)))
+		f, err := d.fs.Create(path.Join(d.dir, d.source.file(c)))
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(d.source.fetch(ctx, d.store, c, io.MultiWriter(f, &d.moved)), f.Close()); err != nil {
+		if err := errors.Join(d.source.fetch(ctx, d.store, c, io.MultiWriter(io.NewOffsetWriter(f, 0), &d.moved)), f.Close()); err != nil {
 			return err
 		}
 	}
@@ -143,7 +159,7 @@ func (d *delivery) sendPart(ctx context.Context, to receiver) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	w, err := sstable.NewWriter(vfs.OS{}, dir, desc, d.reader.RewriteOptions(d.table))
+	w, err := sstable.NewWriter(d.fs, dir, desc, d.reader.RewriteOptions(d.table))
 	if err != nil {
 		return err
 	}
@@ -183,22 +199,22 @@ func (d *delivery) cut(ctx context.Context, w *sstable.Writer, share spans) erro
 }
 
 func (d *delivery) send(ctx context.Context, to receiver, dir string, desc sstable.Descriptor) error {
-	components, err := sstable.Components(vfs.OS{}, dir, desc)
+	components, err := sstable.Components(d.fs, dir, desc)
 	if err != nil {
 		return err
 	}
 	renamed := desc
 	renamed.ID = d.number
 	for _, c := range components {
-		f, err := os.Open(path.Join(dir, desc.File(c)))
+		f, err := d.fs.Open(path.Join(dir, desc.File(c)))
 		if err != nil {
 			return err
 		}
-		info, err := f.Stat()
+		size, err := f.Size()
 		if err == nil {
-			err = d.put(ctx, to, renamed.File(c), info.Size(), f)
+			err = d.put(ctx, to, renamed.File(c), size, io.NewSectionReader(f, 0, size))
 		}
-		f.Close()
+		_ = f.Close() // only read
 		if err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@
 //	backups/NAME/schema.cql      the schema, for people
 //	sstables/KEYSPACE/TABLE-ID/HOST/SSTABLE-FINGERPRINT/   the files of one SSTable, and sha256.json, which is written last
 //
-// Backups share the SSTables that they have in common.
+// Backups share the SSTables that they have in common. Encrypted backups have the same layout, in a folder for each key: see Encrypted.
 package backup
 
 import (
@@ -86,12 +86,12 @@ type SSTable struct {
 }
 
 // open opens the SSTable's files in a folder.
-func (s *SSTable) open(dir string, t *schema.Table) (*sstable.Reader, error) {
+func (s *SSTable) open(fsys vfs.FS, dir string, t *schema.Table) (*sstable.Reader, error) {
 	d, _, err := sstable.ParseFile(s.file(sstable.CompData))
 	if err != nil {
 		return nil, err
 	}
-	return sstable.Open(vfs.OS{}, dir, d, sstable.OpenOptions{Table: t})
+	return sstable.Open(fsys, dir, d, sstable.OpenOptions{Table: t})
 }
 
 func (s *SSTable) folder() string {

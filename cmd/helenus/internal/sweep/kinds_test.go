@@ -68,12 +68,14 @@ var kinds = []kind{
 	{name: "restored", pattern: "restored.journal", scene: archive},
 	{name: "restore-mark", pattern: "restore.pending", scene: restore},
 	{name: "directories", pattern: "data.directories", scene: folders},
+	{name: "rewrite", pattern: ".helenus-rewrite", scene: rekey, spared: "nothing reads it before it has been synced and renamed"},
+	{name: "reencrypt-mark", pattern: "reencrypt.pending", scene: rekey, spared: "it is empty"},
 	{name: "home", pattern: "helenus.home", scene: folders},
 }
 
 // kindOf returns the kind of a file, or nil. A file that is written under a temporary name has the kind of its final one.
 func kindOf(name string) *kind {
-	name = strings.TrimSuffix(strings.TrimSuffix(name, ".new"), ".tmp")
+	name = strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(name, ".copy"), ".new"), ".tmp")
 	parts := strings.Split(name, "/")
 	for i, k := range kinds {
 		tail := parts[max(len(parts)-1-strings.Count(k.pattern, "/"), 0):]

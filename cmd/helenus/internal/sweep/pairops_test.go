@@ -62,6 +62,8 @@ var operations = []*operation{
 	{name: "scrub", verbs: "scrub", long: true, run: nodetoolRun("scrub ks t"), causes: displaced},
 	{name: "rewrite", verbs: "upgradesstables garbagecollect recompress_sstables forcecompact verify", run: nodetoolRun(
 		"upgradesstables -a ks t", "garbagecollect ks t", "recompress_sstables ks t", "forcecompact ks t 1", "verify --force ks t"), causes: displaced},
+	{name: "reencrypt", verbs: "reloadencryption reencrypt", long: true, prepare: func(a *actor) error { return a.first.useKey(secondKey) },
+		run: nodetoolRun("reencrypt")},
 	{name: "stop", verbs: "stop cancelrepair", run: nodetoolRun("stop COMPACTION"), causes: "stopped"},
 	{name: "snapshot", verbs: "snapshot", long: true, run: nodetoolRun("snapshot -t s ks"), check: checkSnapshot, causes: "Snapshot s already exists"},
 	{name: "clearsnapshot", verbs: "clearsnapshot", run: nodetoolRun("clearsnapshot --all")},

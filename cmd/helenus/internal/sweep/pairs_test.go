@@ -137,6 +137,8 @@ var sample = []struct{ long, second, at string }{
 	{"drop-table", "backup", "remove:t:nb"},
 	{"cleanup", "import", "read:t:nb"},
 	{"compact", "drain", "create:t:nb"},
+	{"reencrypt", "truncate", "create:t:nb"},
+	{"compact", "reencrypt", "create:t:nb"},
 	{"rebuild-index", "drop-index", "read:t:nb"},
 	{"rebuild-index", "recreate-index", "read:t:nb"},
 	{"drop-table", "change-other-keyspace", "create:t:nb"},
@@ -299,7 +301,7 @@ func (p *play) judge(a, b *attempt) {
 
 // spared says why verbs that change something are no operation of the sweep.
 var spared = map[string]string{
-	"they only read": "layout checkup checktables rangekeysample getsstables migrationstatus clientstats getauditlog getfullquerylog listcidrgroups " +
+	"they only read": "layout checkup encryptionstatus checktables rangekeysample getsstables migrationstatus clientstats getauditlog getfullquerylog listcidrgroups " +
 		"getcidrgroupsofip cidrfilteringstats getauthcacheconfig profile profileload listsampling stopsampling",
 	"they change a setting or a cache, and no table": "setcompactionthroughput enableautocompaction disableautocompaction setconcurrentcompactors " +
 		"setcompactionthreshold setstreamthroughput settimeout setlogginglevel setsetting setguardrailsconfig settraceprobability acceptclock " +

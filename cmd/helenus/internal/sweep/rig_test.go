@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
@@ -85,6 +86,9 @@ func newRig(t *testing.T, nodes int) *rig {
 		cfg.CommitlogSegmentBytes, cfg.ColumnIndexBytes = 1<<20, 1<<10
 		cfg.RowCacheBytes, cfg.RowCacheSavePeriod = 1<<20, time.Hour
 		cfg.Archiving.Archive = []string{"true"}
+		if encrypted {
+			cfg.Keys = []keysource.Source{firstKey}
+		}
 		r.nodes = append(r.nodes, &node{rig: r, cfg: cfg, disk: vfs.NewMem()})
 	}
 	t.Cleanup(func() {
@@ -107,7 +111,7 @@ func (r *rig) clone(t *testing.T) *rig {
 	c.set(r.scene)
 	c.firstSchema, c.nodes[0].cfg.Archiving = r.firstSchema, r.nodes[0].cfg.Archiving
 	for i, n := range r.nodes {
-		c.nodes[i].disk = n.disk.KillClone()
+		c.nodes[i].disk, c.nodes[i].cfg.Keys = n.disk.KillClone(), n.cfg.Keys
 	}
 	return c
 }

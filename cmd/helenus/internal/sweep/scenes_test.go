@@ -27,6 +27,7 @@ const (
 	archive   scene = "archive"    // a start that restores archived segments of the commit log
 	oldSchema scene = "old-schema" // a start with a schema that is older than the data
 	loss      scene = "loss"       // rows that are lost while the other replicas are down, with tombstone_gc: timeout
+	rekey     scene = "rekey"      // encryption is turned on, its key is rotated, and it is turned off
 )
 
 // The further folders of the scene folders.
@@ -35,7 +36,7 @@ const otherDir, logDir = "/other", "/log"
 // eachScene runs a test with a new rig for each scene.
 func eachScene(t *testing.T, test func(t *testing.T, r *rig)) {
 	eachSize(t, func(t *testing.T, nodes int) { test(t, newRig(t, nodes)) })
-	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3} {
+	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3, rekey: 1} {
 		t.Run(string(s), func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t, nodes)
@@ -68,6 +69,7 @@ func (r *rig) steps() []step {
 		archive:   {write, {"restore", (*rig).restoreSegments}},
 		oldSchema: {write, {"old schema", (*rig).startWithOldSchema}},
 		loss:      {write, {"heartbeat", (*rig).renewHeartbeat}, {"lose", (*rig).loseRows}},
+		rekey:     rekeySteps(),
 	}[r.scene]
 }
 

@@ -35,7 +35,7 @@ const (
 )
 
 var states = map[string]state{
-	"drained":        {enter: following("drain"), refuses: ringVerbs + fileVerbs + "repair rebuild enablegossip enablebinary"},
+	"drained":        {enter: following("drain"), refuses: ringVerbs + fileVerbs + "repair rebuild enablegossip enablebinary reencrypt reloadencryption"},
 	"without-gossip": {enter: following("disablegossip"), refuses: ringVerbs + "repair rebuild"},
 	"left":           {enter: following("decommission", "--force"), refuses: ringVerbs + "enablebinary"},
 	"outside":        {enter: func(r *rig) (*node, func()) { return r.nodes[2], func() {} }, refuses: "decommission move", waits: "join"},

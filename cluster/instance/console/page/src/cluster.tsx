@@ -7,7 +7,7 @@ import { colourOf, keepColours } from "./colours";
 import { bytes, count, duration, load, number } from "./format";
 import { Card, pollTime, Problem, Progress, useAnswer } from "./parts";
 import { type Owner, Ring, type Token } from "./ring";
-import type { NodeVitals } from "./vitals";
+import type { NodeVitals, Vitals } from "./vitals";
 
 interface Member extends Owner { port: number; data_center: string; rack: string; state: string; load: number; tokens: number; owns: number }
 
@@ -47,6 +47,7 @@ function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
     Uptime: vitals && duration(vitals.uptime),
     Clock: node.up && told?.clock_ahead_ms !== undefined && clockOf(told.clock_ahead_ms),
     "Free disk": vitals && (vitals.in_memory ? "in memory" : bytes(vitals.disk_free)),
+    ...(vitals?.encryption && { Encryption: encryptionOf(vitals.encryption) }),
     "Hints held": vitals && (vitals.hints ? <span class="busy">{bytes(vitals.hints)}</span> : "none"),
   };
   return (
@@ -153,4 +154,10 @@ export function ClusterView({ vitals }: { vitals: NodeVitals[] }): VNode {
       </div>
     </div>
   );
+}
+
+/** encryptionOf says whether a node encrypts new files, and how many of its files are still stored in another way. */
+function encryptionOf({ key, plain, other_keys }: NonNullable<Vitals["encryption"]>) {
+  const left = [plain && `${plain} plain`, other_keys && `${other_keys} with another key`].filter(Boolean).join(", ");
+  return <span title={key} class={left ? "busy" : undefined}>{key ? "on" : "off"}{left && `; files: ${left}`}</span>;
 }

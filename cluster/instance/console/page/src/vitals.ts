@@ -14,6 +14,7 @@ export interface Vitals {
   uptime: number;
   in_memory?: boolean;
   disk_free: number;
+  encryption?: { key?: string; plain?: number; other_keys?: number };
   hints: number;
   reads: Requests;
   writes: Requests;

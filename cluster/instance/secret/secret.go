@@ -1,4 +1,5 @@
-package instance
+// Package secret reads the files that hold tokens, secrets and keys. It refuses a file that strangers can read.
+package secret
 
 import (
 	"fmt"
@@ -11,21 +12,17 @@ import (
 	"github.com/helenusdb/helenus/cql/textfile"
 )
 
-// secretKind describes the requirements for a file that holds one kind of secret.
-type secretKind struct {
-	name     string
-	minBytes int
+// Kind describes the requirements for a file that holds one kind of secret.
+type Kind struct {
+	Name     string
+	MinBytes int
 	// This flag is true for a secret that people type. The file is then decoded as text, so that the same secret results from any file
 	// encoding.
-	text bool
+	Text bool
 }
 
-var (
-	adminToken      = secretKind{"token", 16, true}
-	internodeSecret = secretKind{"secret", 32, false}
-)
-
-const maxSecret = 4 << 10
+// MaxBytes is the largest size of a file with a secret.
+const MaxBytes = 4 << 10
 
 // IsKubernetesVolume reports whether Kubernetes has mounted a Secret or a ConfigMap at a folder.
 func IsKubernetesVolume(dir string) bool {
@@ -43,9 +40,9 @@ func closedModes(name string) os.FileMode {
 	return 0o027
 }
 
-// readSecret returns the secret in a file, after checking the file's permissions and the secret's length. It returns "" if no file name is
+// Read returns the secret in a file, after checking the file's permissions and the secret's length. It returns "" if no file name is
 // given.
-func readSecret(name string, kind secretKind) (string, error) {
+func Read(name string, kind Kind) (string, error) {
 	if name == "" {
 		return "", nil
 	}
@@ -57,19 +54,19 @@ func readSecret(name string, kind secretKind) (string, error) {
 	if info, err := file.Stat(); err != nil {
 		return "", err
 	} else if mode := info.Mode().Perm(); mode&closedModes(name) != 0 && runtime.GOOS != "windows" {
-		return "", fmt.Errorf("%s: the file of the %s can be read by others (mode %04o): make it 0600", name, kind.name, mode)
+		return "", fmt.Errorf("%s: the file of the %s can be read by others (mode %04o): make it 0600", name, kind.Name, mode)
 	}
-	b, err := io.ReadAll(io.LimitReader(file, maxSecret+1))
+	b, err := io.ReadAll(io.LimitReader(file, MaxBytes+1))
 	if err != nil {
 		return "", err
 	}
 	size := len(b)
-	if text, err := textfile.Decode(b); err == nil && kind.text {
+	if text, err := textfile.Decode(b); err == nil && kind.Text {
 		b = text
 	}
 	secret := strings.TrimSpace(string(b))
-	if len(secret) < kind.minBytes || size > maxSecret {
-		return "", fmt.Errorf("%s: a %s has %d to %d bytes", name, kind.name, kind.minBytes, maxSecret)
+	if len(secret) < kind.MinBytes || size > MaxBytes {
+		return "", fmt.Errorf("%s: a %s has %d to %d bytes", name, kind.Name, kind.MinBytes, MaxBytes)
 	}
 	return secret, nil
 }

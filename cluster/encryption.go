@@ -1,0 +1,58 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"path"
+
+	"github.com/helenusdb/helenus/cluster/internal/atrest"
+	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/sstable"
+)
+
+// newEncryption connects encryption at rest to a node.
+func newEncryption(n *core) *atrest.Service {
+	o := &n.opts
+	work := []string{
+		cmp.Or(o.Storage.CommitLogDir, path.Join(o.Dir, "commitlog")), cmp.Or(o.Storage.SavedCaches.Dir, path.Join(o.Dir, "saved_caches")),
+		path.Join(o.Dir, "hints"), path.Join(o.Dir, "cdc_raw"),
+	}
+	if o.Peers != nil && o.Peers.Hints.Dir != "" {
+		work = append(work, o.Peers.Hints.Dir)
+	}
+	if o.Storage.CDC != nil && o.Storage.CDC.Dir != "" {
+		work = append(work, o.Storage.CDC.Dir)
+	}
+	return atrest.New(atrest.Options{
+		Disk: o.Encryption, DataDirs: append([]string{o.Dir}, o.Disks.More...), WorkDirs: work, Log: o.Log,
+		Go:              func(f func(context.Context)) { n.background.Go(func() { f(n.life) }) },
+		RewriteSSTables: func(ctx context.Context) error { return rewriteStaleSSTables(ctx, n) },
+		StepUp: func() error {
+			if err := n.folder.StepUp(format.V9); err != nil {
+				return err
+			}
+			return n.markExternalFolders()
+		},
+	})
+}
+
+// mayBeEncrypted reports whether the node's folders may have encrypted files. Only then does a start read the header of each file.
+func mayBeEncrypted(o *Options) bool {
+	if o.Encryption == nil {
+		return false
+	}
+	mark, _ := format.ReadMark(o.FS, o.Dir) // Options.inspect reports a failure
+	return o.Encryption.Keys() != nil || mark == nil || mark.Version >= format.V9
+}
+
+// rewriteStaleSSTables rewrites each live SSTable that has a file with another key than new files get.
+func rewriteStaleSSTables(ctx context.Context, n *core) error {
+	// The flush waits for the flushes that have begun with the former key.
+	if err := unlessDropped(n.engine.Flush(ctx, ids(n.engine.Tables())...)); err != nil {
+		return err
+	}
+	return n.engine.Compactions().RewriteAll(ctx, func(dir string, l compaction.Live) bool {
+		return sstable.IsStale(n.opts.FS, dir, l.Reader.Descriptor())
+	})
+}

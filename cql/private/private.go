@@ -1,0 +1,54 @@
+// Package private keeps users' data out of the server's log while a node encrypts its files. The log is not encrypted, and some warnings
+// quote a row key or a statement. Their authors log them with the context that Quoting returns, and Hide replaces them.
+package private
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+)
+
+type insteadKey struct{}
+
+// Quoting returns the context for a log record whose message or attributes may quote users' data. The parameter "instead" is a message
+// that quotes nothing.
+func Quoting(instead string) context.Context {
+	return context.WithValue(context.Background(), insteadKey{}, instead)
+}
+
+// harmless lists the attributes that a quoting record keeps.
+var harmless = []string{"keyspace", "table", "kind", "sampler", "count", "took_ms", "rows", "consistency", "client", "not_logged"}
+
+// Hide wraps a log handler. While the callback "hiding" returns true, a record that was logged with Quoting gets its other message, and
+// loses the attributes that may quote users' data.
+func Hide(h slog.Handler, hiding func() bool) slog.Handler { return hider{h, hiding} }
+
+type hider struct {
+	slog.Handler
+	hiding func() bool
+}
+
+// Handle implements slog.Handler.
+func (h hider) Handle(ctx context.Context, r slog.Record) error {
+	instead, quoting := ctx.Value(insteadKey{}).(string)
+	if !quoting || !h.hiding() {
+		return h.Handler.Handle(ctx, r)
+	}
+	hidden := slog.NewRecord(r.Time, r.Level, instead, r.PC)
+	r.Attrs(func(a slog.Attr) bool {
+		if slices.Contains(harmless, a.Key) {
+			hidden.AddAttrs(a)
+		}
+		return true
+	})
+	hidden.AddAttrs(slog.String("details", "hidden by encryption_at_rest"))
+	return h.Handler.Handle(ctx, hidden)
+}
+
+// WithAttrs implements slog.Handler.
+func (h hider) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return hider{h.Handler.WithAttrs(attrs), h.hiding}
+}
+
+// WithGroup implements slog.Handler.
+func (h hider) WithGroup(name string) slog.Handler { return hider{h.Handler.WithGroup(name), h.hiding} }

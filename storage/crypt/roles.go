@@ -1,0 +1,73 @@
+package crypt
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// Role says how a file is encrypted and rewritten. It follows from the file's name.
+type Role uint8
+
+const (
+	// Unknown is the role of a file that no list below names. It is encrypted if the node creates it. But a plain file of this role may
+	// belong to the operator, so it is neither counted nor rewritten.
+	Unknown Role = iota
+	// AlwaysPlain is the role of a file that has no user data, and that programs without the key must be able to read.
+	AlwaysPlain
+	// SSTable is the role of a component of an SSTable. It is written once, and only a compaction rewrites it.
+	SSTable
+	// Working is the role of the node's logs, journals and other state. FS.Rewrite gives such a file the present key, even while it is open.
+	Working
+	// Record is the role of a file that the node has written for the operator, and that it never rewrites.
+	Record
+)
+
+// These lists hold the patterns of the names that have a role, as in path.Match.
+var (
+	alwaysPlain = []string{"helenus.format", "helenus.home", "data.directories", "room.reserve", "node.lock", "init.pending"}
+	working     = []string{
+		"commitlog-*.log", "*.journal", "metadata.log", "*.hints", "changes-*.log", "*.journal.size", "keys.cache", "rows.cache", "node.life", "node.clock",
+		"longest-ttl.json", "arrivals.json", "lost-rows.*", "origin.login", "restore.pending",
+	}
+	records = []string{"manifest.json", "manifest.json.tmp", "schema.cql", "audit-*.log", "audit-*.jsonl", "queries-*.fql", "metadata.log.*"}
+)
+
+// roleOf returns the role of a file. A file that is about to replace another one has the role of that file.
+func roleOf(name string) Role {
+	base := strings.TrimSuffix(path.Base(name), ".new")
+	among := func(patterns []string) bool {
+		return slices.ContainsFunc(patterns, func(pattern string) bool {
+			matches, _ := path.Match(pattern, base) // the patterns are well-formed
+			return matches
+		})
+	}
+	switch {
+	case vfs.IsClutter(base), slices.Contains(alwaysPlain, base):
+		return AlwaysPlain
+	case strings.Contains(base, "-big-") || strings.Contains(base, "-bti-"):
+		return SSTable
+	case among(working):
+		return Working
+	case among(records):
+		return Record
+	}
+	return Unknown
+}
+
+// layout returns the layout of a new file of this role.
+func (r Role) layout() layout {
+	if r == SSTable {
+		return pages
+	}
+	return sectors
+}
+
+// needsDurableHeader reports whether a file's header must be on the disk before its first block. A power cut could otherwise keep the
+// block and lose the header. A journal would then look like a damaged plain one, and stop the start. Other files are given up in that
+// case, because nothing in them was synced.
+func needsDurableHeader(name string) bool {
+	return strings.HasSuffix(name, ".journal") || path.Base(name) == "metadata.log"
+}
