@@ -26,7 +26,15 @@ func newEncryption(n *core) *atrest.Service {
 	}
 	return atrest.New(atrest.Options{
 		Disk: o.Encryption, DataDirs: append([]string{o.Dir}, o.Disks.More...), WorkDirs: work, Log: o.Log,
-		Go:              func(f func(context.Context)) { n.background.Go(func() { f(n.life) }) },
+		Go: func(f func(context.Context)) {
+			n.background.Go(func() {
+				// A drain promises that the files change no more.
+				ctx, cancel := context.WithCancel(n.life)
+				defer cancel()
+				defer context.AfterFunc(n.undrained, cancel)()
+				f(ctx)
+			})
+		},
 		RewriteSSTables: func(ctx context.Context) error { return rewriteStaleSSTables(ctx, n) },
 		StepUp: func() error {
 			if err := n.folder.StepUp(format.V9); err != nil {

@@ -37,8 +37,8 @@ type Budget struct {
 	compactors, flushWriters int
 	// compactionBytes is how much all compactions together may read in a second. 0 means no limit.
 	compactionBytes int64
-	// obeyed is true if the node has the process to itself, and the Go runtime keeps to its limit.
-	obeyed bool
+	// pace lets large requests wait for the garbage collector. It is nil unless the node has the process to itself.
+	pace func(bytes int)
 }
 
 // Each constant whose name ends in "Part" is a divisor. Dividing the memory limit by it gives the size of one part of a Budget. The part
@@ -60,6 +60,9 @@ const (
 	// compactionCost is roughly the memory of one compaction's read and write buffers.
 	compactionCost = 16 << 20
 	compactionPart = 8
+	// longReadCost is how much of the memory for requests it takes to let one more long read run at the same moment. Each running read makes
+	// garbage, and a machine with many cores may have little memory.
+	longReadCost = 32 << 20
 )
 
 // On a large machine, some defaults are multiplied by a scale factor. The factor is the number of cores divided by scaleCores, and at most
@@ -203,9 +206,9 @@ func (b *Budget) boundPeers(p *cluster.PeerOptions) {
 	p.Hints.BufferBytes, p.RepairWindow = min(b.limit/hintPart, maxHints), min(b.limit/repairPart, maxRepair)
 }
 
-// Obey sets the Go runtime's memory limit, unless GOMEMLIMIT is set.
+// Obey sets the Go runtime's memory limit, unless GOMEMLIMIT is set. It also makes large requests wait while the process is above that limit.
 func (b *Budget) Obey() {
-	b.obeyed = true
+	b.pace = awaitCollector
 	if os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64 {
 		debug.SetMemoryLimit(b.heap)
 	}

@@ -237,9 +237,6 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	life, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	r.tasks.Go(func() { r.obeyHalts(life) })
-	if b.obeyed {
-		r.tasks.Go(func() { limitOvershoot(life, o.Storage.Memory) })
-	}
 	r.native.migration = migration.New(migration.Options{Node: r.Node, FS: o.FS, Dir: o.Dir, MaxOpenBytes: max(b.requests/2, 4<<20), Log: r.log})
 	r.tasks.Go(func() { r.native.migration.Run(life) })
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {

@@ -1,76 +1,39 @@
 package instance
 
 import (
-	"context"
-	"math"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"time"
-
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/ram"
-	"github.com/helenusdb/helenus/cql/wake"
+	"sync"
 )
 
-// The memory pool of requests counts what they hold, but not the garbage that they leave. Go's limit on memory is soft: if the collector
-// gets too little processor time, requests make garbage faster than it is freed. That happens when Go runs far more threads than there are
-// cores. So large requests must wait while the process is above its limit.
-const (
-	// While memory is scarce, it is measured every overshootPeriod, until overshootWatch has passed without a garbage collection.
-	overshootPeriod = 5 * time.Millisecond
-	overshootWatch  = 2 * time.Second
-	// overshootRest is how long requests are left alone after a collection that has freed too little. Waiting does not help them then.
-	overshootRest = 5 * time.Second
-)
+// The memory pool of requests counts what they hold, but not the garbage that they leave. Go's limit on memory is soft, so if the
+// collector gets too little processor time, large requests make garbage faster than it is freed. That happens when Go runs far more threads
+// than there are cores.
 
-// limitOvershoot makes the pool look full whenever the garbage collector has fallen behind, until ctx ends. Small requests need nothing
-// from the pool, so they go on. It returns at once if the Go runtime has no memory limit.
-func limitOvershoot(ctx context.Context, pool *ram.Pool) {
+// collecting lets the requests that wait for memory share one garbage collection.
+var collecting sync.Mutex
+
+// awaitCollector is called before a request allocates many bytes at once. If they would take the process above its memory limit, it waits
+// for one garbage collection. It does not wait for more, because the memory may not be garbage.
+func awaitCollector(bytes int) {
+	// A collector that keeps up lets the memory come close to the limit too, so a little more is tolerated.
+	const tolerance = 32
 	limit := debug.SetMemoryLimit(-1)
-	if limit == math.MaxInt64 {
+	fits := func() bool { return memoryInUse()+int64(bytes)-limit/tolerance <= limit }
+	if fits() {
 		return
 	}
-	collected := make(chan struct{}, 1)
-	afterEachCollection(ctx, collected)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-collected:
-		}
-		for end := time.Now().Add(overshootWatch); time.Now().Before(end) && backoff.Sleep(ctx, overshootPeriod) == nil; {
-			used, goal := memoryInUse()
-			if max(used, goal) < limit/2 {
-				break
-			}
-			if used > limit && pool.Used() > 0 {
-				pool.Add(ram.Huge)
-				runtime.GC()
-				pool.Add(-ram.Huge)
-				if used, _ = memoryInUse(); used > limit {
-					_ = backoff.Sleep(ctx, overshootRest) // the loop notices the end of ctx
-				}
-			}
-		}
+	collecting.Lock()
+	defer collecting.Unlock()
+	if !fits() {
+		runtime.GC()
 	}
 }
 
-// afterEachCollection signals a channel after each garbage collection, until ctx ends. An idle node thus needs no timer.
-func afterEachCollection(ctx context.Context, collected chan struct{}) {
-	// The object has a pointer, because the runtime may never report the end of a tiny object without one.
-	runtime.AddCleanup(new(*byte), func(struct{}) {
-		if wake.Up(collected); ctx.Err() == nil {
-			afterEachCollection(ctx, collected)
-		}
-	}, struct{}{})
-}
-
-// memoryInUse returns the bytes that the Go runtime has in use, garbage included, and the size at which the next collection should end.
-func memoryInUse() (used, goal int64) {
-	s := []metrics.Sample{
-		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/free:bytes"}, {Name: "/gc/heap/goal:bytes"},
-	}
+// memoryInUse returns the bytes that the Go runtime has in use, garbage included.
+func memoryInUse() int64 {
+	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/free:bytes"}}
 	metrics.Read(s)
-	return int64(s[0].Value.Uint64() - s[1].Value.Uint64() - s[2].Value.Uint64()), int64(s[3].Value.Uint64())
+	return int64(s[0].Value.Uint64() - s[1].Value.Uint64() - s[2].Value.Uint64())
 }

@@ -241,7 +241,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		ColumnIndexSize: int(cfg.ColumnIndexBytes), CacheSize: b.cache, RowCacheSize: cfg.RowCacheBytes, Compaction: compactionOptions(cfg, b),
 		SSTableMemory: b.sstables,
 		SavedCaches:   savedcache.Options{Dir: cfg.SavedCachesDir, KeyPeriod: cfg.KeyCacheSavePeriod, RowPeriod: cfg.RowCacheSavePeriod},
-		Memory:        ram.NewPool(b.work),
+		Memory:        ram.NewPool(b.work).PacedBy(b.pace),
 		Archive:       archiver(&cfg.Archiving),
 		Tombstones:    reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
 
@@ -298,6 +298,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
 		Clock: node.Clock().Request, Cold: node.Proxy.DiskWaits().Cold, Timeouts: node.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,
+		LongReads:     int(max(b.work/longReadCost, 1)),
 		UserFunctions: function.UserSettings(cfg.Functions), Masking: cfg.Tables.Masking, Dialect: cfg.Tables.Dialect,
 		BatchLimits: exec.BatchLimits{
 			WarnBytes: int(cfg.BatchWarnBytes), FailBytes: int(cfg.BatchFailBytes), UnloggedPartitions: cfg.UnloggedBatchPartitions,

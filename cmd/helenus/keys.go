@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -34,7 +35,7 @@ func addKeyFlags(commands ...*cobra.Command) {
 
 // keySources returns the keys that a command's flags name. The parameter cfg holds the node's settings, if the command has read them.
 func keySources(cmd *cobra.Command, cfg *config.Config) ([]keysource.Source, error) {
-	// The flags exist, and have these types.
+	// addKeyFlags has made the flags, so the type is known.
 	files := cmd.Flags().Lookup("key-file").Value.(interface{ GetSlice() []string }).GetSlice()
 	if cfg == nil {
 		cfg = config.Default()
@@ -44,7 +45,8 @@ func keySources(cmd *cobra.Command, cfg *config.Config) ([]keysource.Source, err
 			}
 		}
 	}
-	return append(lists.Map(files, func(name string) keysource.Source { return keysource.Source{File: name} }), cfg.Keys...), nil
+	// The node's own keys come first, because a tool that writes uses the first key.
+	return lists.Append(slices.Clone(cfg.Keys), files, func(name string) keysource.Source { return keysource.Source{File: name} }), nil
 }
 
 // decryptingFS returns the file system for a command that only reads. Without keys it still recognises an encrypted file, and names its key.

@@ -45,7 +45,9 @@ type Ledger struct {
 	// "wanted" is the highest total that was refused because the pool was busy.
 	used, held, wanted int64
 	// The field "peak" is the highest total that has been charged.
-	peak    int64
+	peak int64
+	// unpaced counts the bytes that were charged since the pool's pace function was last called.
+	unpaced int
 	refusal error
 	beside  Account
 }
@@ -87,6 +89,7 @@ func (a Account) lock() bool {
 func (a Account) clearAndUnlock() {
 	p, held, beside := a.l.pool, a.l.held, a.l.beside
 	a.l.used, a.l.held, a.l.wanted, a.l.peak, a.l.refusal, a.l.beside = 0, 0, 0, 0, nil, Account{}
+	a.l.unpaced = 0
 	a.l.mu.Unlock()
 	beside.Close()
 	p.Add(-held)
@@ -119,7 +122,29 @@ func (a Account) Take(n int) error {
 	if !a.lock() {
 		return a.closed()
 	}
-	defer a.l.mu.Unlock()
+	err := a.takeLocked(n)
+	pace, due := a.l.pool.pace, err == nil && a.l.unpaced >= paceStep
+	if due {
+		a.l.unpaced = 0
+	}
+	if a.l.mu.Unlock(); due && pace != nil {
+		pace(n)
+	}
+	return err
+}
+
+// Expect is called before a request allocates n bytes that it has been charged for, if that leaves as many bytes of garbage.
+func (a Account) Expect(n int) {
+	if n < paceStep || !a.lock() {
+		return
+	}
+	pace := a.l.pool.pace
+	if a.l.mu.Unlock(); pace != nil {
+		pace(n)
+	}
+}
+
+func (a Account) takeLocked(n int) error {
 	sum := a.l.used + int64(n)
 	switch more := sum - allowance - a.l.held; {
 	case more <= 0:
@@ -132,7 +157,7 @@ func (a Account) Take(n int) error {
 		a.l.wanted, a.l.refusal = max(a.l.wanted, sum), cmp.Or[error](a.l.refusal, a.l.pool.busy())
 		return a.l.refusal
 	}
-	a.l.used, a.l.peak = sum, max(a.l.peak, sum)
+	a.l.used, a.l.peak, a.l.unpaced = sum, max(a.l.peak, sum), a.l.unpaced+n
 	return nil
 }
 

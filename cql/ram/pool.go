@@ -2,8 +2,8 @@
 // charge the account before it allocates memory whose size depends on a client or on stored data. A Tab collects the small and repeated
 // charges of one part of a request, so that they need not take the account's lock.
 //
-// A charge never waits, so no request waits while it holds memory or a lock. A request whose charge is refused releases all its memory,
-// waits with Await, and starts again.
+// A charge never waits for other requests, so no request waits for them while it holds memory or a lock. A request whose charge is refused
+// releases all its memory, waits with Await, and starts again. Like any allocation, a large charge may wait for the garbage collector.
 //
 // Every package may import this one, so it imports only the package cql.
 package ram
@@ -24,6 +24,7 @@ type Pool struct {
 	limit   int64
 	used    atomic.Int64
 	waiting atomic.Int32
+	pace    func(bytes int) // may be nil
 
 	mu    sync.Mutex // guards the rest, and the bytes of the waiters
 	queue []*waiter  // oldest first
@@ -43,6 +44,16 @@ type waiter struct {
 
 // NewPool returns a pool of limit bytes.
 func NewPool(limit int64) *Pool { return &Pool{limit: limit} }
+
+// PacedBy makes the pool call f before a request allocates paceStep bytes or more, at once or bit by bit. The pool counts what requests hold,
+// but not the garbage that they leave, so f may wait until that garbage is freed. Call PacedBy before the pool is used. It returns the pool.
+func (p *Pool) PacedBy(f func(bytes int)) *Pool {
+	p.pace = f
+	return p
+}
+
+// paceStep is the number of bytes that a request may allocate between two calls of the function that PacedBy has set.
+const paceStep = 512 << 10
 
 // Used returns the bytes that are taken.
 func (p *Pool) Used() int64 { return p.used.Load() }

@@ -102,3 +102,32 @@ func TestMany(t *testing.T) {
 		t.Errorf("%d bytes were not given back", p.Used())
 	}
 }
+
+// TestPace checks that small requests never call the pace function, and that large ones call it without the account's lock.
+func TestPace(t *testing.T) {
+	var l Ledger
+	var a Account
+	calls := 0
+	p := NewPool(64 << 20).PacedBy(func(int) {
+		if calls++; a.Err() != nil {
+			t.Error("a refused charge is paced")
+		}
+	})
+	for range 1000 {
+		a = l.Open(p)
+		a.Expect(allowance)
+		if err := a.Take(allowance); err != nil || calls > 0 {
+			t.Fatalf("a small request: %d calls, %v", calls, err)
+		}
+		a.Close()
+	}
+	a = l.Open(p)
+	for range 40 {
+		if err := a.Take(paceStep / 4); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if a.Expect(paceStep); a.Take(Huge) == nil || calls != 11 {
+		t.Errorf("%d calls, want 11", calls)
+	}
+}

@@ -112,8 +112,8 @@ func (f *fleet) launch(n *node, words ...string) {
 	program, env := f.programs.current, append(env, f.env...)
 	if n.old {
 		program = f.programs.old
-	} else if len(f.keys) > 0 {
-		flags = append(flags, "--config", "cassandra.yaml")
+	} else {
+		flags = append(flags, f.keyFlags()...)
 	}
 	for _, word := range words {
 		if strings.Contains(word, "=") {

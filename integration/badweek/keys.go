@@ -36,6 +36,14 @@ type keyring struct {
 	everPlain bool
 }
 
+// keyFlags returns the flags that give a node or a tool the keys.
+func (k *keyring) keyFlags() []string {
+	if len(k.keys) == 0 {
+		return nil
+	}
+	return []string{"--config", "cassandra.yaml"}
+}
+
 // withKeySteps returns the plan with some steps that change the keys, and one that starts a node with a wrong key.
 func (p plan) withKeySteps(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 5))

@@ -173,7 +173,7 @@ func (w *week) disaster() {
 		}
 		survivor := w.anyNode()
 		w.end(survivor, syscall.SIGTERM)
-		w.command("metadata", "recover", "--yes", "--data-dir", w.spell(survivor.dir))
+		w.command(append([]string{"metadata", "recover", "--yes", "--data-dir", w.spell(survivor.dir)}, w.keyFlags()...)...)
 		w.start(survivor)
 		for _, n := range dead {
 			w.settle()

@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"sync/atomic"
@@ -35,8 +36,10 @@ type scans struct {
 	stalled atomic.Pointer[chan struct{}]
 }
 
-func newScans() *scans {
-	s := &scans{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1)), born: time.Now().Add(-quietTime)}
+// newScans makes a slot for each processor but one. The parameter "most" limits their number, unless it is 0.
+func newScans(most int) *scans {
+	slots := max(1, runtime.GOMAXPROCS(0)-1)
+	s := &scans{slots: make(chan struct{}, min(slots, cmp.Or(most, slots))), born: time.Now().Add(-quietTime)}
 	s.stalled.Store(new(make(chan struct{})))
 	if runtime.GOMAXPROCS(0) > 1 {
 		s.last = make(chan struct{}, 1)

@@ -16,7 +16,7 @@ import (
 func TestScansTakeTurns(t *testing.T) { synctest.Test(t, scansTakeTurns) }
 
 func scansTakeTurns(t *testing.T) {
-	s := newScans()
+	s := newScans(0)
 	var running, most atomic.Int32
 	run := func(d time.Duration) time.Duration {
 		began := time.Now()
@@ -83,7 +83,7 @@ func scansTakeTurns(t *testing.T) {
 // TestLoans checks that a scan borrows only idle processors, and the last one only on a quiet node.
 func TestLoans(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
-	s := newScans()
+	s := newScans(0)
 	borrow := func(l *loan, most, want int) {
 		t.Helper()
 		if got := l.Borrow(most); got != want {
@@ -107,7 +107,7 @@ func TestLoans(t *testing.T) {
 
 // TestNoTurn checks that a read which waits behind others ends at its timeout, and stays ended.
 func TestNoTurn(t *testing.T) {
-	s := newScans()
+	s := newScans(0)
 	for range cap(s.slots) {
 		if _, err := s.enter(t.Context(), time.Hour, nil); err != nil {
 			t.Fatal(err)

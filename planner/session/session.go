@@ -33,6 +33,8 @@ import (
 
 // Options configure a Handler. Backend and Partitioner are required.
 type Options struct {
+	// LongReads limits how many long reads run at the same moment, however many processors there are. 0 means no such limit.
+	LongReads   int
 	Backend     exec.Writer
 	Partitioner token.Partitioner
 	// Migration may be nil.
@@ -122,7 +124,7 @@ func New(o Options) *Handler {
 	h := &Handler{
 		o: o, modifier: exec.NewModifier(o.Backend, o.BatchLimits, o.Overflow),
 		env:      planner.PrepareEnv{Partitioner: o.Partitioner, UserFunctions: o.UserFunctions.Enabled, Masking: o.Masking, Dialect: o.Dialect},
-		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), scans: newScans(),
+		prepared: newCache[[16]byte](o.PreparedBytes), plans: newCache[string](o.PlanBytes), scans: newScans(o.LongReads),
 		node: planner.Env{Partitioner: o.Partitioner, Functions: exec.FunctionEnv(o.Backend)},
 	}
 	h.peers, _ = o.Backend.(exec.PagingPeers)

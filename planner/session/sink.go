@@ -91,7 +91,11 @@ func (s *sink) Row(cells [][]byte) error {
 	if size > maxResult {
 		return cql.Invalidf("The result is larger than %d bytes; use paging", maxResult)
 	}
-	s.rows.Grow(int(size) - s.rows.Size())
+	more := int(size) - s.rows.Size()
+	if cap(s.rows.Buf)-len(s.rows.Buf) < more { // the answer moves to a new buffer, and the old one becomes garbage
+		s.tab.Account().Expect(int(size))
+	}
+	s.rows.Grow(more)
 	for _, c := range cells {
 		s.rows.Cell(c)
 	}

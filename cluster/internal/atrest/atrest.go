@@ -32,7 +32,7 @@ type Options struct {
 	StepUp func() error
 	// RewriteSSTables rewrites the live SSTables that have another key than new files.
 	RewriteSSTables func(context.Context) error
-	// Go runs a task in the background. The task's context ends when the node closes.
+	// Go runs a task in the background. The task's context ends when the node is drained or closes.
 	Go  func(func(context.Context))
 	Log *slog.Logger
 }
