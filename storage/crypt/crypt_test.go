@@ -187,6 +187,19 @@ func TestChangedBlocksAreRefused(t *testing.T) {
 	}
 }
 
+// TestCutHeader empties a file that was cut within its header, as the owner of a journal does with a file that has no records.
+func TestCutHeader(t *testing.T) {
+	disk := newDisk()
+	fsys := New(disk, must(Writing(secret("a"))))
+	check(t, errors.Join(vfs.WriteFile(fsys, journal, []byte("old")), must(disk.Open(journal)).Truncate(100)))
+	f := must(fsys.Open(journal))
+	check(t, f.Truncate(must(f.Size())))
+	must(f.WriteAt([]byte("new"), 0))
+	if check(t, f.Close()); string(must(vfs.ReadFile(fsys, journal, 10))) != "new" || Explain(disk, journal) == nil {
+		t.Error("the file has not begun again as an encrypted one")
+	}
+}
+
 // TestClientCannotForgeHeader puts a sound header into a plain file, wherever a client's bytes can get to.
 func TestClientCannotForgeHeader(t *testing.T) {
 	forged, disk := newHeader(pages, wrappedKey{"key-of-nobody", "x"}).encode(), newDisk()

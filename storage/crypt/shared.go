@@ -148,7 +148,14 @@ func (s *shared) encryptLocked(keys *Keyring) error {
 func (s *shared) Truncate(size int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reserved = 0
+	// A file whose header is damaged can only begin again, with a new header at its next write.
+	if s.reserved = 0; size == 0 && s.header != nil && s.header.damaged {
+		err := s.raw.Truncate(0)
+		if err == nil {
+			s.plain, s.header = s.raw, nil
+		}
+		return err
+	}
 	return s.plain.Truncate(size)
 }
 

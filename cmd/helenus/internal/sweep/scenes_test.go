@@ -198,7 +198,11 @@ func (r *rig) spoil(table string) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(harms[0].do(n.disk, name, f, content, len(content)/2), f.Close()); err != nil {
+		at := len(content) / 2
+		if encrypted { // the header of an encrypted file makes up for a flipped bit
+			at += sector / 2
+		}
+		if err := errors.Join(harms[0].do(n.disk, name, f, content, at), f.Close()); err != nil {
 			return err
 		}
 	}
