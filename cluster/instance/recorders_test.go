@@ -132,7 +132,7 @@ func TestFullQueryLog(t *testing.T) {
 		t.Error("the log has a password")
 	}
 	var out bytes.Buffer
-	check(t, fql.Dump([]string{dir}, &out, &out))
+	check(t, fql.Dump([]string{dir}, func(name string) (io.ReadCloser, error) { return os.Open(name) }, &out, &out))
 	contains(t, &out, `{"query":"INSERT INTO t (k, v) VALUES (?, ?)","values":["0x00000005","0x626f756e64"]}`, "CREATE ROLE bob")
 
 	o := fql.Options{Targets: []string{"cassandra:cassandra@" + a.Nodes[0].Address().String(), b.Nodes[0].Address().String()}, DDL: true}

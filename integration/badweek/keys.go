@@ -223,7 +223,7 @@ var keptAsWritten = regexp.MustCompile(`/(snapshots|damaged|audit-log|import|sta
 func (w *week) checkMarker() {
 	shown := marked(w.dir)
 	if w.everPlain {
-		if len(shown) == 0 {
+		if len(shown) == 0 && w.keys[0] == plainKey { // after a later key, reencrypt may have left no plain file
 			panic(faultf(harness, "no plain file shows the marker, so the search proves nothing"))
 		}
 		w.changeKey(w.newKey())

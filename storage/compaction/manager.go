@@ -184,6 +184,8 @@ func (m *Manager) Add(s Store) {
 	wake.Up(m.wake)
 }
 
+var errDropped = fmt.Errorf("%w: the table was dropped", ErrStopped)
+
 // Remove unregisters a dropped store. It stops the store's jobs and waits until they have ended.
 func (m *Manager) Remove(table schema.UUID) {
 	m.mu.Lock()
@@ -192,7 +194,7 @@ func (m *Manager) Remove(table schema.UUID) {
 	delete(m.damaged, table)
 	// Wake the manager's loop, so that it stops slowing the table's writes if they were being slowed.
 	wake.Up(m.wake)
-	m.stopJobsLocked(table, fmt.Errorf("%w: the table was dropped", ErrStopped))
+	m.stopJobsLocked(table, errDropped)
 }
 
 // Notify tells the manager that the SSTables of a store, or its definition, have changed.

@@ -23,11 +23,11 @@ func (m *Manager) RewriteAll(ctx context.Context, want func(dir string, l Live) 
 	var failures error
 	for _, id := range slices.SortedFunc(maps.Keys(stores), func(a, b schema.UUID) int { return slices.Compare(a[:], b[:]) }) {
 		err := m.rewriteWanted(ctx, stores[id], want)
-		if errors.Is(err, ErrStopped) || ctx.Err() != nil {
-			return errors.Join(failures, err)
+		if errors.Is(err, ErrUnknownStore) || errors.Is(err, errDropped) { // nothing is left of a dropped table
+			continue
 		}
-		if !errors.Is(err, ErrUnknownStore) { // that error means that the table was dropped
-			failures = errors.Join(failures, err)
+		if failures = errors.Join(failures, err); errors.Is(err, ErrStopped) || ctx.Err() != nil {
+			break
 		}
 	}
 	return failures

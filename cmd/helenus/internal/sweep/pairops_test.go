@@ -11,9 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -247,12 +249,16 @@ func creates(name string) func(x, other *attempt) error {
 
 // checkSnapshot checks that the snapshot has each table with all its files, or that all of it was cleared.
 func checkSnapshot(x, other *attempt) error {
+	keys, err := keysource.Load([]keysource.Source{noKey, firstKey, secondKey})
+	if err != nil {
+		return err
+	}
 	var have []string
 	dirs, _ := x.first.disk.List(dataDir + "/ks") // the keyspace may be gone
 	for _, dir := range dirs {
 		table, _, _ := strings.Cut(dir, "-")
 		dir = path.Join(dataDir, "ks", dir, "snapshots/s")
-		text, err := vfs.ReadSealed(x.first.disk, dir+"/manifest.json", 1<<20)
+		text, err := vfs.ReadSealed(crypt.New(x.first.disk, keys), dir+"/manifest.json", 1<<20)
 		var m snapshot.Manifest
 		if err != nil || json.Unmarshal(text, &m) != nil || table != "t" && table != "u" {
 			continue

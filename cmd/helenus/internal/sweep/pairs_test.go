@@ -138,6 +138,7 @@ var sample = []struct{ long, second, at string }{
 	{"cleanup", "import", "read:t:nb"},
 	{"compact", "drain", "create:t:nb"},
 	{"reencrypt", "truncate", "create:t:nb"},
+	{"reencrypt", "drop-table", "create:t:nb"},
 	{"compact", "reencrypt", "create:t:nb"},
 	{"rebuild-index", "drop-index", "read:t:nb"},
 	{"rebuild-index", "recreate-index", "read:t:nb"},
