@@ -19,6 +19,8 @@ import (
 	"github.com/helenusdb/helenus/cql/wire"
 )
 
+func openPlain(name string) (io.ReadCloser, error) { return os.Open(name) }
+
 // traffic sends requests of all kinds, including some that fail.
 func traffic(t *testing.T, address string) {
 	t.Helper()
@@ -132,10 +134,10 @@ func TestFullQueryLog(t *testing.T) {
 		t.Error("the log has a password")
 	}
 	var out bytes.Buffer
-	check(t, fql.Dump([]string{dir}, func(name string) (io.ReadCloser, error) { return os.Open(name) }, &out, &out))
+	check(t, fql.Dump([]string{dir}, openPlain, &out, &out))
 	contains(t, &out, `{"query":"INSERT INTO t (k, v) VALUES (?, ?)","values":["0x00000005","0x626f756e64"]}`, "CREATE ROLE bob")
 
-	o := fql.Options{Targets: []string{"cassandra:cassandra@" + a.Nodes[0].Address().String(), b.Nodes[0].Address().String()}, DDL: true}
+	o := fql.Options{Targets: []string{"cassandra:cassandra@" + a.Nodes[0].Address().String(), b.Nodes[0].Address().String()}, DDL: true, Open: openPlain}
 	if err := fql.Replay(t.Context(), []string{dir}, o, &out); err != nil {
 		t.Fatalf("%v\n%s", err, &out)
 	}

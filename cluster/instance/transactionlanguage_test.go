@@ -145,7 +145,7 @@ func TestLogsOfTransactions(t *testing.T) {
 		t.Error(log)
 	}
 	var out bytes.Buffer
-	check(t, fql.Replay(t.Context(), []string{queries}, fql.Options{Targets: []string{other.Nodes[0].Address().String()}}, &out))
+	check(t, fql.Replay(t.Context(), []string{queries}, fql.Options{Targets: []string{other.Nodes[0].Address().String()}, Open: openPlain}, &out))
 	other.expectValues(other.login(""), "SELECT v FROM ks.t", "'a'")
 }
 
