@@ -9,9 +9,9 @@ import (
 func TestHide(t *testing.T) {
 	for _, hiding := range []bool{false, true} {
 		var out strings.Builder
-		log := slog.New(Hide(slog.NewTextHandler(&out, nil), func() bool { return hiding })).With("node", 1)
-		log.WarnContext(Quoting("A row is large"), "The row alice is large", "table", "people", "key", "alice")
-		log.Warn("The disk is full", "folder", "data")
+		log := slog.New(Hide(slog.NewTextHandler(&out, nil), func() bool { return hiding })).With(slog.Int("node", 1))
+		log.WarnContext(Quoting("A row is large"), "The row alice is large", slog.String("table", "people"), slog.String("key", "alice"))
+		log.Warn("The disk is full", slog.String("folder", "data"))
 		text := out.String()
 		if strings.Contains(text, "alice") == hiding || strings.Contains(text, "A row is large") != hiding ||
 			!strings.Contains(text, "table=people") || !strings.Contains(text, "folder=data") {

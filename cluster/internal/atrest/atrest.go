@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -58,7 +59,7 @@ func (s *Service) Encrypts() bool { return s.opts.Disk.Keys().KeyName() != "" }
 // Folders returns the folders that contain all of the node's files. None of them lies in another.
 func (s *Service) Folders() []string {
 	var roots []string
-	for _, dir := range append(s.opts.DataDirs[:len(s.opts.DataDirs):len(s.opts.DataDirs)], s.opts.WorkDirs...) {
+	for _, dir := range slices.Concat(s.opts.DataDirs, s.opts.WorkDirs) {
 		inside := false
 		for _, root := range roots {
 			inside = inside || vfs.Contains(s.opts.Disk, root, dir)
