@@ -86,17 +86,18 @@ func (w *week) useKeys(first string) {
 // writeSettings writes a cassandra.yaml with some keys. The audit log is on, because it quotes the marked rows.
 func (w *week) writeSettings(name string, keys ...string) {
 	w.note("  %s has the keys %v", name, keys)
-	text := "audit_logging_options: {enabled: true, included_categories: 'DML,DDL'}\n"
+	var text bytes.Buffer
+	text.WriteString("audit_logging_options: {enabled: true, included_categories: 'DML,DDL'}\n")
 	for i, key := range keys {
 		if i == 0 {
-			text += "encryption_at_rest:\n  keys:\n"
+			text.WriteString("encryption_at_rest:\n  keys:\n")
 		}
 		if key != plainKey {
 			key = "file: " + key
 		}
-		text += "    - " + key + "\n"
+		fmt.Fprintf(&text, "    - %s\n", key)
 	}
-	must(os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o600))
+	must(os.WriteFile(filepath.Join(w.dir, name), text.Bytes(), 0o600))
 }
 
 // rekey turns encryption on or off, or rotates the key.
