@@ -174,7 +174,7 @@ func (d *dataDisks) diskFailed(op vfs.Op, name string, err error) {
 		return
 	}
 	o, i := d.opts, d.Of(name)
-	_, inLog := disks.Within(cmp.Or(o.Storage.CommitLogDir, path.Join(o.Dir, "commitlog")), name)
+	_, inLog := disks.Within(o.Storage.LogDir(o.Dir), name)
 	switch {
 	case i < 0 || inLog:
 	// The node cannot continue without the first data directory, because that directory holds the manifest.

@@ -1,9 +1,7 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
-	"path"
 
 	"github.com/helenusdb/helenus/cluster/internal/atrest"
 	"github.com/helenusdb/helenus/storage/compaction"
@@ -14,16 +12,7 @@ import (
 // newEncryption connects encryption at rest to a node.
 func newEncryption(n *core) *atrest.Service {
 	o := &n.opts
-	work := []string{
-		cmp.Or(o.Storage.CommitLogDir, path.Join(o.Dir, "commitlog")), cmp.Or(o.Storage.SavedCaches.Dir, path.Join(o.Dir, "saved_caches")),
-		path.Join(o.Dir, "hints"), path.Join(o.Dir, "cdc_raw"),
-	}
-	if o.Peers != nil && o.Peers.Hints.Dir != "" {
-		work = append(work, o.Peers.Hints.Dir)
-	}
-	if o.Storage.CDC != nil && o.Storage.CDC.Dir != "" {
-		work = append(work, o.Storage.CDC.Dir)
-	}
+	work := append(o.Storage.WorkDirs(o.Dir), o.hintsDir())
 	return atrest.New(atrest.Options{
 		Disk: o.Encryption, DataDirs: append([]string{o.Dir}, o.Disks.More...), WorkDirs: work, Log: o.Log,
 		Go: func(f func(context.Context)) {

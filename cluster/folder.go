@@ -256,6 +256,9 @@ func (n *Node) takeFolder(ctx context.Context) error {
 		err = n.folder.StepUp(format.V9)
 	}
 	if err == nil {
+		err = n.Encryption.Settle()
+	}
+	if err == nil {
 		err = n.beginRestore(restored)
 	}
 	if err != nil {

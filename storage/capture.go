@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
-	"path"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
@@ -26,7 +25,7 @@ func (e *Engine) openChanges() (err error) {
 		return nil
 	}
 	o := *e.opts.CDC
-	o.Dir = cmp.Or(o.Dir, path.Join(e.dir, "cdc_raw"))
+	o.Dir = e.opts.changesDir(e.dir)
 	e.changes, err = cdc.Open(e.opts.FS, o, func() error {
 		// ErrNotStarted means that the commit log is still being replayed. That is harmless, because the replay syncs each segment itself
 		// before it captures changes from it.

@@ -5,7 +5,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -189,7 +188,7 @@ const (
 )
 
 func (e *Engine) open(dir string) error {
-	fs, logDir := e.opts.FS, cmp.Or(e.opts.CommitLogDir, path.Join(dir, "commitlog"))
+	fs, logDir := e.opts.FS, e.opts.LogDir(dir)
 	e.logDir = logDir
 	e.throttle.left.Store(math.MaxInt64)
 	for _, d := range []string{dir, logDir} {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -158,6 +159,23 @@ func (o Options) withDefaults() Options {
 	}
 	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	return o
+}
+
+// LogDir returns the folder of the commit log, given the engine's folder.
+func (o *Options) LogDir(dir string) string {
+	return cmp.Or(o.CommitLogDir, path.Join(dir, "commitlog"))
+}
+
+func (o *Options) changesDir(dir string) string {
+	if o.CDC != nil && o.CDC.Dir != "" {
+		return o.CDC.Dir
+	}
+	return path.Join(dir, "cdc_raw")
+}
+
+// WorkDirs returns the folders of the commit log, the captured changes and the saved caches, given the engine's folder.
+func (o *Options) WorkDirs(dir string) []string {
+	return []string{o.LogDir(dir), o.changesDir(dir), o.SavedCaches.DirIn(dir)}
 }
 
 // TinyBudgetVariable is an environment variable for tests. If it is set to 1, SSTables get almost no memory and descriptors. Only a

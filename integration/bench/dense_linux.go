@@ -18,6 +18,9 @@ type denseRun struct {
 	disks map[*target]*slowDisk
 	// missed names the figures in which Helenus falls short of its aim.
 	missed []string
+	// spent says, for each kind of read, where Helenus spends its processor time.
+	spent []spending
+	dir   string
 }
 
 const (
@@ -34,7 +37,7 @@ const (
 
 func runDense(bin, dir string) (err error) {
 	*memtable = *limit / 4 // Helenus's own share. The size of a flush decides how often data are written again.
-	r := &denseRun{disks: map[*target]*slowDisk{}}
+	r := &denseRun{disks: map[*target]*slowDisk{}, dir: dir}
 	rival, programs := "Cassandra", map[string]string{"helenus": bin}
 	if *before != "" {
 		rival, programs["before"] = "before", *before
@@ -239,6 +242,10 @@ func (r *denseRun) reads() error {
 			return err
 		}
 	}
+	if len(r.spent) > 0 {
+		printSpending(r.spent)
+		fmt.Println()
+	}
 	return nil
 }
 
@@ -285,7 +292,12 @@ func (r *denseRun) read(q denseRead) error {
 	line(q.name, "KiB read", medians(func(s *sample) []float64 { return s.kibibytes }))
 	r.judge(q.name, "us of processor time", medians(func(s *sample) []float64 { return s.cpu }), 1.0/3)
 	line(q.name, "median ms", medians(func(s *sample) []float64 { return s.p50 }))
-	return nil
+	t := r.targets[0]
+	spent, err := t.profiled(q.name, r.dir, partOf, func() (figures, error) {
+		return t.drive(denseWorkers, time.Duration(*seconds)*time.Second, func() error { return expect(q.rows, t.driver.Query(q.text, q.values()...)) })
+	})
+	r.spent = append(r.spent, spent)
+	return err
 }
 
 // strategies are the compaction strategies, by the names that -only takes.

@@ -87,6 +87,7 @@ var parts = []part{
 	{"memtable", []string{"storage/internal/memtable."}},
 	{"Bloom filters", []string{"storage/sstable.(*filter)"}},
 	{"summary and index", []string{"storage/sstable.(*bigIndex)"}},
+	{"indexes and vectors", []string{"storage/attached.", "storage/vector."}},
 	{"key and page cache", []string{"storage/internal/cache."}},
 	{"reading files", []string{"storage/sstable.readFull"}},
 	{"checksum, decompression", []string{"storage/sstable.(*dataFile)"}},

@@ -196,8 +196,11 @@ func (l *Log) begin(id uint64) ([]byte, error) {
 	defer func() { _ = f.Close() }() // only read, so nothing can be lost
 	b := make([]byte, segmentHeader)
 	n, err := f.ReadAt(b, 0)
-	if errors.Is(err, io.EOF) {
+	switch {
+	case errors.Is(err, io.EOF):
 		err = nil
+	case errors.Is(err, vfs.ErrDamaged):
+		err = fmt.Errorf("segment %s has lost the header of its encryption, or is not encrypted: %w. %s", segmentName(id), ErrCorrupt, l.advice())
 	}
 	return b[:n], err
 }

@@ -20,12 +20,7 @@ var errGaveWay = fmt.Errorf("%w in favour of another operation on the table", Er
 
 // slot waits for a free task slot, unless the job is stopped first. The caller releases the slot by calling Manager.free.
 func (m *Manager) slot(ctx context.Context, job *Job) error {
-	wake := context.AfterFunc(ctx, func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.changed.Broadcast()
-	})
-	defer wake()
+	defer context.AfterFunc(ctx, m.wakeAll)()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.waiting++
@@ -240,4 +235,11 @@ type Damage struct {
 	ID string
 	// Lost is the number of partitions that a scrub could not read.
 	Lost int
+}
+
+// wakeAll makes all goroutines that wait for a change check their conditions again.
+func (m *Manager) wakeAll() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.changed.Broadcast()
 }

@@ -72,11 +72,7 @@ func (m *Manager) rewriteWanted(ctx context.Context, st *member, want func(dir s
 
 // awaitUnclaimed waits until one of the given SSTables is not claimed by a job, or until ctx ends.
 func (m *Manager) awaitUnclaimed(ctx context.Context, table schema.UUID, ids []string) {
-	defer context.AfterFunc(ctx, func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.changed.Broadcast()
-	})()
+	defer context.AfterFunc(ctx, m.wakeAll)()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for ctx.Err() == nil && lists.All(ids, func(id string) bool { return m.running[table][id] }) {

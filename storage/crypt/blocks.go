@@ -41,6 +41,8 @@ var (
 func openBlocks(raw vfs.File, name string, h *header, keys *Keyring) (*blocks, error) {
 	b := &blocks{File: raw, name: name, layout: h.layout, strict: h.layout == pages}
 	if h.damaged {
+		// The commit log would take a segment that has nothing but filler for a torn end, and drop its writes without a word.
+		b.strict = b.strict || isSegment(name)
 		return b, nil
 	}
 	key, err := keys.unwrap(name, h.wrappedKey)

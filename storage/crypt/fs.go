@@ -18,6 +18,8 @@ type FS struct {
 	strict bool
 
 	names names
+	// distrusted holds the cleaned names of the plain files that are read as damaged.
+	distrusted sync.Map
 	// rewriting is held while the file vfs.RewriteName is in use in any folder.
 	rewriting sync.Mutex
 }
@@ -51,7 +53,7 @@ func (f *FS) SetKeys(keys *Keyring) { f.keys.Store(keys) }
 // Create implements vfs.FS.
 func (f *FS) Create(name string) (vfs.File, error) {
 	role, keys := roleOf(name), f.Keys()
-	switch {
+	switch f.trust(name); {
 	case role == AlwaysPlain || role == SSTable && keys.KeyName() == "":
 		return f.FS.Create(name)
 	case role != SSTable:
@@ -99,7 +101,7 @@ func (f *FS) openContent(name string) (content, error) {
 	if err != nil || keys == nil {
 		return content{raw: raw, plain: raw}, err
 	}
-	h, err := readHeader(raw, name)
+	h, err := f.header(raw, name)
 	if h == nil && err == nil {
 		return content{raw: raw, plain: raw}, nil
 	}
@@ -153,7 +155,7 @@ func (f *FS) headerOf(name string) (*header, error) {
 		return nil, err
 	}
 	defer func() { _ = raw.Close() }() // only read
-	return readHeader(raw, name)
+	return f.header(raw, name)
 }
 
 // Space implements vfs.FS. It leaves out the room that the encryption of SSTables will take.
@@ -176,20 +178,30 @@ func (f *FS) Link(from, to string) error {
 
 // Remove implements vfs.FS.
 func (f *FS) Remove(name string) error {
-	if roleOf(name) == SSTable {
-		return f.FS.Remove(name)
+	var n *named
+	if roleOf(name) != SSTable {
+		n = f.names.lock(name)
+		defer n.unlock()
 	}
-	n := f.names.lock(name)
-	defer n.unlock()
 	err := f.FS.Remove(name)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		n.set(nil)
+		if f.trust(name); n != nil {
+			n.set(nil)
+		}
 	}
 	return err
 }
 
 // Rename implements vfs.FS.
 func (f *FS) Rename(from, to string) error {
+	err := f.rename(from, to)
+	if err == nil {
+		f.passDistrust(from, to)
+	}
+	return err
+}
+
+func (f *FS) rename(from, to string) error {
 	if roleOf(from) == SSTable || path.Clean(from) == path.Clean(to) {
 		return f.FS.Rename(from, to)
 	}

@@ -120,6 +120,8 @@ type Keyring struct {
 	keys []Key
 	// writing is the data key of new files. It is nil if new files are plain.
 	writing *wrappedKey
+	// AcceptsPlain says that the operator has listed the word plain among the keys. Set it before the Keyring is used.
+	AcceptsPlain bool
 
 	unwrapping sync.Mutex // held while a Key is asked
 	known      sync.Map   // from wrappedKey to *dataKey
@@ -156,6 +158,14 @@ func Ephemeral() (*Keyring, error) {
 		return nil, err
 	}
 	return Writing(key)
+}
+
+// Encrypting returns r if it encrypts new files. Otherwise it returns a Keyring that encrypts them with the first key of r.
+func (r *Keyring) Encrypting() (*Keyring, error) {
+	if r.writing != nil {
+		return r, nil
+	}
+	return Writing(r.keys[0], r.keys[1:]...)
 }
 
 // KeyName returns the name of the key that new files get, or "" if they are plain. The receiver may be nil.

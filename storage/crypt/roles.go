@@ -66,8 +66,11 @@ func (r Role) layout() layout {
 }
 
 // needsDurableHeader reports whether a file's header must be on the disk before its first block. A power cut could otherwise keep the
-// block and lose the header. A journal would then look like a damaged plain one, and stop the start. Other files are given up in that
-// case, because nothing in them was synced.
+// block and lose the header. A journal would then look like a damaged plain one, and stop the start. And a commit log segment that has lost
+// its header to damage could not be told from one that was never synced. Other files are given up if they have no header.
 func needsDurableHeader(name string) bool {
-	return strings.HasSuffix(name, ".journal") || path.Base(name) == "metadata.log"
+	return strings.HasSuffix(name, ".journal") || path.Base(name) == "metadata.log" || isSegment(name)
 }
+
+// isSegment reports whether a file is a segment of the commit log.
+func isSegment(name string) bool { return strings.HasPrefix(path.Base(name), "commitlog-") }

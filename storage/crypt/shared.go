@@ -153,6 +153,7 @@ func (s *shared) Truncate(size int64) error {
 		err := s.raw.Truncate(0)
 		if err == nil {
 			s.plain, s.header = s.raw, nil
+			s.fs.trust(s.fs.names.nameOf(s))
 		}
 		return err
 	}
@@ -168,10 +169,20 @@ func (s *shared) Reserve(size int64) error {
 		stored = sectors.stored(size)
 	}
 	err := s.raw.Reserve(stored)
-	if err == nil {
-		s.reserved = max(s.reserved, size)
+	if err != nil {
+		return err
 	}
-	return err
+	s.reserved = max(s.reserved, size)
+	// The commit log reserves a segment's space in the background. The sync of the header is done then too, so that no client waits for it.
+	if keys := s.fs.Keys(); s.header == nil && keys.KeyName() != "" && isSegment(s.fs.names.nameOf(s)) {
+		if err := s.encryptLocked(keys); err != nil {
+			return err
+		}
+		if b, ok := s.plain.(*blocks); ok {
+			return b.writeHeader()
+		}
+	}
+	return nil
 }
 
 // Sync implements vfs.File.

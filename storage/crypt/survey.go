@@ -42,6 +42,28 @@ func (f *FS) Survey(ctx context.Context, keys *Keyring, dirs []string, found fun
 	return s.failure
 }
 
+// SyncFolders syncs the given folders and all folders below them.
+func (f *FS) SyncFolders(dirs []string) error { return f.syncFolders(dirs, 0) }
+
+func (f *FS) syncFolders(names []string, depth int) error {
+	for _, dir := range names {
+		if info, err := f.FS.Stat(dir); err != nil || !info.Dir || depth > maxDepth || path.Base(dir) == "lost+found" {
+			continue // the node may have removed it
+		}
+		below, err := f.List(dir)
+		for i, name := range below {
+			below[i] = path.Join(dir, name)
+		}
+		if err = unlessMissing(cmp.Or(err, f.SyncDir(dir))); err == nil {
+			err = f.syncFolders(below, depth+1)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // survey is one call of FS.Survey.
 type survey struct {
 	fs   *FS
@@ -63,7 +85,8 @@ func (s *survey) walk(ctx context.Context, dir string, depth int) {
 			return
 		}
 		info, err := s.fs.FS.Stat(name)
-		if folders[i] = info.Dir; err == nil && info.Size > 0 {
+		// An encrypted SSTable gets its header at once. So an empty one may be a plain SSTable that is about to be written.
+		if folders[i] = info.Dir; err == nil && (info.Size > 0 || !info.Dir && roleOf(name) == SSTable) {
 			err = s.examine(name, info.Size)
 		}
 		s.note(err)

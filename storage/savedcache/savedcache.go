@@ -121,9 +121,10 @@ func (c *Saver) save(name string, fill func(*savedWriter)) error {
 	return errors.Join(fsys.Rename(name+".new", name), fsys.SyncDir(dir))
 }
 
-func (c *Saver) savedDir() string {
-	return cmp.Or(c.Dir, path.Join(c.Root.Dir, "saved_caches"))
-}
+// DirIn returns the folder of the saved caches, given the engine's folder.
+func (o Options) DirIn(dir string) string { return cmp.Or(o.Dir, path.Join(dir, "saved_caches")) }
+
+func (c *Saver) savedDir() string { return c.DirIn(c.Root.Dir) }
 
 // saveKeys saves the key cache.
 func (c *Saver) saveKeys() error {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 
 // Source is one entry of the setting encryption_at_rest.keys. It has one kind of key, unless Plain is set.
 type Source struct {
-	// Plain stands for no key. As the first entry it turns encryption off.
+	// Plain stands for no key. As the first entry it turns encryption off. As a later entry it makes a start accept plain files.
 	Plain   bool
 	File    string
 	Command []string
@@ -36,7 +37,11 @@ func Load(sources []Source) (*crypt.Keyring, error) {
 	case sources[0].Plain:
 		return crypt.Reading(keys...), nil
 	}
-	return crypt.Writing(keys[0], keys[1:]...)
+	ring, err := crypt.Writing(keys[0], keys[1:]...)
+	if err == nil {
+		ring.AcceptsPlain = slices.ContainsFunc(sources, func(s Source) bool { return s.Plain })
+	}
+	return ring, err
 }
 
 // Keys returns the key of each source that has one.

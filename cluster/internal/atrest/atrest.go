@@ -60,29 +60,29 @@ func (s *Service) Encrypts() bool { return s.opts.Disk.Keys().KeyName() != "" }
 func (s *Service) Folders() []string {
 	var roots []string
 	for _, dir := range slices.Concat(s.opts.DataDirs, s.opts.WorkDirs) {
-		inside := false
-		for _, root := range roots {
-			inside = inside || vfs.Contains(s.opts.Disk, root, dir)
-		}
-		if !inside {
+		if !slices.ContainsFunc(roots, func(root string) bool { return vfs.Contains(s.opts.Disk, root, dir) }) {
 			roots = append(roots, dir)
 		}
 	}
 	return roots
 }
 
-// Check returns an error if a file in the node's folders needs a key that the node lacks. It changes nothing. The node must call it before
-// it reads its files, because it deletes or sets aside some files that it cannot read.
+// Check returns an error if a file in the node's folders needs a key that the node lacks, or is plain where it must not be. It changes
+// nothing. The node must call it before it reads its files, because it deletes or sets aside some files that it cannot read.
 func (s *Service) Check(ctx context.Context) error {
 	c, err := s.count(ctx, s.opts.Disk.Keys())
 	// A disk that fails is no reason to refuse here, because the node has its own rules for that.
 	if crypt.IsKeyError(err) || ctx.Err() != nil {
 		return Refusal(err)
 	}
-	if s.last.Store(c); c.summary().Plain > 0 {
-		s.opts.Log.Warn("Some files are not encrypted yet: nodetool encryptionstatus shows them, and nodetool reencrypt encrypts them",
-			slog.Int("files", c.summary().Plain))
+	if err := s.screen(&c.mixture); err != nil {
+		return err
 	}
+	if c.incomplete = c.incomplete || err != nil; len(c.plain) > 0 && s.Encrypts() {
+		s.opts.Log.Warn("Some files are not encrypted yet: nodetool encryptionstatus shows them, and nodetool reencrypt encrypts them",
+			slog.Int("files", len(c.plain)))
+	}
+	s.last.Store(c)
 	return nil
 }
 
@@ -114,6 +114,10 @@ func (s *Service) Reload(ctx context.Context, keys *crypt.Keyring) error {
 	}
 	if err == nil && keys.KeyName() != "" {
 		err = s.opts.StepUp()
+	}
+	// The node may be writing files at this moment that the count has missed. So any change between plain and encrypted needs the permit.
+	if encrypts := keys.KeyName() != ""; err == nil && encrypts != s.Encrypts() {
+		err = s.writePermit(keys)
 	}
 	if err != nil {
 		return err
@@ -192,7 +196,9 @@ func (s *Service) reencrypt(ctx context.Context) error {
 		if err = errors.Join(err, context.Cause(ctx)); err != nil {
 			return err
 		}
-		again = keys != disk.Keys()
+		if again, err = s.finish(ctx, keys); err != nil {
+			return err
+		}
 	}
 	if err := disk.Remove(s.mark()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -200,4 +206,19 @@ func (s *Service) reencrypt(ctx context.Context) error {
 	s.opts.Log.Info("All files that the node works with have the present key")
 	_, err := s.Status(ctx)
 	return errors.Join(err, disk.SyncDir(home))
+}
+
+// finish settles the permit after all files have been rewritten with the given keys. It does nothing, and reports "again", if the keys
+// have been reloaded since.
+func (s *Service) finish(ctx context.Context, keys *crypt.Keyring) (again bool, err error) {
+	s.reloading.Lock()
+	defer s.reloading.Unlock()
+	if keys != s.opts.Disk.Keys() {
+		return true, nil
+	}
+	c, err := s.count(ctx, keys)
+	if err != nil {
+		return false, err
+	}
+	return false, s.settle(&c.mixture, keys)
 }

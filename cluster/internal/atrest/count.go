@@ -18,6 +18,7 @@ type count struct {
 	at   time.Time
 	keys *crypt.Keyring
 	uses []admin.KeyUse
+	mixture
 }
 
 // maxFolders limits how many folders of copies are named for each key.
@@ -27,12 +28,21 @@ const maxFolders = 3
 func (s *Service) count(ctx context.Context, keys *crypt.Keyring) (*count, error) {
 	c := &count{at: time.Now(), keys: keys, uses: []admin.KeyUse{}}
 	err := s.opts.Disk.Survey(ctx, keys, s.Folders(), func(f crypt.Found) {
+		if f.Bytes == 0 {
+			c.incomplete = c.incomplete || s.isWorkedWith(f)
+			return
+		}
 		i := slices.IndexFunc(c.uses, func(u admin.KeyUse) bool { return u.Key == f.Key && u.Stale == f.Stale })
 		if i < 0 {
 			i, c.uses = len(c.uses), append(c.uses, admin.KeyUse{Key: f.Key, Stale: f.Stale})
 		}
 		u := &c.uses[i]
-		if u.Files, u.Bytes = u.Files+1, u.Bytes+f.Bytes; s.isWorkedWith(f) {
+		u.Files, u.Bytes = u.Files+1, u.Bytes+f.Bytes
+		if strings.HasPrefix(f.Name, s.permit()) {
+			return
+		}
+		if s.isWorkedWith(f) {
+			c.add(f)
 			return
 		}
 		if u.Copies++; len(u.Folders) < maxFolders && !slices.Contains(u.Folders, path.Dir(f.Name)) {

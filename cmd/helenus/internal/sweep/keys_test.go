@@ -64,7 +64,7 @@ func TestEachKindHasRole(t *testing.T) {
 			crypt.New(disk, nil).Survey(context.Background(), nil, []string{"d"}, func(crypt.Found) { found = true })); err != nil {
 			t.Fatal(err)
 		}
-		if exempt := k.name == "rewrite" || slices.Contains(plainKinds, k.name) || slices.Contains(emptyKinds, k.name); found == exempt {
+		if exempt := k.name == "rewrite" || k.name == "permit" || slices.Contains(plainKinds, k.name) || slices.Contains(emptyKinds, k.name); found == exempt {
 			t.Errorf("the kind %s, as in %s: counted %v, exempt %v", k.name, name, found, exempt)
 		}
 	}
@@ -179,4 +179,94 @@ func TestForeignKeys(t *testing.T) {
 		t.Errorf("a missing key was taken for damage: %v", err)
 	}
 	r.settle()
+}
+
+// TestPlainFilesAreNotBelieved puts plain copies in the place of a stopped node's encrypted files.
+func TestPlainFilesAreNotBelieved(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, 1)
+	n := r.nodes[0]
+	n.cfg.Keys = nil
+	r.prepare()
+	r.must(errors.Join(r.write(0, 1), tool("flush")(r), n.useKey(firstKey), r.restart(n), n.stop()))
+	refused := func(text string) {
+		t.Helper()
+		if err := n.start(); err == nil || !strings.Contains(err.Error(), text) {
+			t.Fatalf("the start does not say %q: %v", text, err)
+		}
+	}
+	// A permit counts only if the node has written it.
+	permit := n.files(kindOf("plain.permit"))[0]
+	text, stored := n.plainCopy(permit), readAll(t, n.disk, permit)
+	for _, forged := range [][]byte{text, readAll(t, n.disk, n.files(kindOf("manifest.journal"))[0]), slices.Concat(stored[:600], text, stored[600+len(text):])} {
+		r.must(vfs.WriteFile(n.disk, permit, forged))
+		refused("is not encrypted")
+	}
+	r.must(vfs.WriteFile(n.disk, permit, stored))
+	r.start()
+	r.must(errors.Join(tool("reencrypt")(r), n.stop()))
+	if left := n.files(kindOf("plain.permit")); len(left) > 0 {
+		t.Fatalf("%v is left, although no file is plain", left)
+	}
+
+	for _, kind := range []string{"manifest.journal", "metadata.log"} {
+		name := n.files(kindOf(kind))[0]
+		stored := readAll(t, n.disk, name)
+		r.must(vfs.WriteFile(n.disk, name, n.plainCopy(name)))
+		refused(kind)
+		r.must(vfs.WriteFile(n.disk, name, stored))
+	}
+	data := n.files(kindOf("nb-1-big-Data.db"))
+	prefix := strings.TrimSuffix(data[slices.IndexFunc(data, func(name string) bool { return tableOf(name) == "raw" })], "Data.db")
+	names, err := n.disk.List(path.Dir(prefix))
+	r.must(err)
+	for _, name := range names {
+		if name = path.Join(path.Dir(prefix), name); strings.HasPrefix(name, prefix) {
+			r.must(vfs.WriteFile(n.disk, name, n.plainCopy(name)))
+		}
+	}
+	refused("Data.db is not encrypted")
+	n.cfg.Keys = []keysource.Source{firstKey, noKey}
+	r.start()
+	n.cfg.Keys = []keysource.Source{firstKey}
+	r.must(r.restart(n))
+	r.settle()
+}
+
+// plainCopy returns the decrypted content of one of the node's files.
+func (n *node) plainCopy(name string) []byte {
+	keys, _ := keysource.Load([]keysource.Source{firstKey})    // a key that is given as a text always loads
+	b, _ := vfs.ReadFile(crypt.New(n.disk, keys), name, 1<<30) // the test fails without the content
+	return b
+}
+
+func readAll(t *testing.T, disk vfs.FS, name string) []byte {
+	t.Helper()
+	b, err := vfs.ReadFile(disk, name, 1<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+// TestLostHeaderOfSegment wipes the first sectors of the newest commit log segment, which has synced writes. The node must not start without
+// them, even while it has plain files too.
+func TestLostHeaderOfSegment(t *testing.T) {
+	t.Parallel()
+	for _, keys := range [][]keysource.Source{{firstKey}, {firstKey, noKey}} {
+		r := newRig(t, 1)
+		n := r.nodes[0]
+		n.cfg.Keys = keys
+		r.prepare()
+		r.must(errors.Join(r.write(0, 1), r.write(1, 2)))
+		n.abandon(n.disk.KillClone())
+		segments := slices.DeleteFunc(n.files(kindOf("commitlog-1.log")), func(name string) bool { return len(n.plainCopy(name)) == 0 })
+		newest := segments[len(segments)-1]
+		stored := readAll(t, n.disk, newest)
+		clear(stored[:512])
+		r.must(vfs.WriteFile(n.disk, newest, stored))
+		if err := n.start(); err == nil || !strings.Contains(err.Error(), "has lost the header of its encryption") {
+			t.Errorf("with %d entries in the list of keys: %v", len(keys), err)
+		}
+	}
 }

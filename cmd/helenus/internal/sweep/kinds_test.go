@@ -70,6 +70,7 @@ var kinds = []kind{
 	{name: "directories", pattern: "data.directories", scene: folders},
 	{name: "rewrite", pattern: ".helenus-rewrite", scene: rekey, spared: "nothing reads it before it has been synced and renamed"},
 	{name: "reencrypt-mark", pattern: "reencrypt.pending", scene: rekey, spared: "it is empty"},
+	{name: "permit", pattern: "plain.permit", scene: rekey, spared: "only a start reads it; TestPlainFilesAreNotBelieved damages it"},
 	{name: "home", pattern: "helenus.home", scene: folders},
 }
 
