@@ -4,7 +4,7 @@ FUZZTIME  ?= 30s
 MODELTIME ?= 10m
 CUTS      ?= 20000
 SEEDS     ?= 2000
-KINDS     ?= Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days|Transactions
+KINDS     ?= Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days|Transactions|Feeds
 WEEKS     ?= 500
 ORIGIN    ?= 5.0.6
 MOVES     ?= 10
@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables encryption medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables encryption feeds medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -118,6 +118,9 @@ bench-dense: build ## reads and compactions with 30 times as much data as memory
 bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two
 	cd integration && $(GO) run ./bench -serial $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
+bench-feed: build ## a change feed on three nodes at 5,000 writes a second: its delay, its cost, its highest rate, and the time for a new runner
+	cd integration && $(GO) run ./bench -feed 5000 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)
 
@@ -196,6 +199,9 @@ sstables: build ## random schemas: Cassandra judges and serves our tables, we re
 
 encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
+
+feeds: build ## a real Kafka and Debezium's transform judge the change feeds and their page (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./feeds/run.sh
 
 medusa: build ## cassandra-medusa backs up and restores a node and a ring of three (needs Python 3)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./ring/medusa.sh

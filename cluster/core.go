@@ -24,6 +24,7 @@ import (
 	"github.com/helenusdb/helenus/cql/workers"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/notice"
 )
 
 // The struct "core" holds what all parts of a node share. Its non-atomic fields are set by Open, and do not change afterwards.
@@ -225,6 +226,11 @@ func (n *core) noteOldCopy() error {
 	}
 	if err := n.gaps.LoseAll(refill.OldCopy, n.lastRan); err != nil {
 		return err
+	}
+	if e := n.opened.Load(); e != nil {
+		if err := e.Notices().OrderAll(notice.Lost); err != nil {
+			return err
+		}
 	}
 	return n.meta.Recouped()
 }

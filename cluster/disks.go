@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/reserve"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -147,7 +148,7 @@ func (d *dataDisks) lendReserve(tables ...schema.UUID) (end func()) {
 		switch id := parts[1][strings.LastIndexByte(parts[1], '-')+1:]; {
 		case id == own, folders[id] && len(parts) > 2 && parts[2] == "snapshots":
 			return reserve.All
-		case folders[id], parts[0] == "cdc_raw":
+		case folders[id], parts[0] == "cdc_raw", parts[0] == notice.DirName:
 			// These files may use only half of the reserved disk space. Otherwise a large memtable or CDC backlog could leave no room for
 			// the other files.
 			return reserve.Half

@@ -47,6 +47,7 @@ type Node struct {
 	Sampling   *sampling.Service
 	Inspector  *Inspector
 	Encryption *atrest.Service
+	Feeds      *feedHost
 
 	transactions *transactionHost
 	// This lock keeps other processes out of the node's folder. It is nil for a node that keeps its data only in memory.
@@ -69,6 +70,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Clients = &clientService{core: c, gossiper: n.Gossiper}
 	n.Members = &membership{core: c, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients, views: n.Views}
 	n.transactions = &transactionHost{core: c, schemas: n.Schemas, hints: n.Hints, members: n.Members}
+	n.Feeds = &feedHost{core: c, schemas: n.Schemas, members: n.Members}
 	n.Refills = newRefillService(c, n.Members)
 	n.Repairs = &repairService{core: c, proxy: n.Proxy}
 	n.Clocks = &clockService{core: c, repairs: n.Repairs}
@@ -79,7 +81,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 		core: c, proxy: n.Proxy, views: n.Views, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients,
 		members: n.Members, refills: n.Refills, tableOps: n.Tables, clocks: n.Clocks,
 	}
-	n.Inspector = &Inspector{rep: n.Reporter, repairs: n.Repairs}
+	n.Inspector = &Inspector{rep: n.Reporter, repairs: n.Repairs, feeds: n.Feeds}
 	n.Sampling = &sampling.Service{
 		Samplers: func() *sampler.Set { return c.engine.Samplers() }, Log: o.Log,
 		Go: func(f func(context.Context)) { c.background.Go(func() { f(c.life) }) },
@@ -136,6 +138,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 	}
 	n.Gossiper.allowLateExpiry(ctx)
 	n.Encryption.Resume()
+	n.Feeds.look()
 	return n, nil
 }
 
@@ -197,6 +200,7 @@ func (n *Node) open(ctx context.Context, random *rand.Rand) error {
 // Close makes what was written durable and closes the node. No other call may be in flight or follow.
 func (n *Node) Close() error {
 	n.end()
+	n.Feeds.close()
 	if s := n.Repairs.schedule.Load(); s != nil {
 		s.loop.Close()
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
@@ -17,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"
@@ -56,6 +58,7 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	o.Compaction.Now, o.Compaction.Latest = n.clock.Earliest, n.clock.Latest
 	o.Compaction.Horizon = func() time.Time { return n.clock.Trusted().Add(clocksDiffer) }
 	o.Generation, o.Tuning, o.Essential = n.metadata().Generation, n.settings, eventsID
+	o.Feeds.Feeds, o.Feeds.Epoch = feed.Queues(n.metadata(), n.self), n.metadata().Epoch
 	if n.folder != nil {
 		if err := n.markExternalFolders(); err != nil {
 			return nil, stats, err
@@ -78,6 +81,11 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 	stats, err = n.replay(engine, last)
 	if err != nil {
 		return nil, stats, errors.Join(err, engine.Close())
+	}
+	if n.gaps.Outdated() { // the notices of an older copy lack the writes that the node has taken since
+		if err := engine.Notices().OrderAll(notice.Lost); err != nil {
+			return nil, stats, errors.Join(err, engine.Close())
+		}
 	}
 	n.logReplay(&stats)
 	if stats.Records > 0 {
@@ -129,6 +137,7 @@ func (n *Node) install(engine *storage.Engine, local *replica.Replica, last *man
 	n.following.Lock()
 	n.engine, n.replica = engine, local
 	n.transactions.assemble()
+	n.Feeds.start()
 	n.Members.data, n.Refills.filler = n.Members.newMoverData(n.Refills.checkNoGaps), n.Refills.newFiller()
 	n.opened.Store(engine)
 	err = n.loadSystemTables()

@@ -51,12 +51,16 @@ func (n *Node) applied(before, next *metadata.State, events []schema.Event) {
 			n.opts.Log.Error("The rows of a dropped table may come back in its successor: truncate that", slog.Any("reason", err))
 		}
 	}
+	n.Feeds.follow(next)
 	if err := n.publish(next); err != nil {
 		n.opts.Log.Error("The cluster's metadata cannot be followed: " + err.Error())
 		return
 	}
 	n.Truncator.noteGone(drops)
 	n.transactions.follow(old)
+	if n.loaded.Load() {
+		n.Feeds.look()
+	}
 	n.Schemas.buildIndexes(old, next.Schema)
 	n.Views.buildViews(next.Schema)
 	n.Gossiper.gossipSchema()

@@ -57,6 +57,8 @@ type Options struct {
 	// repair.
 	PurgeByTime bool
 
+	// FeedSinks holds the sinks that change feeds may name.
+	FeedSinks map[string]FeedSink
 	Snapshots SnapshotOptions
 	Timeouts  Timeouts
 	// Tuning holds the initial values of the settings that nodetool can change.

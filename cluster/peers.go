@@ -116,7 +116,7 @@ var dataVerbs = [...]messaging.Verb{
 	messaging.CounterLead, messaging.Truncate, messaging.BatchStore, messaging.BatchRemove, messaging.Hint, messaging.Compare, messaging.RepairNote,
 	messaging.TruncateStep, messaging.SiftedHint, messaging.Relay, messaging.Relayed, messaging.Survey, messaging.Migration,
 	messaging.TransactionPrepare, messaging.TransactionAccept, messaging.TransactionCommit, messaging.TransactionFinish, messaging.TransactionOrder,
-	messaging.TransactionNewest,
+	messaging.TransactionNewest, messaging.FeedFetch, messaging.FeedSync, messaging.FeedBeat, messaging.FeedPull,
 }
 
 // errStarting is what a node answers before its storage engine is open.

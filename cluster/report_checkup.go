@@ -35,6 +35,7 @@ func (in *Inspector) Checkup(ctx context.Context) admin.Checkup {
 		}
 	}
 	var err error
+	c.Feeds = in.feeds.Glance()
 	c.FirstPassword, err = in.above.FirstPassword()
 	c.RolesUnread = err != nil
 	return checkup.Judge(&c)

@@ -18,6 +18,7 @@ import (
 // Inspector collects the key figures (vitals) and the data for nodetool checkup from all nodes. It also answers such requests from other
 // nodes. It does no work in the background.
 type Inspector struct {
+	feeds   *feedHost
 	rep     *reporter
 	repairs *repairService
 	above   Inspected

@@ -76,6 +76,9 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 		if err := cmp.Or(schema.CheckStorable(old.snapshot, res.Change), checkChangeWhileMigrating(old.meta, res.Events)); err != nil {
 			return schema.Result{}, err
 		}
+		if err := old.meta.CheckFeeds(res.Change); err != nil {
+			return schema.Result{}, cql.Invalidf("%v", err)
+		}
 		if ss.hasTransactions() {
 			if err := ss.checkClosing(old.meta, res.Change); err != nil {
 				return schema.Result{}, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
@@ -28,6 +29,7 @@ func (ops *tableOps) Layout() admin.Layout {
 		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
 		Encrypted: ops.encryption.Encrypts(),
 		Migrating: s.meta.Migration.Keyspaces, Switched: s.meta.Migration.Phase == metadata.Deciding,
+		Feeds: lists.Map(s.meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.meta, f) }),
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {

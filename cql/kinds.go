@@ -40,6 +40,7 @@ const (
 	DescribeFunction
 	DescribeAggregate
 	DescribeGeneric
+	DescribeFeed
 )
 
 // IsListing reports whether the result lists names without create_statement.

@@ -36,6 +36,8 @@ func (b *builder) statement(s *statement, text string, toks []Token) ast.Stateme
 		return &ast.Use{Keyspace: s.Use.Name.Name}
 	case s.Truncate != nil:
 		return &ast.Truncate{Table: s.Truncate.Name, Timeout: s.Timeout.value()}
+	case s.Feed != nil:
+		return b.feed(s.Feed)
 	case s.Note != nil:
 		return b.note(s.Note)
 	case s.Describe != nil:

@@ -29,6 +29,7 @@ type statement struct {
 	Use      *keyspaceName      `parser:"| 'USE' @@"`
 	Truncate *tableName         `parser:"| 'TRUNCATE' 'COLUMNFAMILY'? @@"`
 	Timeout  *timeoutClause     `parser:"@@?"`
+	Feed     *feedStatement     `parser:"| @@"`
 	Create   *createStatement   `parser:"| 'CREATE' @@"`
 	Alter    *alterStatement    `parser:"| 'ALTER' @@"`
 	Drop     *dropStatement     `parser:"| 'DROP' @@"`

@@ -274,6 +274,8 @@ func (s *scope) prepareOther(st ast.Statement) (*Plan, error) {
 		}
 		s.shapeSafe = true
 		return &Plan{Kind: KindOther, Body: &DescribePlan{def}}, nil
+	case *ast.Feed:
+		return s.prepareFeed(st)
 	case *ast.Other:
 		return s.prepareAbsent(st)
 	}

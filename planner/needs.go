@@ -44,6 +44,9 @@ func (s *scope) needs(st ast.Statement, p *Plan) ([]auth.Need, error) {
 	// Every role may run these statements, as in Cassandra.
 	case *UsePlan, *DescribePlan:
 		return nil, nil
+	// The session lets only superusers run these statements.
+	case *FeedPlan:
+		return nil, nil
 	// Package access checks these statements itself, because the required permissions depend on the stored roles.
 	case *AccessPlan:
 		return nil, nil

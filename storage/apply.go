@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
 	"github.com/helenusdb/helenus/storage/table"
@@ -111,6 +112,11 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 			return Commit{}, false, err
 		}
 	}
+	var noted notice.Write
+	if e.notices.Active() {
+		noted = e.notices.Begin(ms, e.views.rowsToHide)
+		defer noted.End()
+	}
 	defer e.tables.BeginWrite().End()
 	stores := e.tables.All()
 	var sampled *table.Store
@@ -135,10 +141,13 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 	}
 	sc := e.pool.Get().(*scratch)
 	var seq uint64
-	if captured == nil {
-		seq, commit, err = e.append(ms, kind, sc)
-	} else {
-		seq, commit, err = e.appendCaptured(ms, kind, sc, captured)
+	if kind == newWrite {
+		err = e.checkSizes(ms)
+	}
+	if err == nil && captured == nil {
+		seq, commit, err = e.append(noted.Logged(ms), sc)
+	} else if err == nil {
+		seq, commit, err = e.appendCaptured(noted.Logged(ms), sc, captured)
 	}
 	if err != nil && e.opts.overridesFullDisk(err, ms) {
 		// The commit log had no room, so this write has no record there. Give the write the log's next sequence number. With a lower
@@ -160,6 +169,7 @@ func (e *Engine) apply(ms []request.Mutation, kind writeKind, views viewCheck) (
 				e.samplers.Add(sampler.WriteSize, ms[i].Table, ms[i].Key, int64(request.EncodedSize(ms[i:i+1])))
 			}
 		}
+		e.notices.Add(ms, &noted)
 	}
 	if cap(sc.record) <= keepRecord {
 		e.pool.Put(sc)
@@ -191,12 +201,7 @@ func (e *Engine) checkSizes(ms []request.Mutation) error {
 }
 
 // append writes mutations to the commit log.
-func (e *Engine) append(ms []request.Mutation, kind writeKind, sc *scratch) (uint64, Commit, error) {
-	if kind == newWrite {
-		if err := e.checkSizes(ms); err != nil {
-			return 0, Commit{}, err
-		}
-	}
+func (e *Engine) append(ms []request.Mutation, sc *scratch) (uint64, Commit, error) {
 	if e.log == nil {
 		return 0, Commit{}, nil
 	}

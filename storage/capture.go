@@ -52,9 +52,9 @@ func (e *Engine) capture(ms []request.Mutation, kind writeKind) ([]byte, error) 
 
 // appendCaptured appends mutations to the commit log and to the change data capture (CDC) log. The parameter "body" holds the mutations as
 // encoded for CDC consumers.
-func (e *Engine) appendCaptured(ms []request.Mutation, kind writeKind, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
+func (e *Engine) appendCaptured(ms []request.Mutation, sc *scratch, body []byte) (seq uint64, commit Commit, err error) {
 	err = e.changes.Add(body, func() (uint64, error) {
-		seq, commit, err = e.append(ms, kind, sc)
+		seq, commit, err = e.append(ms, sc)
 		return seq, err
 	})
 	return seq, commit, err

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -28,6 +29,13 @@ var wholeRing = []token.Range{{}}
 
 func (e *Engine) losing(st *table.Store, l Loss) error {
 	e.arrivals.Forget(st.ID)
+	if len(l.Ranges) > 0 {
+		announced, err := e.notices.Announce(st.ID, notice.Lost)
+		defer announced()
+		if err != nil {
+			return err
+		}
+	}
 	if h := e.hooks.Load().Losing; h != nil && !st.OfIndex && len(l.Ranges) > 0 {
 		return h(st.Schema(), l)
 	}

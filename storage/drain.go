@@ -36,6 +36,7 @@ func (e *Engine) Drain(ctx context.Context) error {
 	}
 	e.bg.Report(e.runs.NoteFlushed(), "record of the drain")
 	e.saver.SaveAll()
+	e.bg.Report(e.notices.Save(e.log.LastSequence()), "checkpoint of the change feeds")
 	if e.archiver != nil {
 		e.archiver.CatchUp(ctx, true)
 	}

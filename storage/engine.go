@@ -27,6 +27,7 @@ import (
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/internal/indexing"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -82,6 +83,7 @@ type Engine struct {
 	budget  *sstable.Budget    // nil for an in-memory engine
 	rows    *table.RowCache    // nil for none
 	changes *cdc.Log           // nil without change data capture
+	notices *notice.Log
 	// compactions is nil for an in-memory engine. Code that calls the compaction manager may hold the lock Engine.change, but no other
 	// lock of the engine.
 	compactions *compaction.Manager
@@ -164,6 +166,7 @@ func (e *Engine) assemble() {
 			Flushed: e.flushedHook, Freed: e.relieved, Due: e.kick, Damaged: o.Damaged,
 		},
 	})
+	e.notices = newNotices(e)
 	e.arrivals = arrivals.New(e.tables, o.Partitioner)
 	e.indexer = indexing.New(e.tables, e.bg, indexing.Options{Partitioner: o.Partitioner, MemtableSpace: o.MemtableSpace, Ready: e.ready.Load})
 	e.reader = reading.New(e.tables, e.indexer, &e.samplers, reading.Options{
@@ -288,6 +291,9 @@ func (e *Engine) Close() error {
 	e.tables.Stop()
 	e.bg.Wait()
 	if e.manifest != nil {
+		if e.taking.Load() {
+			e.bg.Report(e.notices.Checkpoint(), "checkpoint of the change feeds")
+		}
 		e.tables.DeleteObsolete()
 		e.bg.Report(e.arrivals.Save(e.opts.FS, e.dir), "record of the changes since the last repair")
 	}

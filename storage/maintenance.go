@@ -283,6 +283,8 @@ func (e *Engine) releaseLog() error {
 			return err
 		}
 	}
+	// A failure costs the change feeds a scan after the next crash. It must not stop writes.
+	e.bg.Report(e.notices.Save(seq), "checkpoint of the change feeds")
 	if err := e.manifest.Commit(manifest.Edit(nil).Released(seq)); err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -90,7 +91,8 @@ type Options struct {
 	// goroutine calls it. The log keeps the segment until Archive returns nil. Archive must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error
 	// CDC configures change data capture; nil turns it off. If CDC.Dir is "", the changes go to cdc_raw in the engine's folder.
-	CDC *cdc.Options
+	CDC   *cdc.Options
+	Feeds FeedOptions
 	// Essential is the id of a small table that accepts writes even on a full disk, because freeing space requires writing to it. If the
 	// commit log has no room, these writes are durable only after Sync or a flush.
 	Essential schema.UUID
@@ -173,9 +175,9 @@ func (o *Options) changesDir(dir string) string {
 	return path.Join(dir, "cdc_raw")
 }
 
-// WorkDirs returns the folders of the commit log, the captured changes and the saved caches, given the engine's folder.
+// WorkDirs returns the folders of the commit log, the captured changes, the notices of feeds and the saved caches, given the engine's folder.
 func (o *Options) WorkDirs(dir string) []string {
-	return []string{o.LogDir(dir), o.changesDir(dir), o.SavedCaches.DirIn(dir)}
+	return []string{o.LogDir(dir), o.changesDir(dir), path.Join(dir, notice.DirName), o.SavedCaches.DirIn(dir)}
 }
 
 // TinyBudgetVariable is an environment variable for tests. If it is set to 1, SSTables get almost no memory and descriptors. Only a

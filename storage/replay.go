@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -33,6 +34,7 @@ type replay struct {
 	fs      vfs.FS
 	logDir  string
 	changes *cdc.Log // nil without change data capture
+	notices *notice.Log
 	// makeRoom is called between batches, when all mutations up to seq have been given to the workers. It may call idle.Wait to wait until
 	// they are applied.
 	makeRoom func(seq uint64, idle *sync.WaitGroup) error
@@ -97,7 +99,7 @@ type replayItem struct {
 }
 
 func newReplay(e *Engine, s *schema.Snapshot) *replay {
-	r := &replay{fs: e.opts.FS, logDir: e.logDir, changes: e.changes, makeRoom: e.makeRoomInReplay, tables: map[schema.UUID]*replayTable{}}
+	r := &replay{fs: e.opts.FS, logDir: e.logDir, changes: e.changes, notices: e.notices, makeRoom: e.makeRoomInReplay, tables: map[schema.UUID]*replayTable{}}
 	r.strays = strays{e.root, func(id schema.UUID) bool { return e.isDropped(id, s) }, map[schema.UUID]*stray{}}
 	for id, st := range e.tables.All().All() {
 		kept := e.manifest.Entry(id)
@@ -142,6 +144,14 @@ func (r *replay) table(id schema.UUID) *replayTable {
 	return r.last
 }
 
+// definition returns the definition of the table with the given id, or nil.
+func (r *replay) definition(id schema.UUID) *schema.Table {
+	if t := r.table(id); t != nil {
+		return t.table
+	}
+	return nil
+}
+
 // record distributes the mutations of one record.
 func (r *replay) record(rec commitlog.Record) error {
 	if err := r.failed.Load(); err != nil {
@@ -151,6 +161,8 @@ func (r *replay) record(rec commitlog.Record) error {
 	err := request.SplitMutations(rec.Body, func(_, at int, prefix uint64, one []byte) error {
 		t := r.table(schema.UUID(one[:16]))
 		switch {
+		case t == nil && schema.UUID(one[:16]) == notice.Trailer.ID:
+			return nil
 		case t == nil:
 			r.unknown++
 			unsaved = r.strays.add(rec.Sequence, one)
@@ -168,6 +180,9 @@ func (r *replay) record(rec commitlog.Record) error {
 	})
 	if unsaved != nil {
 		return unsaved
+	}
+	if err == nil {
+		err = r.notices.Replay(rec, r.definition)
 	}
 	if err != nil {
 		return fmt.Errorf("segment %s, offset %d: %w: %w", rec.Segment, rec.Offset, err, ErrCorrupt)
@@ -311,8 +326,8 @@ func (r *replay) apply(it *replayItem, segment []byte, sc *scratch) error {
 // recapture adds a replayed record to the change data capture log again, because that log lost the record in the crash.
 func (r *replay) recapture(rec commitlog.Record) error {
 	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
-		if t := r.table(id); t != nil && cdc.Captured(t.table) {
-			return t.table
+		if t := r.definition(id); cdc.Captured(t) {
+			return t
 		}
 		return nil
 	})

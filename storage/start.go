@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/transfer"
@@ -37,6 +38,7 @@ type Stats struct {
 // file name and offset. Missing index entries are rebuilt in the background.
 func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 	e.SetSchema(s)
+	loadNotices(e)
 	var stats Stats
 	if e.log != nil {
 		emptied, err := e.openLog(&stats)
@@ -56,6 +58,13 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		e.noteSchema(s, nil)
 		e.log.Start()
 		e.replayed.Store(0)
+		_, released := e.manifest.Log()
+		e.notices.Start(released, e.log.LastSequence())
+		if e.opts.Restored {
+			e.bg.Report(e.notices.OrderAll(notice.Restored), "checkpoint of the change feeds")
+		} else if stats.LogLost || e.opts.DiskLost || len(stats.Replaced)+len(stats.Overwritten) > 0 {
+			e.bg.Report(e.notices.OrderAll(notice.Lost), "checkpoint of the change feeds")
+		}
 		if e.changes != nil {
 			if err := e.changes.Start(e.log.LastSequence()); err != nil {
 				return stats, err
@@ -69,6 +78,7 @@ func (e *Engine) Replay(s *schema.Snapshot) (Stats, error) {
 		e.bg.Go(e.runMaintenance)
 		if !e.opts.InStep {
 			e.bg.Go(func() { noteLogEnd(e) })
+			e.bg.Go(func() { saveNotices(e) })
 		}
 		e.bg.Go(e.runCleaner)
 		e.bg.Go(e.saver.Run)

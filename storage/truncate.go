@@ -7,6 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/manifest"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -35,7 +36,12 @@ func (e *Engine) Truncate(id schema.UUID, ready func() error) error {
 			list = append(list, s)
 		}
 	}
-	err := e.beforeDiscard(list, false)
+	announced, err := e.notices.Announce(id, notice.Truncated)
+	defer announced()
+	if err != nil {
+		return err
+	}
+	err = e.beforeDiscard(list, false)
 	if ready != nil {
 		if err == nil && e.manifest != nil {
 			err = e.manifest.Commit(manifest.Edit(nil).Reached(0)) // an empty edit, to test that the disk is writable

@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/storage/internal/materialized"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -126,6 +127,11 @@ func (e *Engine) steady(st *table.Store, f func() error) error {
 			e.bases[i].Lock()
 			defer e.bases[i].Unlock()
 		}
+	}
+	announced, err := e.notices.Announce(st.ID, notice.Missed)
+	defer announced()
+	if err != nil {
+		return err
 	}
 	return f()
 }

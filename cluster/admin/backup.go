@@ -65,6 +65,8 @@ type Layout struct {
 	// Switched says that the migration has made this cluster authoritative for the keyspaces in Migrating. Until then, clients may see
 	// rows that this cluster still lacks.
 	Switched bool `json:"switched,omitempty"`
+	// Feeds lists the change feeds.
+	Feeds []SavedFeed `json:"feeds,omitempty"`
 }
 
 // LayoutNode is a member of the ring.

@@ -19,6 +19,8 @@ import (
 
 // Cluster holds what the node that runs the checkup has collected about the cluster.
 type Cluster struct {
+	// Feeds holds the state of the change feeds.
+	Feeds []admin.FeedStatus
 	Nodes []Node
 	// Keyspaces holds the replica placement of system_auth and of each user keyspace, by name.
 	Keyspaces map[string]*ring.Placement
@@ -109,6 +111,7 @@ var checks = []struct {
 	{"clocks", "The clocks agree.", true, clocks},
 	{"repairs", "No repair is late.", true, repairs},
 	{"writes", "No decided write is stuck.", true, stuckWrites},
+	{feedsCheck, "The change feeds keep up.", false, feeds},
 	{"disk", "The disks have room.", true, disks},
 	{"memory", "The filters and summaries that reads need fit into memory.", true, memory},
 	{"settings", "The nodes have the same version and settings.", true, settings},
@@ -126,7 +129,7 @@ func Judge(c *Cluster) admin.Checkup {
 	out := admin.Checkup{Verdict: admin.Safe}
 	silent := addresses(lists.Filter(c.Nodes, func(n Node) bool { return n.Facts == nil }))
 	for _, check := range checks {
-		if check.name == encryptionCheck && !usesEncryption(c) {
+		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 {
 			continue
 		}
 		found := check.find(c)

@@ -21,7 +21,7 @@ func newConsole(cfg *config.Config, node *cluster.Node, t *nativeTransport) *con
 	}
 	o := console.Options{
 		Node: node.Reporter, Inspector: node.Inspector, Repairs: node.Repairs.Repairs, Sample: node.Sampling.Sample,
-		Memory: t.memory, Connect: t.connect, SlowReads: t.sessions.SlowReads, Migration: t.migration.Progress,
+		Memory: t.memory, Connect: t.connect, SlowReads: t.sessions.SlowReads, Migration: t.migration.Progress, Feeds: node.Feeds.Glance,
 	}
 	o.Reach = func(v admin.Visitor) error {
 		if !t.Running() {

@@ -17,8 +17,10 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/console"
+	"github.com/helenusdb/helenus/cluster/instance/sinks"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration"
 	"github.com/helenusdb/helenus/cql/private"
@@ -53,6 +55,8 @@ type Options struct {
 	// Wall replaces the machine's wall clock, and Disk wraps the node's file system. Tests use both to inject faults.
 	Wall func() time.Time
 	Disk func(vfs.FS) vfs.FS
+	// Kafka returns the connector of a sink in feed_sinks. If it is nil, the setting must have no sink that is Kafka.
+	Kafka func(*sinks.Settings) feed.Connector
 	// Name translates a command-line flag into the name that the caller uses for the same option. Error messages show that name. If Name
 	// is nil, they show the flag.
 	Name func(flag string) string
@@ -213,10 +217,15 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err := r.monitor.start(f, r.native); err != nil {
 		return err
 	}
+	outlets, err := feedSinks(cfg, f)
+	if err != nil {
+		return err
+	}
 	o, err := NodeOptions(cfg, f, b, r.native.address, r.log)
 	if err != nil {
 		return err
 	}
+	o.FeedSinks, o.Storage.Feeds.Space = outlets, cfg.CDC.Bytes
 	r.native.disk.Store(o.Encryption)
 	r.native.controls.rails, r.native.controls.self, r.native.memory = o.Storage.Guardrails, o.Internode, o.Storage.Memory
 	if r.Node, err = cluster.Open(ctx, *o); err != nil {

@@ -294,7 +294,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	native.controls.parts = append(native.controls.parts, rails, certificateFiles{native.certs, native.adminCerts, node},
 		cidrGroups{roles}, &authCaches{roles: roles, changed: map[string]string{}})
 	sessions := session.New(session.Options{
-		Access: roles, Backend: node.Backend(), Partitioner: node.Partitioner(), Migration: native.migration,
+		Access: roles, Backend: node.Backend(), Partitioner: node.Partitioner(), Migration: native.migration, Feeds: node.Feeds,
 		Waits: func(write bool) bool { return write && synced || node.HasPeers() || native.migration.Active() },
 		Clock: node.Clock().Request, Cold: node.Proxy.DiskWaits().Cold, Timeouts: node.Settings.Timeouts, NoUse: !cfg.UseStatementsEnabled, PreparedBytes: b.prepared, Guardrails: rails.Rails,
 		ReadLimits: readLimits(&cfg.Clients, native.controls.self), SlowQuery: cfg.Logs.SlowQuery, Log: native.log,

@@ -99,4 +99,15 @@ const (
 
 	// Inspect asks about a node's health, for nodetool checkup and vitals. cluster.Inspector handles it.
 	Inspect Verb = 100
+
+	// The package cluster/feed handles these verbs, which the runner of a change feed sends.
+
+	// FeedFetch acknowledges a node's notices, and asks for the next ones.
+	FeedFetch Verb = 110
+	// FeedSync asks a node to make all its writes durable.
+	FeedSync Verb = 111
+	// FeedBeat says that the runner is alive, and how far it has come.
+	FeedBeat Verb = 112
+	// FeedPull asks the runner for messages, on behalf of a consumer.
+	FeedPull Verb = 113
 )

@@ -81,6 +81,11 @@ var traits = [...]trait{
 	TransactionFinish:  {name: "_TRANSACTION_FINISH", lane: Small, late: true},
 	TransactionOrder:   {name: "_TRANSACTION_ORDER", lane: Small},
 	TransactionNewest:  {name: "_TRANSACTION_NEWEST", lane: Small},
+
+	FeedFetch: {name: "_FEED_FETCH", lane: Small},
+	FeedSync:  {name: "_FEED_SYNC", lane: Small},
+	FeedBeat:  {name: "_FEED_BEAT", lane: Urgent},
+	FeedPull:  {name: "_FEED_PULL", lane: Small},
 }
 
 // trait returns the verb's row of the table.

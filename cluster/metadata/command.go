@@ -31,6 +31,8 @@ type Command struct {
 	Spread bool `json:"spread,omitempty"`
 	// Migration exists since format version 6.
 	Migration *MigrationChange `json:"migration,omitempty"`
+	// Feed exists since format version 10.
+	Feed *FeedChange `json:"feed,omitempty"`
 }
 
 // This interface is the effect of a command. Its apply method edits a shallow copy of the state. So the method must replace maps and
@@ -63,6 +65,9 @@ func (c *Command) change() change {
 	}
 	if c.Migration != nil {
 		is, count = c.Migration, count+1
+	}
+	if c.Feed != nil {
+		is, count = c.Feed, count+1
 	}
 	if count != 1 {
 		return nil
@@ -162,7 +167,9 @@ func (s *State) apply(c *Command) (*State, Outcome) {
 	o := Outcome{Command: c.ID, Epoch: next.Epoch}
 	if err == nil {
 		next.beginWaiting()
-	} else {
+		err = next.followFeeds(s)
+	}
+	if err != nil {
 		next = *s
 		o = Outcome{Command: c.ID, Refused: err.Error()}
 		if r, ok := errors.AsType[*refusal](err); ok {

@@ -424,13 +424,13 @@ func (m *Machine) keep(rd *raft.Ready) error {
 	return m.disk.save(rd.HardState, rd.Entries, snapshot)
 }
 
-// versionOf returns the format version that is needed to store the entries and the snapshot. Moves need V2, a migration needs V6, and a
-// Step names the version that it needs.
+// versionOf returns the format version that is needed to store the entries and the snapshot. Moves need V2, a migration needs V6, a feed
+// needs V10, and a Step names the version that it needs.
 func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Version {
 	v := format.V1
 	var is struct {
 		Bootstrap, Move *struct{}
-		Migration       *struct{}
+		Migration, Feed *struct{}
 		Spread          bool
 		LastMove        uint64 `json:"last_move"`
 		Lost            []struct{}
@@ -443,6 +443,9 @@ func versionOf(entries []*raftpb.Entry, snapshot *raftpb.Snapshot) format.Versio
 			}
 			if is.Migration != nil {
 				v = max(v, format.V6)
+			}
+			if is.Feed != nil {
+				v = max(v, format.V10)
 			}
 		}
 	}

@@ -43,6 +43,8 @@ type State struct {
 	// Format is the newest storage format that any change in the log has needed so far, or 0. All nodes support that format.
 	Format    format.Version
 	Migration Migration
+	// Feeds holds the change feeds in the order of their names.
+	Feeds []*Feed
 
 	partitioner token.Partitioner
 	// This is the second ring that writes must reach while nodes move, besides the ring that reads use. For each move, it has the new
@@ -94,6 +96,7 @@ type stateRecord struct {
 	Format format.Version         `json:"format,omitempty"`
 
 	Migration Migration `json:"migration,omitzero"`
+	Feeds     []*Feed   `json:"feeds,omitempty"`
 }
 
 // NodeRecord is a node in JSON, as commands and snapshots hold it.
@@ -127,7 +130,7 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 // encode encodes the state. decodeState decodes the result.
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
-	r.Format, r.Migration = s.Format, s.Migration
+	r.Format, r.Migration, r.Feeds = s.Format, s.Migration, s.Feeds
 	r.Nodes = lists.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
 	r.Schema = lists.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
@@ -144,7 +147,7 @@ func decodeState(b []byte, base *schema.Snapshot) (*State, error) {
 		return nil, err
 	}
 	s := &State{Epoch: r.Epoch, Generation: r.Generation, Cluster: r.Cluster, partitioner: p, outcomes: outcomes{}.with(r.Outcomes...), Motion: r.Motion, Reused: r.Reused}
-	s.Format, s.Migration = r.Format, r.Migration
+	s.Format, s.Migration, s.Feeds = r.Format, r.Migration, r.Feeds
 	nodes := make([]*ring.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		if nodes[i], err = r.Nodes[i].node(p); err != nil {

@@ -18,7 +18,7 @@ const module = "github.com/helenusdb/helenus"
 // cql/backoff, cql/invariant, cql/lists, cql/percore, cql/persistent, cql/ram, cql/tuning and cql/wake. A package without a row here fails the
 // test: give it its floor before its code.
 var floors = map[string]string{
-	".": "cluster/instance cluster/instance/config storage/vfs cluster/instance/keysource",
+	".": "cluster/admin cluster/instance cluster/instance/config storage/vfs cluster/instance/keysource",
 
 	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
 
@@ -27,7 +27,8 @@ var floors = map[string]string{
 		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema cql/textfile cql/token cql/wire storage storage/disks storage/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
-		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt",
+		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka",
+	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cql/token",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
 		"cql/textfile cql/types cql/wire parser/complete",
@@ -44,10 +45,12 @@ var floors = map[string]string{
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail cql/latency cql/schema cql/server cql/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
-		"storage/vfs cluster/instance/keysource cluster/instance/secret cql/private storage/crypt",
+		"storage/vfs cluster/instance/keysource cluster/instance/secret cql/private storage/crypt cluster/feed cluster/instance/sinks",
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
 		"planner/session",
-	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema cql/textfile storage storage/commitlog cluster/instance/keysource",
+	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema cql/textfile storage storage/commitlog " +
+		"cluster/instance/keysource cluster/instance/sinks",
+	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
 	"cluster/migration": "cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",
 	"cluster/internal/origin": "cluster/admin cluster/ring cql cql/schema cql/socket cql/token cql/types planner planner/exec storage/request " +
@@ -59,7 +62,11 @@ var floors = map[string]string{
 		"cluster/metrics cluster/ring cluster/stream cluster/system cql cql/guardrail cql/latency cql/schema cql/token cql/types " +
 		"cql/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
 		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
-		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt",
+		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt " +
+		"cluster/feed storage/notice",
+	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql cql/private " +
+		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
+	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
 	"cluster/foreign": "cluster/ring cluster/system cql/schema cql/token cql/types storage/commitlog storage/folder storage/offline " +
 		"storage/sstable storage/transfer storage/vfs",
 	"cluster/instance/keysource": "cluster/instance/secret cql/certs storage/crypt",
@@ -120,7 +127,7 @@ var floors = map[string]string{
 		"storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
 		"storage/internal/indexing storage/internal/materialized storage/internal/memtable storage/manifest storage/merge " +
 		"storage/reading storage/request storage/row storage/sampler storage/savedcache storage/snapshot storage/sstable " +
-		"storage/table storage/transfer storage/vfs",
+		"storage/table storage/transfer storage/vfs storage/notice",
 	"storage/transfer": "cql/schema cql/token storage/commitlog storage/disks storage/folder storage/internal/background storage/manifest " +
 		"storage/request storage/row storage/sstable storage/table storage/vfs",
 	"storage/offline": "cql/schema cql/types storage/compaction storage/folder storage/format storage/manifest storage/merge storage/row " +
@@ -130,7 +137,7 @@ var floors = map[string]string{
 		"storage/vfs",
 	"storage/savedcache": "cql/schema storage/commitlog storage/folder storage/internal/cache storage/internal/rowcache storage/manifest " +
 		"storage/reading storage/request storage/row storage/sstable storage/table storage/vfs",
-	"storage/archive": "cql/schema storage/commitlog storage/format storage/internal/background storage/request storage/row storage/vfs",
+	"storage/archive": "cql/schema storage/commitlog storage/format storage/internal/background storage/notice storage/request storage/row storage/vfs",
 	"storage/reading": "cql cql/guardrail cql/latency cql/schema cql/token storage/answer storage/attached storage/compaction " +
 		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest " +
 		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table cql/private",
@@ -153,6 +160,7 @@ var floors = map[string]string{
 	"storage/internal/materialized": "cql cql/schema cql/token storage/request storage/row",
 	"storage/internal/rowcache":     "cql/schema cql/token storage/row",
 	"storage/cdc":                   "cql/schema cql/types storage/commitlog storage/format storage/request storage/row storage/vfs",
+	"storage/notice":                "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/disks":                 "storage/sstable storage/vfs",
 	"storage/crypt":                 "storage/vfs",
 	"storage/reserve":               "storage/vfs",

@@ -56,8 +56,11 @@ DELETE FROM f.kinds USING TIMESTAMP 100 WHERE k = 2 AND c > 10 AND c < 15
 !snapshot -t first f
 GUEST
 MIGRATE
+CREATE CHANGEFEED waiting FOR f.people, f.dense
+ALTER CHANGEFEED waiting PAUSE
 AGAIN
 DELETE FROM f.people WHERE id = 7
+DELETE FROM f.dense WHERE k = 3 AND a < 10
 ALTER TABLE f.kinds DROP gone
 ALTER TABLE f.kinds ADD later int
 CREATE TABLE f.dropped (k int PRIMARY KEY)
@@ -79,6 +82,7 @@ var laterReads = map[string]format.Version{
 	"SELECT c FROM f.kinds WHERE t LIKE '%xt 1%'": format.V5, "SELECT c FROM f.kinds WHERE t : '12'": format.V5,
 	"SELECT c FROM f.kinds ORDER BY v ANN OF [1, 1] LIMIT 100": format.V5, "SELECT * FROM g.moved": format.V6, "SELECT * FROM f.late": format.V7,
 	"SELECT * FROM f.accounts": format.V8, "SELECT * FROM f.accounts WHERE k IN (1, 39, 100, 101, 102, 103)": format.V8,
+	"DESCRIBE CHANGEFEEDS": format.V10,
 }
 
 func readsOf(v format.Version) []string {
@@ -111,7 +115,8 @@ func TestFormats(t *testing.T) {
 		data := filepath.Join(t.TempDir(), "node")
 		unpack(t, name+".tar.gz", data)
 		for _, when := range []string{"as it was left", "after a restart"} {
-			cmd := command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data)
+			admin := spareport.Number(t)
+			cmd := command(t, "start", "--port", "0", "--admin-port", admin, "--data-dir", data)
 			if v >= format.V9 {
 				cmd.Env = append(cmd.Environ(), formatKey(t))
 			}
@@ -122,12 +127,25 @@ func TestFormats(t *testing.T) {
 					t.Errorf("format %d, %s, %s:\n got %q\nwant %q", v, when, q, got, want[q])
 				}
 			}
+			if v >= format.V10 && when == "after a restart" {
+				checkRecordedFeed(t, r, admin)
+			}
 			n.stop(t)
 		}
 		// Downgrade: the release that wrote the folder must still be able to open it.
 		if m, err := format.ReadMark(vfs.OS{}, data); err != nil || m.Version != v {
 			t.Errorf("format %d: opening it has brought the folder to %+v, %v", v, m, err)
 		}
+	}
+}
+
+// checkRecordedFeed checks that the notices of the recorded folder are still there: the feed sends the later changes, and scans nothing.
+func checkRecordedFeed(t *testing.T, r *rawClient, admin string) {
+	r.query("ALTER CHANGEFEED waiting RESUME")
+	out, err := command(t, "feed", "tail", "waiting", "--until-now", "--host", "127.0.0.1:"+admin).Output()
+	count := func(op string) int { return strings.Count(string(out), `{"op":"`+op+`"`) }
+	if err != nil || count("u") != 60 || count("d") != 5 || count("r")+count("m") > 0 {
+		t.Errorf("the feed sends (%v):\n%s", err, out)
 	}
 }
 

@@ -42,7 +42,7 @@ func run(args []string) int {
 	if len(args) == 0 || args[0] != "start" && args[0] != "cassandra" { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
-		root.AddCommand(keygenCommand(), decryptCommand())
+		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand())
 	}
 	arrange(root)
 	root.SetArgs(folderNamedAsStep(longPassword(args)))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/kafka"
 	"github.com/helenusdb/helenus/cql"
 )
 
@@ -50,6 +51,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err := takeFaults(&f.Options); err != nil {
 		return err
 	}
+	f.Kafka = kafka.Connector
 	r, err := instance.Launch(ctx, cfg, &f.Options, &b, log)
 	if err != nil {
 		return err

@@ -178,6 +178,9 @@ func (t *trouble) truncateTable() (afterwards func()) {
 // dropTable and clearsnapshot must work on a full disk.
 func (t *trouble) dropTable() (afterwards func()) {
 	h := pick(t.rand, t.tables.all())
+	if t.mirror.begun { // no other table can be dropped while it has a feed
+		h = t.tables.viewed
+	}
 	checkSaved := t.expectSaved(t.victims[0], h)
 	if t.dropped = h; t.disk == faults.Full {
 		t.define(t.tables.drop(h)...)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -52,6 +53,9 @@ func (w *week) recreate() {
 			w.createKeyspace()
 		} else {
 			h := pick(w.rand, w.tables.all())
+			if slices.Contains(fedTables, h.name) {
+				w.dropFeed()
+			}
 			w.define(append(w.tables.drop(h), w.tables.create(h)...)...)
 			h.empty(w.step(), true)
 		}
@@ -61,6 +65,7 @@ func (w *week) recreate() {
 }
 
 func (w *week) dropKeyspace() {
+	w.dropFeed()
 	w.define("DROP KEYSPACE IF EXISTS week")
 	w.load.bank.close()
 	for _, h := range w.tables.all() {
@@ -162,6 +167,8 @@ func (w *week) closeWeek() {
 	w.checkSchema()
 	w.repairAll(true)
 	w.checkLocks(w.tables.locks.keys())
+	w.openFeed()
+	w.load.hold(w.checkFeed)
 	if w.unrestored {
 		w.check()
 		w.restore()

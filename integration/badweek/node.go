@@ -2,11 +2,13 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -130,21 +132,34 @@ func (n *node) destroy() {
 
 // call runs a verb of nodetool. answer may be nil.
 func (n *node) call(verb string, arguments, answer any) error {
+	err := callAt(context.Background(), n.address, verb, arguments, answer)
+	if _, silent := errors.AsType[*url.Error](err); silent {
+		return fmt.Errorf("%w; %v says: %s", err, n, n.said(2))
+	}
+	return err
+}
+
+// callAt runs a verb of nodetool on the node at an address.
+func callAt(ctx context.Context, address, verb string, arguments, answer any) error {
 	body, err := json.Marshal(arguments)
 	if err != nil {
 		return err
 	}
-	c := http.Client{Timeout: patience, Transport: adminTransport}
-	res, err := c.Post(fmt.Sprintf("http://%s:%d/v1/%s", n.address, admin.DefaultPort, verb), "application/json", bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s:%d/v1/%s", address, admin.DefaultPort, verb), bytes.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("%w; %v says: %s", err, n, n.said(2))
+		return err
+	}
+	r.Header.Set("Content-Type", "application/json")
+	res, err := (&http.Client{Timeout: patience, Transport: adminTransport}).Do(r)
+	if err != nil {
+		return err
 	}
 	defer res.Body.Close()
 	if body, err = io.ReadAll(res.Body); err != nil {
 		return err
 	}
 	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("nodetool %s on %v: %s", verb, n, bytes.TrimSpace(body))
+		return fmt.Errorf("nodetool %s on %s: %s", verb, address, bytes.TrimSpace(body))
 	}
 	if answer == nil {
 		return nil

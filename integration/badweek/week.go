@@ -20,6 +20,7 @@ type week struct {
 	*fleet
 	tables *tables
 	load   *load
+	mirror mirror
 	// session is the operator's.
 	session session
 	// rand belongs to the running step.
@@ -116,6 +117,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 			}
 		}
 	}
+	w.mirror.close()
 	w.close()
 	application.Wait()
 	w.colleagues.Wait()
@@ -195,6 +197,7 @@ func (w *week) take(number int, s step) {
 	w.settle()
 	finish()
 	w.openBank()
+	w.openFeed()
 	w.note("  check")
 	w.load.burst(10)
 	w.check()

@@ -7,7 +7,7 @@
 // With -ring each system runs on three nodes with replication factor 3 and is used at QUORUM. The output then also has
 // the processor time that Helenus nodes spend on messages to each other.
 //
-// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -cores and -serial select the other measurements of docs/performance.md.
+// -shapes, -scans, -index, -sizes, -dense, -far, -transfers, -burst, -feed, -cores and -serial select the other measurements of docs/performance.md.
 //
 // The servers take turns within each round, so that changes in the machine's speed affect them all. Each figure is the
 // median of the rounds. One node and -sizes end with a profile: what each microsecond is spent on.
@@ -58,6 +58,8 @@ var (
 	python  = flag.String("python", "", "with -index: a Python that has the packages of index.sh; without it there are no embeddings and no faiss")
 	encrypt = flag.Bool("encrypt", false, "encrypt the files of Helenus at rest; -before with the same program then shows what that costs")
 	before  = flag.String("before", "", "an earlier build of Helenus to measure in the same rounds as one node, or with -scans, -far or -ring; with -index or -dense it replaces Cassandra")
+
+	feedRate = flag.Int("feed", 0, "measure a change feed on three nodes, with so many writes a second")
 	// With little memory for memtables, both servers flush and compact during the measurement; the size of their data
 	// is compared afterwards.
 	memtable = flag.Int("memtable", 0, "memory for memtables in MiB, for both servers; 0 means their defaults")
@@ -97,7 +99,7 @@ func main() {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if *report != "" && (*scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *burst+*grow+*far+*bank > 0) {
+	if *report != "" && (*scans || *shaped || *indexes || *cores || *serial || *sizes != "" || *dense > 0 || *feedRate+*burst+*grow+*far+*bank > 0) {
 		log.Print("bench: -json has no effect: only one node and -ring write it")
 	}
 	if err := run(flag.Arg(0)); err != nil {
@@ -128,6 +130,8 @@ func run(bin string) error {
 		return runFar(bin, dir)
 	case *bank > 0:
 		return runTransfers(bin, dir, *bank)
+	case *feedRate > 0:
+		return runFeed(bin, dir)
 	case *ring:
 		return runRings(bin, dir)
 	case *sizes != "":

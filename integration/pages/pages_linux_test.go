@@ -74,7 +74,7 @@ func TestPages(t *testing.T) {
 			var out bytes.Buffer
 			cmd := exec.Command(self, "-test.run=^TestPages$", "-test.v", "-test.timeout=15m")
 			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root()}, &out, &out
-			if cmd.Dir = t.TempDir(); filepath.Base(page) == "tutorial.md" {
+			if cmd.Dir = t.TempDir(); tutorials[filepath.Base(page)] != "" {
 				cmd.Env = append(cmd.Env, prepareTutorial(t, page, cmd.Dir)...)
 			}
 			cmd.SysProcAttr = &syscall.SysProcAttr{
@@ -111,7 +111,7 @@ func runPage(t *testing.T, page string) {
 	defer r.stop()
 	r.run(`mkdir "$HOME"/.cassandra && cat > "$HOME"/.cassandra/cqlshrc`, "[connection]\ntimeout = 60\nrequest_timeout = 60\n") // for busy machines
 	switch filepath.Base(page) {
-	case "tutorial.md":
+	case "tutorial.md", "feeds.md":
 		r.tutorial(text)
 		return
 	case "indexes.md":

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/helenusdb/helenus/integration/feeds"
 	"github.com/helenusdb/helenus/integration/start"
 )
 
@@ -19,9 +20,14 @@ var (
 	fetches = regexp.MustCompile(`^(go mod|python3 -m venv|venv/bin/pip|mvn|npm) `)
 	// beyondGo are the programs that only make tutorial runs.
 	beyondGo = regexp.MustCompile(`^(venv/bin/python|java|node) `)
+	// needsKafka are the commands that only make feeds runs.
+	needsKafka = regexp.MustCompile(`^(go run \. -n|helenus nodetool feeds)`)
 	// noHardware is what the Java driver says in a network that has only loopback.
 	noHardware = regexp.MustCompile(`.*MacAddressUtil.*\n.*usable hardware address.*\n`)
 )
+
+// tutorials maps each page that shows files and the output of its commands to the folder of those files.
+var tutorials = map[string]string{"tutorial.md": "tutorial", "feeds.md": "feeds/example"}
 
 // whole is set by make tutorial.
 var whole = os.Getenv("TUTORIAL") == "whole"
@@ -39,7 +45,7 @@ func steps(t *testing.T, page string) (all []step) {
 				command, output, _ := strings.Cut(part, "\n")
 				all = append(all, step{command: command, text: output})
 			}
-		default:
+		case m[3] != "json" && m[3] != "yaml": // such a block only shows a form
 			t.Errorf("this block is neither a file nor commands:\n%s", m[0])
 		}
 	}
@@ -47,15 +53,21 @@ func steps(t *testing.T, page string) (all []step) {
 }
 
 func TestTutorialShowsItsFiles(t *testing.T) {
-	docs, folder := filepath.Join(start.Root(), "docs"), filepath.Join(start.Root(), "integration", "tutorial")
+	for page, folder := range tutorials {
+		checkFiles(t, page, filepath.Join(start.Root(), "integration", folder))
+	}
+}
+
+func checkFiles(t *testing.T, page, folder string) {
+	docs := filepath.Join(start.Root(), "docs")
 	shown := []string{"eslint.config.mjs"}
-	for _, s := range steps(t, readFile(t, docs, "tutorial.md")) {
+	for _, s := range steps(t, readFile(t, docs, page)) {
 		if s.file == "" {
 			continue
 		}
 		shown = append(shown, s.file)
 		if filepath.Join(docs, s.link) != filepath.Join(folder, s.file) || s.text != readFile(t, folder, s.file) {
-			t.Errorf("the tutorial does not show and link integration/tutorial/%s as it is", s.file)
+			t.Errorf("%s does not show and link %s as it is", page, s.file)
 		}
 	}
 	files, err := os.ReadDir(folder)
@@ -64,7 +76,7 @@ func TestTutorialShowsItsFiles(t *testing.T) {
 	}
 	for _, f := range files {
 		if !f.IsDir() && !slices.Contains(shown, f.Name()) {
-			t.Errorf("the tutorial lacks %s", f.Name())
+			t.Errorf("%s lacks %s", page, f.Name())
 		}
 	}
 }
@@ -98,7 +110,7 @@ func prepareTutorial(t *testing.T, page, dir string) []string {
 		}
 	}
 	run("rm " + strings.Join(files, " ")) // the reader gets each at its step
-	env := []string{"GOPROXY=off", "TUTORIAL=" + os.Getenv("TUTORIAL")}
+	env := []string{"GOPROXY=off", "TUTORIAL=" + os.Getenv("TUTORIAL"), feeds.JarsVariable + "=" + os.Getenv(feeds.JarsVariable)}
 	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS", "GOTOOLCHAIN", "CGO_ENABLED"} {
 		env = append(env, name+"="+run("go env "+name))
 	}
@@ -113,8 +125,18 @@ func (s step) write(t *testing.T, dir string) {
 
 // tutorial runs the commands, and compares their output with the page. There "..." stands for any text.
 func (r *reader) tutorial(page string) {
+	hasKafka := os.Getenv(feeds.JarsVariable) != ""
+	if hasKafka {
+		broker, err := feeds.NewBroker(feeds.BrokerOptions{Dir: r.TempDir(), Port: "9092", ControllerPort: "9093"})
+		if err != nil {
+			r.Fatal(err)
+		}
+		defer broker.Kill()
+	}
 	for _, s := range steps(r.T, page) {
 		switch {
+		case !hasKafka && needsKafka.MatchString(s.command):
+			r.Log("left to make feeds:", s.command)
 		case s.file != "":
 			s.write(r.T, ".")
 		case !whole && (beyondGo.MatchString(s.command) || fetches.MatchString(s.command) && !strings.HasPrefix(s.command, "go mod init")):

@@ -65,7 +65,7 @@ var bugs = []bug{
 	{"the older deletion wins", "storage/row/reconcile.go", "if e.Supersedes(d) {", "if d.Supersedes(e) && !e.IsLive() {", replica, "TestRows"},
 	{"digests leave out timestamps and expiry", "storage/answer/answer.go", "h1, h2 := murmur3.Sum128(encoded)", valuesOnly, replica, "TestRows"},
 	{"a read does not wait for the repair of replicas", coordinator + "readrepair.go",
-		"if err != nil || m.rd.Table.Options.ReadRepair == \"NONE\" ||", "if err != nil || m != nil ||", replica, "TestRegisters"},
+		"if err != nil || m.rd.Table.Options.ReadRepair == \"NONE\" && !m.levels ||", "if err != nil || m != nil ||", replica, "TestRegisters"},
 	{"a batch is forgotten before it is written", coordinator + "batch.go",
 		"c.writeAll(ms, cl, made, func(err error) {\n\t\t\tif err == nil {\n\t\t\t\tb.remove()\n\t\t\t}", "b.remove()\n\t\tc.writeAll(ms, cl, made, func(err error) {",
 		replica, "TestBatches"},
@@ -210,7 +210,7 @@ type trial struct {
 }
 
 func trials(root, dir string, seeds int) (all []trial) {
-	for _, b := range slices.Concat(bugs, migrationBugs, transactionBugs) {
+	for _, b := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs) {
 		all = append(all, trial{b.name, b.edits(), func() (string, string, error) { return b.plant(root, dir, seeds) }})
 	}
 	for _, m := range safeguards {

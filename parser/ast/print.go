@@ -539,7 +539,7 @@ func (s *Other) String() string { return s.Text }
 // describeWords holds the text of each kind of DESCRIBE, up to the name.
 var describeWords = [...]string{
 	"KEYSPACES", "TABLES", "TYPES", "FUNCTIONS", "AGGREGATES", "SCHEMA", "CLUSTER", "KEYSPACE", "TABLE", "INDEX",
-	"MATERIALIZED VIEW", "TYPE", "FUNCTION", "AGGREGATE", "",
+	"MATERIALIZED VIEW", "TYPE", "FUNCTION", "AGGREGATE", "", "CHANGEFEED",
 }
 
 // String returns the statement as CQL.
@@ -554,7 +554,7 @@ func (s *Describe) String() string {
 			if s.Target.Keyspace != "" {
 				p.words(" ", ident(s.Target.Keyspace))
 			}
-		case cql.DescribeTable, cql.DescribeIndex, cql.DescribeView:
+		case cql.DescribeTable, cql.DescribeIndex, cql.DescribeView, cql.DescribeFeed:
 			p.words(" ", s.Target.String())
 		case cql.DescribeType:
 			p.words(" ", s.Target.typeName())

@@ -28,8 +28,13 @@ func (p *place) keywords(word string) []string {
 	case isCommand:
 	case p.begins("COPY"):
 		listed = p.copyKeywords()
+	case p.isAboutFeed():
+		listed = p.feedKeywords()
 	default:
-		return p.accepted(slices.DeleteFunc(allKeywords(), unwanted))
+		listed = p.accepted(slices.DeleteFunc(allKeywords(), unwanted))
+	}
+	if len(p.tokens) == 1 && p.follows("CREATE", "ALTER", "DROP", "DESCRIBE", "DESC") {
+		listed = append(slices.Clip(listed), "CHANGEFEED")
 	}
 	return slices.DeleteFunc(slices.Clone(listed), unwanted)
 }

@@ -42,6 +42,8 @@ func (p *place) names(ctx context.Context) []string {
 // named as in system_schema.
 func (p *place) objects() []string {
 	switch {
+	case p.isAboutFeed():
+		return p.feedObjects()
 	case p.begins("CREATE") && !p.follows("ON", "FROM"):
 	case p.follows("USE", "KEYSPACE"):
 		return []string{"keyspace"}
@@ -59,7 +61,7 @@ func (p *place) objects() []string {
 // This method returns the column names of the statement's table, or nil if a column name cannot come next.
 func (p *place) columns(ctx context.Context) []string {
 	inValues := p.has("VALUES") || p.begins("COPY") && (p.has("FROM") || p.has("TO"))
-	if inValues || p.has("WITH") || !p.follows("SELECT", "DISTINCT", "JSON", "DELETE", "WHERE", "AND", "SET", "IF", "BY", "DROP", "RENAME", "(", ",") {
+	if inValues || p.isAboutFeed() || p.has("WITH") || !p.follows("SELECT", "DISTINCT", "JSON", "DELETE", "WHERE", "AND", "SET", "IF", "BY", "DROP", "RENAME", "(", ",") {
 		return nil
 	}
 	for i := 1; i < len(p.all); i++ {

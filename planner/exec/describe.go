@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"context"
 	"encoding/binary"
 	"maps"
 	"slices"
@@ -26,14 +25,14 @@ var errDescribeChanged = cql.Invalidf("The schema has changed since the previous
 
 // Describe executes DESCRIBE. The parameter "current" is the session's current keyspace, or "" if there is none. The paging state consists
 // of the schema version and the number of rows already returned. Source: org.apache.cassandra.cql3.statements.DescribeStatement.
-func Describe(_ context.Context, w Writer, p *planner.DescribePlan, current string, o *Options, sink Sink) (Result, error) {
+func Describe(w Writer, p *planner.DescribePlan, feeds []schema.Description, current string, o *Options, sink Sink) (Result, error) {
 	def := p.Def
 	def.Current = current
 	if def.Kind == cql.DescribeCluster {
 		return Result{}, describeCluster(w.Describe(), current != "", sink)
 	}
 	snap := w.Schema()
-	list, err := schema.Describe(snap, def)
+	list, err := schema.DescribeWithFeeds(snap, def, feeds)
 	if err != nil {
 		return Result{}, err
 	}

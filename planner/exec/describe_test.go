@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"context"
 	"errors"
 	"testing"
 
@@ -30,7 +29,7 @@ func TestDescribe(t *testing.T) {
 	o := Options{PageSize: 2}
 	for pages := 0; ; pages++ {
 		sink := &rowSink{}
-		res, err := Describe(context.Background(), n.memory, listing, "ks", &o, sink)
+		res, err := Describe(n.memory, listing, nil, "ks", &o, sink)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,17 +53,17 @@ func TestDescribe(t *testing.T) {
 		t.Errorf("names %q", names)
 	}
 
-	res, err := Describe(context.Background(), n.memory, listing, "ks", &Options{PageSize: 1}, &rowSink{})
+	res, err := Describe(n.memory, listing, nil, "ks", &Options{PageSize: 1}, &rowSink{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.must(t, "CREATE TABLE d (k int PRIMARY KEY)")
-	_, err = Describe(context.Background(), n.memory, listing, "ks", &Options{PagingState: res.PagingState}, &rowSink{})
+	_, err = Describe(n.memory, listing, nil, "ks", &Options{PagingState: res.PagingState}, &rowSink{})
 	if !errors.Is(err, errDescribeChanged) {
 		t.Errorf("a page of an older schema: %v", err)
 	}
 	for _, state := range [][]byte{{}, {1, 2, 3}, append(res.PagingState[:16:16], 0xff, 0xff, 0xff, 0xff), make([]byte, 1<<20)} {
-		if _, err := Describe(context.Background(), n.memory, listing, "ks", &Options{PagingState: state}, &rowSink{}); err == nil {
+		if _, err := Describe(n.memory, listing, nil, "ks", &Options{PagingState: state}, &rowSink{}); err == nil {
 			t.Errorf("a paging state of %d bytes was accepted", len(state))
 		}
 	}
@@ -72,7 +71,7 @@ func TestDescribe(t *testing.T) {
 	cluster := &planner.DescribePlan{Def: schema.DescribeDef{Kind: cql.DescribeCluster}}
 	for current, columns := range map[string]int{"": 3, "ks": 4} {
 		sink := &rowSink{}
-		if _, err := Describe(context.Background(), describedCluster{n.memory}, cluster, current, &Options{}, sink); err != nil {
+		if _, err := Describe(describedCluster{n.memory}, cluster, nil, current, &Options{}, sink); err != nil {
 			t.Fatal(err)
 		}
 		if len(sink.columns) != columns || len(sink.rows) != 1 || string(sink.rows[0][0]) != "Test Cluster" {

@@ -109,6 +109,8 @@ func schemaType(st ast.Statement) (string, ast.Name) {
 		return "CREATE_AGGREGATE", st.Name
 	case *ast.DropFunction:
 		return map[bool]string{false: "DROP_FUNCTION", true: "DROP_AGGREGATE"}[st.Aggregate], st.Name
+	case *ast.Feed:
+		return st.Verb() + "_CHANGEFEED", ast.Name{Name: st.Name}
 	case *ast.Other:
 		return strings.ReplaceAll(st.What, " ", "_"), ast.Name{}
 	}

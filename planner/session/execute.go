@@ -146,7 +146,9 @@ func (k *call) answer(ctx context.Context, st *statement, prepared bool, p *wire
 	case *planner.AccessPlan:
 		return k.result(k.h.o.Access.Run(ctx, k.c.c.User(), body, &k.out))
 	case *planner.DescribePlan:
-		return k.result(exec.Describe(ctx, k.h.o.Backend, body, k.c.current(), &k.opts, &k.out))
+		return k.result(k.describe(body))
+	case *planner.FeedPlan:
+		return k.result(k.changeFeed(ctx, body))
 	}
 	return cql.Serverf("cannot execute a plan of type %T", st.plan.Body)
 }

@@ -39,6 +39,8 @@ type Options struct {
 	Partitioner token.Partitioner
 	// Migration may be nil.
 	Migration Migration
+	// Feeds may be nil.
+	Feeds Feeds
 	// BatchLimits are the size thresholds at which a batch causes a warning or an error.
 	BatchLimits exec.BatchLimits
 	// ReadLimits limits the size of results; nil means no limit.

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -162,9 +163,16 @@ func (r *restore) segment(ctx context.Context, name string) error {
 
 // record applies the mutations of a commit log record. It skips mutations that are later than the restore's point in time.
 func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
-	ms, err := request.DecodeMutations(rec.Body, r.to.Table)
+	hasTrailer := false
+	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
+		hasTrailer = id == notice.Trailer.ID
+		return r.to.Table(id)
+	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
+	}
+	if hasTrailer {
+		ms = ms[:len(ms)-1]
 	}
 	keep := ms[:0]
 	for i := range ms {

@@ -21,18 +21,19 @@ type Version uint32
 //	saved cache                  nowhere: unreadable ones are ignored
 //	SSTable                      its name: Cassandra's versions
 const (
-	V1 Version = 1 // written by the first release
-	V2 Version = 2 // moves in the metadata log; several data directories, listed in the file data.directories
-	V3 Version = 3 // user functions and aggregates in the schema
-	V4 Version = 4 // compact tables, masks, constraints, comments and labels in the schema
-	V5 Version = 5 // SASI indexes and index_analyzer in the schema
-	V6 Version = 6 // a live migration in the metadata log
-	V7 Version = 7 // expiry times after 2038, which earlier programs would cut short
-	V8 Version = 8 // transactional tables in the schema, and the votes on their transactions
-	V9 Version = 9 // encrypted files (storage/crypt)
+	V1  Version = 1  // written by the first release
+	V2  Version = 2  // moves in the metadata log; several data directories, listed in the file data.directories
+	V3  Version = 3  // user functions and aggregates in the schema
+	V4  Version = 4  // compact tables, masks, constraints, comments and labels in the schema
+	V5  Version = 5  // SASI indexes and index_analyzer in the schema
+	V6  Version = 6  // a live migration in the metadata log
+	V7  Version = 7  // expiry times after 2038, which earlier programs would cut short
+	V8  Version = 8  // transactional tables in the schema, and the votes on their transactions
+	V9  Version = 9  // encrypted files (storage/crypt)
+	V10 Version = 10 // change feeds in the metadata log, and their notices (storage/notice)
 
 	// Newest is the latest version that this program knows.
-	Newest = V9
+	Newest = V10
 )
 
 // NewerError says that a file or folder has a version that this program does not know.

@@ -122,6 +122,12 @@ func (ts *Set) BeginWrite() Write { return Write{ts.gate.RLock()} }
 // End ends the write.
 func (w Write) End() { w.gate.RUnlock() }
 
+// AwaitWrites returns when all writes that have begun so far have ended.
+func (ts *Set) AwaitWrites() {
+	ts.gate.Lock()
+	defer ts.gate.Unlock()
+}
+
 // AsWrite calls the given function between BeginWrite and Write.End.
 func (ts *Set) AsWrite(add func()) {
 	defer ts.BeginWrite().End()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
+	"github.com/helenusdb/helenus/cluster/instance/sinks"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
@@ -51,8 +52,9 @@ type Config struct {
 	PhiConvictThreshold      float64
 	Internode                Internode
 	Streaming                Streaming
-	Keys                     []keysource.Source // the entries of encryption_at_rest
-	DataDir, CommitlogDir    string             // an empty CommitlogDir means a folder in DataDir
+	Keys                     []keysource.Source         // the entries of encryption_at_rest
+	FeedSinks                map[string]*sinks.Settings // the entries of feed_sinks
+	DataDir, CommitlogDir    string                     // an empty CommitlogDir means a folder in DataDir
 	MoreDataDirs             []string
 	DiskPolicy, CommitPolicy string
 	Snitch, DC, Rack         string

@@ -152,7 +152,7 @@ var settings = slices.Concat([]setting{
 	truth("auto_snapshot", func(c *Config) *bool { return &c.AutoSnapshot }),
 	duration("auto_snapshot_ttl", "", func(c *Config) *time.Duration { return &c.AutoSnapshotTTL }),
 	size("prepared_statements_cache_size", "prepared_statements_cache_size_mb", "MiB", func(c *Config) *int64 { return &c.PreparedStatementsBytes }),
-}, internodeSettings, streamingSettings, atRestSettings, cdcSettings, diskSettings, clientSettings, tableSettings, logSettings, functionSettings,
+}, internodeSettings, streamingSettings, atRestSettings, feedSettings, cdcSettings, diskSettings, clientSettings, tableSettings, logSettings, functionSettings,
 	accessSettings(), liveSettings(), guardrailSettings(),
 	addressSettings("listen", func(c *Config) *string { return &c.ListenAddress }, func(c *Config) *netInterface { return &c.ListenInterface }),
 	addressSettings("rpc", func(c *Config) *string { return &c.RPCAddress }, func(c *Config) *netInterface { return &c.RPCInterface }))

@@ -60,6 +60,8 @@ type Options struct {
 	SlowReads func() []session.SlowRead
 	// Migration returns this node's progress in a live migration.
 	Migration func() admin.MigrationProgress
+	// Feeds returns the state of the change feeds.
+	Feeds func() []admin.FeedStatus
 }
 
 // Console implements admin.Console.

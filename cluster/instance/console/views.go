@@ -50,13 +50,27 @@ type clusterView struct {
 	Streams     []admin.Stream          `json:"streams,omitempty"`
 	Repairs     []admin.RepairSession   `json:"repairs"`
 	Migration   admin.MigrationProgress `json:"migration,omitzero"`
+	Feeds       []admin.FeedStatus      `json:"feeds,omitempty"`
 }
 
 func (k *call) cluster(_ context.Context, a admin.KeyspaceArguments) (clusterView, error) {
 	n := k.opts.Node
 	status, err := n.Status(a.Keyspace)
 	d := n.DescribeCluster()
-	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, k.opts.Repairs(), k.opts.Migration()}, err
+	return clusterView{admin.Ring{Status: status, Tokens: n.Tokens()}, d.Partitioner, d.Keyspaces, n.NetStats().Streams, k.opts.Repairs(), k.opts.Migration(), k.feeds()}, err
+}
+
+// feeds returns the state of the change feeds. The texts of a feed may name a row's key, so a node that requires logins leaves them to nodetool.
+func (k *call) feeds() []admin.FeedStatus {
+	all := k.opts.Feeds()
+	for i := 0; k.opts.Superuser != nil && i < len(all); i++ {
+		for _, text := range []*string{&all[i].Reason, &all[i].Error, &all[i].LastError, &all[i].Warning} {
+			if *text != "" {
+				*text = "nodetool feeds tells more."
+			}
+		}
+	}
+	return all
 }
 
 // This method runs the cluster's checkup. If the node requires logins, the caller must be a superuser, as with nodetool. Otherwise no

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -44,6 +45,9 @@ type block struct {
 	begun time.Time
 	// This flag is set if the replicas are known to differ. Then all of them are asked for data instead of digests.
 	doubted bool
+	// levels is true for a read of StartLevelling, and failed then names the first node that has failed.
+	levels bool
+	failed atomic.Pointer[ReplicaError]
 
 	mu    sync.Mutex // guards the rest
 	acks  *Acks
@@ -237,6 +241,7 @@ func (b *block) take(i int, reply []byte, err error) {
 		err = errReply
 	}
 	x.ended, x.err = true, err
+	b.blame(n, err)
 	var next func()
 	switch {
 	case err == nil:

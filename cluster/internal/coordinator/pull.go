@@ -45,7 +45,7 @@ func (r *repair) copy() error {
 	ms := answer.Diff(r.layout, all, &answer.Answer{}, nil, false)
 	defer r.c.Depart().Add(-1)
 	if r.c.truncating(r.Table.ID, r.begun) {
-		return errTruncating
+		return ErrTruncating
 	}
 	r.Tally.Differing.Add(1)
 	r.Tally.Elements.Add(int64(len(all.Elements())))

@@ -127,7 +127,7 @@ func (m *readRepair) merge() {
 	}
 	merged, err := m.merged(answers)
 	defer m.c.Depart().Add(-1)
-	if err != nil || m.rd.Table.Options.ReadRepair == "NONE" || m.c.truncating(m.rd.Table.ID, m.begun) {
+	if err != nil || m.rd.Table.Options.ReadRepair == "NONE" && !m.levels || m.c.truncating(m.rd.Table.ID, m.begun) {
 		m.done(merged, err)
 		return
 	}
@@ -148,7 +148,7 @@ func (m *readRepair) merge() {
 // was not part of the read.
 func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
 	m.c.writeRepair(to, m.epoch, ms, func(err error) {
-		if !isRefusal(err) || !m.writeElsewhere() {
+		if m.blame(to, err); !isRefusal(err) || !m.writeElsewhere() {
 			m.end(err)
 		}
 	})

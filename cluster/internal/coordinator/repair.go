@@ -91,8 +91,8 @@ const (
 // errGrown means that the rows being compared have grown during the comparison, and no longer fit into one reply.
 var errGrown = errors.New("a partition grows faster than it can be compared")
 
-// errTruncating means that the table is being truncated, so the rows being compared may already be gone. Their comparison begins again.
-var errTruncating = errors.New("the table is being truncated")
+// ErrTruncating means that the table is being truncated, so the rows being compared may already be gone. Their comparison begins again.
+var ErrTruncating = errors.New("the table is being truncated")
 
 // Repair repairs a range of a table in pieces of a few thousand rows. For each piece it compares the replicas' hashes, sends each replica
 // what it lacks, and waits for the acknowledgements. Tombstones older than gc_grace_seconds are ignored. During a move, pending replicas
@@ -125,7 +125,7 @@ func (c *Coordinator) Repair(ctx context.Context, what *Repair) error {
 			return ctx.Err()
 		case r.hasty && errors.Is(err, messaging.ErrTimeout):
 			return err
-		case errors.Is(err, errTruncating):
+		case errors.Is(err, ErrTruncating):
 			try = 0
 			if err := c.sleep(ctx, repairPause/10); err != nil {
 				return err
@@ -368,7 +368,7 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 	}
 	defer r.c.Depart().Add(-1)
 	if r.c.truncating(r.Table.ID, r.begun) {
-		return errTruncating
+		return ErrTruncating
 	}
 	return r.send(lacks)
 }

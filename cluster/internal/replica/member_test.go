@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/mover"
 	"github.com/helenusdb/helenus/cluster/messaging"
@@ -39,13 +40,16 @@ type member struct {
 	machine *metadata.Machine
 	mover   *mover.Mover // nil until the node has a cluster and its data are open
 	placed  atomic.Pointer[ring.Placement]
+	// state is the metadata of that placement, for the goroutines of the engine.
+	state   atomic.Pointer[metadata.State]
 	waiting []func() bool
+	feeds   *feed.Service // nil unless the test has a feed
 }
 
 // boot begins a life of the node.
 func (m *member) boot() {
 	o := m.options
-	m.mover, m.waiting, m.away, m.engine = nil, nil, true, nil
+	m.mover, m.waiting, m.away, m.engine, m.feeds = nil, nil, true, nil, nil
 	m.life, m.end = context.WithCancel(context.Background())
 	o.FS, o.Applied, o.Log = m.host.FS(), m.applied, m.logger()
 	var err error
@@ -65,7 +69,10 @@ func (m *member) boot() {
 func (m *member) open() {
 	m.place(m.machine.State())
 	ledger := &autorepair.Ledger{Self: m.self.ID, Partitioner: token.Murmur3{}, ByTime: func(*schema.Table) bool { return false }}
-	m.purgeLimit = func(t *schema.Table) (int64, bool) { return ledger.PurgeLimit(t, m.placed.Load()) }
+	m.purgeLimit = func(t *schema.Table) (int64, bool) {
+		from, shared := ledger.PurgeLimit(t, m.placed.Load())
+		return feed.PurgeLimit(m.state.Load(), t, from), shared
+	}
 	m.end()
 	m.start()
 	log := m.logger()
@@ -91,6 +98,9 @@ func (m *member) open() {
 	m.host.Handle(messaging.LogAwait, func(q *messaging.Request, reply func([]byte, error)) {
 		m.await(q.Epoch, q.Deadline, func() { reply(nil, nil) })
 	})
+	if m.cluster.opened != nil {
+		m.cluster.opened(m)
+	}
 	m.mover.Join(&m.options.Self, func(err error) { m.away = err != nil })
 }
 
@@ -100,6 +110,7 @@ func (m *member) propose(c *metadata.Command, done func(metadata.Outcome)) {
 }
 
 func (m *member) place(s *metadata.State) {
+	m.state.Store(s)
 	if ks := s.Schema.Keyspaces.At("ks"); ks != nil {
 		p, err := s.Placement(ks, m.self)
 		if err != nil {
@@ -114,8 +125,12 @@ func (m *member) applied(_, next *metadata.State, _ []schema.Event) {
 	if m.mover == nil {
 		return
 	}
+	m.engine.Notices().SetFeeds(next.Epoch, feed.Queues(next, m.self))
 	m.place(next)
 	m.host.AfterFunc(0, func() {
+		if m.feeds != nil {
+			m.feeds.Look()
+		}
 		m.waiting = slices.DeleteFunc(m.waiting, func(try func() bool) bool { return try() })
 		m.mover.Look()
 	})

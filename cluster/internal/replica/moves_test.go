@@ -48,6 +48,8 @@ type changing struct {
 	seen          map[string]int
 	// returned is called when a node that was cut off is back, before it has heard what it has missed.
 	returned func(*member)
+	// opened, unless nil, is called when a node has opened its data.
+	opened func(*member)
 }
 
 // newChanging starts the cluster that a seed draws.

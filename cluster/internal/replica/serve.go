@@ -144,11 +144,16 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 				reply(nil, err)
 				return
 			}
-			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil {
-				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, kind), p.current(q))) })
+			ms, err := r.decode(q.Body)
+			if err != nil {
+				reply(nil, err)
 				return
 			}
-			commit, err := r.begin(q.Body, kind)
+			if r.engine.Pressed() || r.engine.HasViews() || q.Note != nil || r.engine.Notices().ReadsFirst(ms) {
+				p.Spawn(func() { reply(nil, cmp.Or(r.write(q, ms, kind), p.current(q))) })
+				return
+			}
+			commit, err := r.begin(ms, kind)
 			if err = cmp.Or(err, p.current(q)); err != nil || commit.Done() {
 				reply(nil, err)
 				return
@@ -159,11 +164,7 @@ func (r *Replica) serveWrite(p Peers, kind stuck.Kind) messaging.Handler {
 }
 
 // begin puts mutations that a peer sent into the memtable and the commit log. It does not wait for a sync.
-func (r *Replica) begin(record []byte, kind stuck.Kind) (commit storage.Commit, err error) {
-	ms, err := r.decode(record)
-	if err != nil {
-		return storage.Commit{}, err
-	}
+func (r *Replica) begin(ms []request.Mutation, kind stuck.Kind) (commit storage.Commit, err error) {
 	if kind = kindOf(ms, kind); kind == "" {
 		commit, err = r.apply(ms)
 	} else {
@@ -172,11 +173,7 @@ func (r *Replica) begin(record []byte, kind stuck.Kind) (commit storage.Commit, 
 	return commit, reasoned(err)
 }
 
-func (r *Replica) write(q *messaging.Request, kind stuck.Kind) error {
-	ms, err := r.decode(q.Body)
-	if err != nil {
-		return err
-	}
+func (r *Replica) write(q *messaging.Request, ms []request.Mutation, kind stuck.Kind) error {
 	if kind = kindOf(ms, kind); kind != "" {
 		return reasoned(r.noting(q).ApplyDecided(kind, ms))
 	}

@@ -25,6 +25,7 @@ var maintenanceVerbs = map[string]verb{
 	admin.StopDaemonVerb.Name:       {summary: "Stop the node", run: stopDaemon},
 	admin.EncryptionStatusVerb.Name: {summary: "Count the files of each key, and say which keys are still needed", run: encryptionStatus},
 	admin.ReencryptVerb.Name:        {summary: "Rewrite the files that have another key than new files, or none", run: reencrypt},
+	admin.FeedsVerb.Name:            {summary: "Print the state, the lag and the last error of each change feed", run: feeds},
 	admin.CDCStatusVerb.Name:        {summary: "Print the positions and the size of the captured changes", run: cdcStatus},
 	admin.CDCReleaseVerb.Name:       {summary: "Free the captured changes up to a position", params: "<position>", run: cdcRelease},
 	admin.RecompressSSTablesVerb.Name: {

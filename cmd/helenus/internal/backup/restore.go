@@ -62,7 +62,24 @@ func Restore(ctx context.Context, c *Cluster, s Store, m *Manifest, o RestoreOpt
 	if err := r.run(ctx, changes); err != nil {
 		return fmt.Errorf("%w\nThe restore is not complete. Continue it with --name %s", err, m.Name)
 	}
+	r.restoreFeeds(ctx)
 	return nil
+}
+
+// restoreFeeds creates the feeds whose tables have all been restored. They are paused, because the cluster may be a copy for tests, whose
+// rows must not reach the sinks of production.
+func (r *restorer) restoreFeeds(ctx context.Context) {
+	for _, f := range r.manifest.Feeds {
+		exists := slices.ContainsFunc(r.cluster.layout().Feeds, func(x admin.SavedFeed) bool { return x.Name == f.Name })
+		if exists || slices.ContainsFunc(f.Tables, func(t [2]string) bool { return !slices.Contains(r.Keyspaces, t[0]) }) {
+			continue
+		}
+		if err := r.cluster.nodes[0].Call(ctx, admin.RestoreFeedVerb.Name, f, nil); err != nil {
+			r.Report.printf("Warning: change feed %s is not created: %v", f.Name, err)
+		} else {
+			r.Report.printf("Change feed %s is paused. ALTER CHANGEFEED with RESUME sends all of its rows", f.Name)
+		}
+	}
 }
 
 func (r *restorer) readSchema(ctx context.Context) (err error) {

@@ -22,8 +22,8 @@ func describedKind(c call) (kind string, ok bool) {
 	case kind != "", c.Accept("SCHEMA"), c.Accept("FULL", "SCHEMA"):
 	case c.Accept("KEYSPACE"), c.Accept("ONLY", "KEYSPACE"):
 		c.Name()
-	// If no name follows TYPE, FUNCTION or AGGREGATE, that word is itself the name of the object to describe.
-	case c.OneOf("TYPE", "FUNCTION", "AGGREGATE") != "":
+	// If no name follows TYPE, FUNCTION, AGGREGATE or CHANGEFEED, that word is itself the name of the object to describe.
+	case c.OneOf("TYPE", "FUNCTION", "AGGREGATE", "CHANGEFEED") != "":
 		c.Qualified()
 	default:
 		if !c.Accept("MATERIALIZED", "VIEW") {

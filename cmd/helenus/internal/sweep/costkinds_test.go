@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"go/ast"
 	goparser "go/parser"
@@ -12,7 +13,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/parser"
 )
@@ -63,6 +66,20 @@ func roundsOfChanges(g *gauge, ranges int) {
 	const line = "tables_in_full=0"
 	want := g.logged(line) + ranges
 	g.until("the schedule comes round", func() bool { return g.logged(line) >= want })
+}
+
+// pullFeed pulls the feed f up to a mark that is later than the call.
+func pullFeed(g *gauge) {
+	began, caughtUp := time.Now(), errors.New("caught up")
+	err := admin.FollowFeed(g.t.Context(), "f", g.nodes[0].run.Node.Feeds.PullFeed, func(batch []admin.FeedMessage) error {
+		if at, _ := batch[len(batch)-1].Resolved(); at.After(began) {
+			return caughtUp
+		}
+		return nil
+	})
+	if !errors.Is(err, caughtUp) {
+		g.must(err)
+	}
 }
 
 // works lists the work in the order in which it is done. The second node joins near the end.
@@ -137,6 +154,12 @@ var works = []work{
 	{statement: "UPDATE k.t SET a = 100000# WHERE k = # AND c = 0"},
 	{statement: "ALTER MATERIALIZED VIEW k.v WITH comment = 'run #'", rule: listing},
 	{statement: "DROP MATERIALIZED VIEW k.v", rule: linear, once: true},
+
+	{statement: "CREATE CHANGEFEED f FOR k.t", then: pullFeed, once: true, covers: "feeds.go"},
+	{statement: "UPDATE k.t SET b = -2 WHERE k = 7 AND c = 0", then: pullFeed, once: true},
+	{statement: "DELETE FROM k.t WHERE k = 98", then: pullFeed, once: true},
+	{statement: "ALTER CHANGEFEED f RESCAN", then: pullFeed, rule: linear, once: true},
+	{statement: "DROP CHANGEFEED f", once: true},
 
 	{command: "verify -f k t", rule: linear, once: true, covers: "Verify"},
 	{command: "scrub --no-snapshot k t", rule: linear, once: true, covers: "Scrub"},

@@ -43,6 +43,8 @@ var kinds = []kind{
 	{name: "row-cache", pattern: "rows.cache"},
 	{name: "cdc-changes", pattern: "changes-*.log"},
 	{name: "cdc-checkpoint", pattern: "checkpoint.journal"},
+	{name: "feed-queues", pattern: "queues.journal", scene: feeds},
+	{name: "feed-notices", pattern: "notices-*.journal", beyond: "it takes many thousand writes; TestLostNoticesOrderScan in storage damages it"},
 	{name: "snapshot-manifest", pattern: "snapshots/*/manifest.json"},
 	{name: "snapshot-schema", pattern: "snapshots/*/schema.cql"},
 	{name: "snapshot-sstable", pattern: "snapshots/*/n?-*"},

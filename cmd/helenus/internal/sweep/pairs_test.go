@@ -302,7 +302,7 @@ func (p *play) judge(a, b *attempt) {
 
 // spared says why verbs that change something are no operation of the sweep.
 var spared = map[string]string{
-	"they only read": "layout checkup encryptionstatus checktables rangekeysample getsstables migrationstatus clientstats getauditlog getfullquerylog listcidrgroups " +
+	"they only read": "layout checkup feeds encryptionstatus checktables rangekeysample getsstables migrationstatus clientstats getauditlog getfullquerylog listcidrgroups " +
 		"getcidrgroupsofip cidrfilteringstats getauthcacheconfig profile profileload listsampling stopsampling",
 	"they change a setting or a cache, and no table": "setcompactionthroughput enableautocompaction disableautocompaction setconcurrentcompactors " +
 		"setcompactionthreshold setstreamthroughput settimeout setlogginglevel setsetting setguardrailsconfig settraceprobability acceptclock " +
@@ -312,8 +312,8 @@ var spared = map[string]string{
 	"they concern logins": "invalidatecidrpermissionscache updatecidrgroup dropcidrgroup reloadcidrgroupscache setauthcacheconfig invalidaterolescache " +
 		"invalidatecredentialscache invalidatenetworkpermissionscache invalidatepermissionscache",
 	"they concern files that belong to no table": "enablehandoff disablehandoff pausehandoff resumehandoff enablehintsfordc disablehintsfordc " +
-		"setmaxhintwindow sethintedhandoffthrottlekb truncatehints cdcrelease",
-	"they reach tables only by plain writes":               "replaybatchlog migrationstep holdtransactions",
+		"setmaxhintwindow sethintedhandoffthrottlekb truncatehints cdcrelease restorefeed",
+	"they reach tables only by plain writes":               "replaybatchlog migrationstep holdtransactions feedpull",
 	"their work on tables is that of the operation stream": "join resumebootstrap move cancelmove decommission removenode assassinate",
 	"it ends the process, as each case does with its kill": "stopdaemon",
 }

@@ -28,6 +28,7 @@ const (
 	oldSchema scene = "old-schema" // a start with a schema that is older than the data
 	loss      scene = "loss"       // rows that are lost while the other replicas are down, with tombstone_gc: timeout
 	rekey     scene = "rekey"      // encryption is turned on, its key is rotated, and it is turned off
+	feeds     scene = "feeds"      // a change feed whose notices wait for a consumer
 )
 
 // The further folders of the scene folders.
@@ -36,7 +37,7 @@ const otherDir, logDir = "/other", "/log"
 // eachScene runs a test with a new rig for each scene.
 func eachScene(t *testing.T, test func(t *testing.T, r *rig)) {
 	eachSize(t, func(t *testing.T, nodes int) { test(t, newRig(t, nodes)) })
-	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3, rekey: 1} {
+	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3, rekey: 1, feeds: 1} {
 		t.Run(string(s), func(t *testing.T) {
 			t.Parallel()
 			r := newRig(t, nodes)
@@ -70,6 +71,7 @@ func (r *rig) steps() []step {
 		oldSchema: {write, {"old schema", (*rig).startWithOldSchema}},
 		loss:      {write, {"heartbeat", (*rig).renewHeartbeat}, {"lose", (*rig).loseRows}},
 		rekey:     rekeySteps(),
+		feeds:     {{"feed", (*rig).createFeed}, write, flush, write},
 	}[r.scene]
 }
 
@@ -84,6 +86,12 @@ func (r *rig) leaveFiles() {
 	if err := r.work(); !errors.Is(err, syscall.EIO) { // the start that restores fails by it
 		r.must(err)
 	}
+}
+
+// createFeed also writes and restarts the first node, which then has surely saved its notices.
+func (r *rig) createFeed() error {
+	_, err := r.nodes[0].query(cql.All, "CREATE CHANGEFEED IF NOT EXISTS f FOR ks.plain, ks.wide, ks.counts")
+	return errors.Join(err, r.write(1, 7), r.restart(r.nodes[0]))
 }
 
 // startWithoutHome makes a start write helenus.home again.

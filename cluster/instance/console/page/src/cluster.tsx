@@ -4,6 +4,7 @@ import { call } from "./api";
 import { isSystem } from "./catalog";
 import { Checklist } from "./checklist";
 import { colourOf, keepColours } from "./colours";
+import { type Feed, Feeds } from "./feeds";
 import { bytes, count, duration, load, number } from "./format";
 import { Card, pollTime, Problem, Progress, useAnswer } from "./parts";
 import { type Owner, Ring, type Token } from "./ring";
@@ -17,6 +18,7 @@ interface Migration { phase: string; done: number; seconds_left: number; rows: n
 
 interface Cluster {
   migration?: Migration;
+  feeds?: Feed[];
   nodes: Member[];
   ownership_effective: boolean;
   waits?: string[];
@@ -123,6 +125,7 @@ export function ClusterView({ vitals }: { vitals: NodeVitals[] }): VNode {
       <Problem text={error} />
       {cluster.waits && <Card title="Waits" same="nodetool status">{cluster.waits.map((w) => <Warning text={w} />)}</Card>}
       {cluster.migration && <LiveMigration of={cluster.migration} />}
+      {cluster.feeds && <Feeds of={cluster.feeds} />}
       {cluster.clocks && <Card title="Clocks" same="nodetool status">{cluster.clocks.map((w) => <Warning text={w} />)}</Card>}
       {sorted(nodes.map((n) => n.data_center)).map((dc, i) => {
         const here = nodes.filter((n) => n.data_center === dc);

@@ -1,0 +1,35 @@
+package checkup
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// feedsCheck is the name of a check that runs only in a cluster that has change feeds.
+const feedsCheck = "feeds"
+
+// lateFeed is the lag from which a feed counts as late.
+const lateFeed = time.Minute
+
+func feeds(c *Cluster) (out []admin.Finding) {
+	for _, f := range c.Feeds {
+		add := func(problem, fix, command string) {
+			out = append(out, admin.Finding{Verdict: admin.Unsafe, Problem: "The change feed " + f.Name + " " + problem + ".", Fix: fix, Command: command})
+		}
+		switch lag := time.Duration(f.LagMS) * time.Millisecond; {
+		case f.State != "running":
+			add("is "+f.State+", because "+cmp.Or(f.Reason, "an operator has paused it"), "Resume the feed, or drop it.", "")
+		case f.Error != "":
+			add("does not go on: "+f.Error, "Remove the cause. The feed then goes on by itself.", "nodetool feeds")
+		case lag > lateFeed && f.Scans == 0:
+			add(fmt.Sprint("is behind by ", lag.Round(time.Second)), "See that its consumer runs, and that all nodes are up.", "nodetool feeds")
+		}
+		if f.Warning != "" {
+			add("warns: "+f.Warning, "Remove those rows from the consumer's copy.", "")
+		}
+	}
+	return out
+}

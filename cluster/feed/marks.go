@@ -1,0 +1,116 @@
+package feed
+
+import (
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+)
+
+// markEvery is how often a runner begins a resolved mark.
+const markEvery = time.Second
+
+// These are the levels of a mark.
+const (
+	levelAll    = "ALL"
+	levelQuorum = "QUORUM"
+)
+
+// mark is a resolved mark that is being prepared. It says that all writes which were acknowledged before its time are reflected.
+type mark struct {
+	at    time.Time
+	level string
+	// state is the metadata at that time.
+	state *metadata.State
+	// ends holds the answers whose queues must be delivered to their ends.
+	ends map[schema.UUID]*fetched
+	// second is true once the first ends are delivered. The ends are then taken once more, because delivering a deletion writes it to
+	// further replicas, and only those may know the rows that it hides.
+	second bool
+}
+
+// marks holds a runner's resolved marks.
+type marks struct {
+	pending *mark
+	began   time.Time
+	// hurries is true while a leaving node waits for a mark.
+	hurries bool
+	// These fields are saved in the fields of the feed's record that have the same names.
+	resolved, complete int64
+	settled            uint64
+	cleared            []schema.UUID
+}
+
+// observe moves the pending mark on with the answers of a round. It returns a mark if the round may send it.
+func (ms *marks) observe(x *round) *mark {
+	level, m := x.markLevel(), ms.pending
+	sameRun := func(n *ring.Node) bool { return m.ends[n.ID] != nil && m.ends[n.ID].Life == x.answers[n.ID].Life }
+	if m != nil && (level != m.level || len(m.ends) != len(x.nodes) || !lists.All(x.nodes, sameRun)) {
+		m, ms.pending = nil, nil
+	}
+	ms.hurries = slices.ContainsFunc(leavers(x.state), func(id schema.UUID) bool { return x.answers[id] != nil && !slices.Contains(x.feed.Cleared, id) })
+	switch {
+	case m == nil && level != "" && (ms.hurries || x.env.Now().Sub(ms.began) >= markEvery):
+		ms.pending, ms.began = &mark{at: x.began, level: level, state: x.state, ends: x.answers}, x.env.Now()
+	case m == nil || !lists.All(x.nodes, func(n *ring.Node) bool { return x.peers[n.ID].delivered.Covers(m.ends[n.ID].End) }):
+	case !m.second:
+		m.second, m.ends = true, x.answers
+	default:
+		return m
+	}
+	return nil
+}
+
+// markLevel returns the level of the marks that the round's nodes allow, or "" if they allow none.
+func (x *round) markLevel() string {
+	s := x.state
+	all := !slices.ContainsFunc(s.HomeOf(x.feed), func(n *ring.Node) bool { return x.lacks(n) && (len(n.Tokens) > 0 || s.MoveOf(n.ID) != nil) })
+	switch {
+	case slices.ContainsFunc(x.feed.Scans, func(scan metadata.Scan) bool { return all || !scan.NeedsAll }):
+		return ""
+	case all:
+		return levelAll
+	case x.feed.Settled < s.LastMove: // streams make no notices, so a former replica may have the only notice of a row
+		return ""
+	}
+	return levelQuorum
+}
+
+// leavers returns the nodes that are leaving, and whose rows have been copied.
+func leavers(s *metadata.State) (out []schema.UUID) {
+	for _, m := range s.Moves {
+		if m.Kind == metadata.Leaving && m.Phase >= metadata.Switched {
+			out = append(out, m.Node)
+		}
+	}
+	return out
+}
+
+// delivered notes that the sink has confirmed a mark.
+func (ms *marks) delivered(r *runner, m *mark) {
+	ms.pending, ms.resolved = nil, m.at.Unix()
+	r.report.Resolved, r.report.Level = m.at.UnixMilli(), m.level
+	ms.cleared = lists.Filter(leavers(m.state), func(id schema.UUID) bool { return m.ends[id] != nil })
+	if m.level == levelAll {
+		ms.complete, ms.settled = ms.resolved, m.state.EndedMoves()
+	}
+}
+
+// save puts the newest marks into the feed's record.
+func (ms *marks) save(f *metadata.Feed) {
+	if ms.resolved != 0 {
+		f.Resolved = ms.resolved
+	}
+	if ms.complete != 0 {
+		f.Complete = ms.complete
+	}
+	f.Settled = max(f.Settled, ms.settled)
+	for _, id := range ms.cleared {
+		if !slices.Contains(f.Cleared, id) {
+			f.Cleared = append(f.Cleared, id)
+		}
+	}
+}

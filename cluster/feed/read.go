@@ -1,0 +1,138 @@
+package feed
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/helenusdb/helenus/cluster/feed/envelope"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// job is a series of reads that must follow each other, so that an older state of a row is never sent after a newer one. Jobs that run at
+// the same time concern different partitions.
+type job interface {
+	// next returns the next read, and a token of the range that it reads. The read is nil if the job has ended.
+	next(x *round) (*request.Read, ring.Token)
+	// take makes the messages for the answer to that read.
+	take(x *round, rd *request.Read, a *answer.Answer) error
+}
+
+// These constants bound the memory of a runner.
+const (
+	// maxBatch is the size at which a round sends its messages, and only then reads on.
+	maxBatch = 1 << 20
+	// The window of reads doubles up to maxWindow, as long as so many answers of the last size would fit into maxBatch.
+	maxWindow = 64
+)
+
+// run runs jobs side by side, and then calls "then". After a failure it ends the round instead.
+func (x *round) run(jobs []job, then func()) {
+	var pump func()
+	var failed error
+	running := 0
+	pump = func() {
+		for failed == nil && len(jobs) > 0 && running < x.window && x.bytes < maxBatch {
+			j := jobs[0]
+			jobs = jobs[1:]
+			rd, at := j.next(x)
+			if rd == nil {
+				continue
+			}
+			running++
+			x.read(rd, at, func(a *answer.Answer, err error) {
+				if running--; err == nil && failed == nil {
+					before := x.bytes
+					err = j.take(x, rd, a)
+					x.window = max(min(2*x.window, maxWindow, maxBatch/max(a.Size, x.bytes-before, 1)), 1)
+				}
+				if failed, jobs = cmp.Or(failed, err), append(jobs, j); !x.stopped() {
+					pump()
+				}
+			})
+		}
+		switch {
+		case running > 0:
+		case failed != nil:
+			x.fail(failed)
+		case len(jobs) > 0:
+			x.flush(pump)
+		default:
+			then()
+		}
+	}
+	pump()
+}
+
+// read reads from all of the round's nodes that take the writes of a token, and leaves all of them with the result. They are a majority, so
+// any later read finds that result or something newer. They include the node that has given the notice, unless that is no replica any more.
+func (x *round) read(rd *request.Read, at ring.Token, done func(*answer.Answer, error)) {
+	later := func(a *answer.Answer, err error) { x.opts.Post(func() { done(a, err) }) }
+	p := x.opts.Placement(rd.Table)
+	if p == nil {
+		later(nil, errStaleTerm)
+		return
+	}
+	nodes := lists.Filter(p.Writers(at), func(n *ring.Node) bool { return !x.lacks(n) })
+	// The majorities are checked again, because the ring may have changed since the round began.
+	err := cmp.Or(x.checkMajority(rd.Table, p.Replicas(at)), x.checkMajority(rd.Table, cmp.Or(p.Other(), p).Replicas(at)))
+	if len(ring.InDC(p.Replicas(at), x.feed.Home)) == 0 {
+		err = fmt.Errorf("some rows of %s.%s have no replica in the feed's data center %s", rd.Table.Keyspace, rd.Table.Name, x.feed.Home)
+	}
+	if err != nil {
+		later(nil, err)
+		return
+	}
+	rd.Now, rd.AllTombstones = x.opts.Trusted().Unix(), true
+	x.opts.Level(x.ctx, p.Epoch, rd, nodes, later)
+}
+
+// liveRows returns the static row, which may be nil, and the rows of a partition that a client would see.
+func (x *round) liveRows(rd *request.Read, p *answer.Partition) (static *row.Row, rows []*row.Row, err error) {
+	if l := x.layouts[rd.Table.ID]; l == nil || l.Table != rd.Table {
+		x.layouts[rd.Table.ID] = row.NewLayout(rd.Table)
+	}
+	one := answer.Answer{Partitions: []answer.Partition{*p}}
+	it := row.LiveFilter(merge.Rows(x.ctx, x.layouts[rd.Table.ID], one.Source()), rd.Table, rd.Now)
+	defer it.Close()
+	if it.NextPartition() {
+		if static = it.Static(); static != nil {
+			static = static.Clone()
+		}
+		for r := it.NextRow(); r != nil; r = it.NextRow() {
+			rows = append(rows, r.Clone())
+		}
+	}
+	return static, rows, it.Err()
+}
+
+// emit adds the message of a change to the batch, unless the consumer has that state of the row already.
+func (x *round) emit(c envelope.Change) {
+	if !x.sent.note(&c) && c.Op != envelope.Scanned {
+		return
+	}
+	if c.Row == nil && x.encoder.Envelope != envelope.JSON {
+		x.report.Warning = fmt.Sprintf("%s.%s was truncated, or a range of its rows was deleted whose keys are not known. Consumers of the envelope %s "+
+			"do not learn of that, and may keep such rows", c.Table.Keyspace, c.Table.Name, x.encoder.Envelope)
+		if x.encoder.Envelope == envelope.Row {
+			return
+		}
+	}
+	m := x.encoder.Encode(&c)
+	x.batch, x.bytes = append(x.batch, m), x.bytes+len(m.Key)+len(m.Value)+messageBytes
+}
+
+// messageBytes is the memory of a message besides its key and its value.
+const messageBytes = 150
+
+// emitRow adds the message for the present state of a row, which is gone if "live" is nil.
+func (x *round) emitRow(c envelope.Change, clustering [][]byte, live *row.Row) {
+	if c.Row = live; live == nil {
+		c.Op, c.Row = envelope.Deleted, &row.Row{Clustering: clustering}
+	}
+	x.emit(c)
+}

@@ -1,0 +1,217 @@
+package replica
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/feed/envelope"
+	"github.com/helenusdb/helenus/cql"
+)
+
+// cell names a row of the table, or a partition's static column.
+type cell struct{ key, row int }
+
+// consumer keeps a copy of the table, and judges each message by the writes that clients have made.
+type consumer struct {
+	*fed
+	seen map[string]int
+	// fences says that the sink refuses a runner once another one has connected, as Kafka does. Otherwise the consumer silently drops each
+	// message that is older than one that it has had.
+	fences    bool
+	opened    int
+	term, seq uint64
+	downUntil time.Time
+	// slow is the longest time that a batch takes.
+	slow time.Duration
+	// canDie says that a node may die for good, with writes that only it has.
+	canDie bool
+
+	changes map[int][]*fedWrite
+	rows    map[cell]int64
+	// least holds, for each row, the lowest timestamp that explains what the consumer has been told of it.
+	least map[cell]int64
+	// complete is the time of the newest mark of the level ALL.
+	complete time.Time
+}
+
+func newConsumer(f *fed, seen map[string]int) *consumer {
+	random := f.world.Rand()
+	return &consumer{
+		fed: f, seen: seen, fences: random.IntN(2) == 0, slow: []time.Duration{5 * time.Millisecond, 300 * time.Millisecond}[random.IntN(2)], canDie: f.mortal,
+		changes: map[int][]*fedWrite{}, rows: map[cell]int64{}, least: map[cell]int64{},
+	}
+}
+
+// simulatedSink is the connection of one runner to the consumer.
+type simulatedSink struct {
+	*consumer
+	on *member
+	// connection is the number that the consumer has given this connection. life counts the calls of Close.
+	connection, life int
+}
+
+var errSink = errors.New("the sink has failed")
+
+// call runs work at the consumer after a while. The work may be done although the runner gets an error, and even after it has got that error.
+func (s *simulatedSink) call(work func() error, done func(error)) {
+	w, life, of := s.world, s.life, s.on.feeds
+	delay := time.Duration(w.Rand().Int64N(int64(s.slow)))
+	reply := func(err error) {
+		if s.on.host.Up() && s.on.feeds == of {
+			s.on.host.AfterFunc(time.Millisecond, func() {
+				if s.life == life {
+					done(err)
+				}
+			})
+		}
+	}
+	switch rough := s.downUntil.After(w.Now().Add(-10 * time.Second)); {
+	case s.downUntil.After(w.Now()):
+		reply(errSink)
+	case rough && w.Rand().IntN(20) == 0:
+		reply(errSink)
+		w.After(delay*5, func() { _ = work() }) // nobody waits for the result any more
+	case rough && w.Rand().IntN(60) == 0: // another runner may have taken over by then
+		w.After(8*time.Second, func() { reply(work()) })
+	default:
+		w.After(delay, func() { reply(work()) })
+	}
+}
+
+func (s *simulatedSink) Open(done func(error)) {
+	life := s.life
+	s.call(func() error {
+		if s.opened++; s.life == life {
+			s.connection = s.opened
+		}
+		return nil
+	}, done)
+}
+
+func (s *simulatedSink) Close() { s.life++ }
+
+func (s *simulatedSink) Send(batch []envelope.Message, done func(error)) {
+	connection := s.connection
+	s.call(func() error {
+		if s.fences && connection != s.opened {
+			s.seen["batches that the sink has fenced"]++
+			return errSink
+		}
+		for i := range batch {
+			s.take(batch[i].Value)
+		}
+		return nil
+	}, done)
+}
+
+// message is a message in the envelope "json".
+type message struct {
+	Op            envelope.Op
+	Before, After struct{ K, C, V, S int }
+	Range         struct{ Start, End bound }
+	Resolved      time.Time
+	Level         string
+	Source        struct {
+		Term, Seq uint64
+		Static    bool
+	}
+}
+
+type bound struct {
+	Key       struct{ C *int }
+	Inclusive bool
+}
+
+// admits reports whether a row lies on the inner side of a bound. That side is +1 for a start, and -1 for an end.
+func (b bound) admits(row, side int) bool {
+	return b.Key.C == nil || (row-*b.Key.C)*side > 0 || row == *b.Key.C && b.Inclusive
+}
+
+func (c *consumer) take(value []byte) {
+	var m message
+	if err := json.Unmarshal(value, &m); err != nil {
+		c.t.Fatalf("%s: %v", value, err)
+	}
+	if !c.fences && (m.Source.Term < c.term || m.Source.Term == c.term && m.Source.Seq <= c.seq) {
+		c.seen["messages that the consumer has dropped"]++
+		return
+	}
+	if c.term != m.Source.Term {
+		c.seen["runners"]++
+	}
+	c.world.Note("the consumer gets %s", value)
+	c.term, c.seq = m.Source.Term, m.Source.Seq
+	c.seen["messages "+string(m.Op)+" "+m.Level]++
+	at, v := cell{m.After.K + m.Before.K, m.After.C + m.Before.C}, int64(m.After.V+m.After.S)
+	if m.Source.Static {
+		at.row = static
+	}
+	switch m.Op {
+	case envelope.Resolved:
+		c.checkMark(&m)
+	case envelope.Range, envelope.Truncated:
+		maps.DeleteFunc(c.rows, func(x cell, _ int64) bool {
+			if m.Op == envelope.Truncated {
+				return x.row == static == m.Source.Static
+			}
+			return x.key == at.key && x.row != static && m.Range.Start.admits(x.row, 1) && m.Range.End.admits(x.row, -1)
+		})
+	case envelope.Deleted:
+		c.advance(at, c.deletionFrom(at, c.least[at]), value)
+		delete(c.rows, at)
+	default:
+		c.advance(at, v, value)
+		c.rows[at] = v
+	}
+}
+
+// deletionFrom returns the lowest timestamp from the given one on that explains a missing row, or -1 if there is none.
+func (c *consumer) deletionFrom(at cell, from int64) int64 {
+	if from == 0 {
+		return 0
+	}
+	least := int64(math.MaxInt64)
+	for _, x := range c.changes[at.key] {
+		if x.deletes && x.covers(at) && x.timestamp >= from {
+			least = min(least, x.timestamp)
+		}
+	}
+	if least == math.MaxInt64 {
+		return -1
+	}
+	return least
+}
+
+// advance notes the timestamp that explains a message, which must not go back. After a purge, a delayed write can bring a row back.
+func (c *consumer) advance(at cell, timestamp int64, value []byte) {
+	if timestamp < c.least[at] && !c.purges {
+		c.t.Errorf("row %v goes back from the timestamp %d: %s", at, c.least[at], value)
+	}
+	c.least[at] = max(c.least[at], timestamp)
+}
+
+// checkMark checks that each row reflects the writes that were acknowledged before a mark.
+func (c *consumer) checkMark(m *message) {
+	if c.got.reads++; m.Level == "ALL" {
+		c.complete = m.Resolved
+	}
+	if c.forgets {
+		return
+	}
+	for _, key := range slices.Sorted(maps.Keys(c.changes)) {
+		for _, x := range c.changes[key] {
+			if x.acked.IsZero() || !x.acked.Before(m.Resolved) || x.level == cql.LocalOne && (m.Level != "ALL" || c.canDie) {
+				continue
+			}
+			for at := (cell{key, x.first}); at.row <= x.last; at.row++ {
+				if v, live := c.rows[at]; live && v < x.timestamp && !c.purges || !live && c.deletionFrom(at, x.timestamp) < 0 {
+					c.t.Errorf("at the mark %v of the level %s, row %v has %d and lacks %+v", m.Resolved, m.Level, at, v, *x)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,328 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/feed"
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/storage"
+	"github.com/helenusdb/helenus/storage/answer"
+	"github.com/helenusdb/helenus/storage/merge"
+	"github.com/helenusdb/helenus/storage/notice"
+	"github.com/helenusdb/helenus/storage/request"
+	"github.com/helenusdb/helenus/storage/row"
+)
+
+// TestFeeds runs a change feed while clients write and delete rows, ranges and partitions, also with old timestamps and at the level ONE.
+// Nodes crash, pause and are cut off, the ring changes, notices overflow, and the sink fails and delays. The consumer's copy must reflect
+// all acknowledged writes at each mark, must never go back, and must equal the table in the end.
+func TestFeeds(t *testing.T) {
+	seen := map[string]int{}
+	many(t, 24, func(t *testing.T, seed uint64) (got tally) {
+		synctest.Test(t, func(t *testing.T) { got = feedOf(t, seed, seen) })
+		return got
+	})
+	for _, what := range slices.Sorted(maps.Keys(seen)) {
+		t.Logf("%7d %s", seen[what], what)
+	}
+}
+
+// fed is a simulated cluster with a change feed.
+type fed struct {
+	*changing
+	table    *schema.Table
+	consumer *consumer
+	got      *tally
+	// clock is the timestamp of the last write that does not have an old one.
+	clock int64
+	// forgets says that the commit log is not synced, so that a crash loses acknowledged writes. purges says that tombstones go at once.
+	forgets, purges bool
+	// quiet is how many writes are left out for each one that is made.
+	quiet int
+}
+
+// The table has so many partitions, with so many rows each. The row "static" stands for the static column.
+const fedKeys, fedRows, static = 24, 4, -1
+
+const (
+	fedValue, fedStatic schema.ColumnID = 3, 4
+	home                                = "dc1"
+)
+
+func feedOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
+	r := emptyRing(t, seed, testTable(1, types.TInt))
+	random := r.world.Rand()
+	f := &fed{table: testTable(7, types.TInt), got: &got, forgets: random.IntN(4) == 0, quiet: []int{0, 4, 12}[random.IntN(3)]}
+	addColumn(f.table, "s", schema.Static, types.TInt)
+	f.table.Options, f.table.Static[0].Position, f.table.Regular[0].Position = schema.DefaultOptions(), -1, -1
+	f.table.Finish()
+	f.table.Options.ReadRepair = []string{"BLOCKING", "NONE"}[random.IntN(2)]
+	moves := random.IntN(2) == 0
+	if f.purges = seed%3 == 0 && !moves; f.purges { // such a seed has one replica
+		f.table.Options.GCGraceSeconds = 0
+	}
+	space := []int64{0, 0, 400}[random.IntN(3)]
+	r.more, r.configure = []*schema.Table{f.table}, func(n *node, o *storage.Options) {
+		s := n.member.machine.State()
+		if o.Feeds = (storage.FeedOptions{Feeds: feed.Queues(s, n.self), Epoch: s.Epoch, Space: space}); f.forgets {
+			o.Sync = storage.SyncPeriodic
+		}
+	}
+	f.changing = newChanging(r, seed, map[string]int{})
+	defer f.close()
+	f.hintless, f.returned, f.opened = random.IntN(4) > 0, func(*member) {}, f.serve
+	f.consumer = newConsumer(f, seen)
+	for _, m := range f.members {
+		f.serve(m)
+	}
+	f.alter(f.members[0], &schema.PutTable{Table: f.table})
+	f.run(time.Second)
+	f.load()
+	if moves {
+		f.change()
+	} else {
+		f.world.Faults.Drop = random.Float64() * 0.02
+		f.run(competing)
+		f.world.Faults.Drop = 0
+	}
+	f.checkEnd()
+	got.trace = f.world.Trace()
+	return got
+}
+
+// serve gives a node its part in the feed.
+func (f *fed) serve(m *member) {
+	state, post := m.machine.State, func(run func()) { m.host.AfterFunc(0, run) }
+	m.feeds = feed.New(m.host, feed.Options{
+		Self: m.self.ID, State: state, Placement: func(*schema.Table) *ring.Placement { return m.placement() }, Table: f.tableOf,
+		Token: token.Murmur3{}.Token, Alive: m.Alive, Serving: func() bool { return !m.away && !m.left }, Trusted: m.host.Now,
+		Propose: func(c *metadata.FeedChange, done func(metadata.Outcome, error)) {
+			m.propose(&metadata.Command{Feed: c}, func(o metadata.Outcome) { post(func() { done(o, nil) }) })
+		},
+		Level: m.coord.StartLevelling, Sink: func(*metadata.Feed) feed.Sink { return &simulatedSink{consumer: f.consumer, on: m} },
+		Post: post, Spawn: func(run func()) { run() },
+		Notices: m.engine.Notices(), SyncLog: m.engine.Sync, Await: m.await, Fence: m.fence, Log: m.logger(),
+	})
+	for _, v := range feed.Verbs {
+		m.host.Handle(v, m.feeds.Serve(v))
+	}
+	post(m.feeds.Look)
+}
+
+// load schedules the writes, the statements and the faults.
+func (f *fed) load() {
+	w, random := f.world, f.world.Rand()
+	for at := time.Duration(0); at < competing; at += time.Duration(random.IntN(60)) * time.Millisecond {
+		if at < 2*time.Second || random.IntN(1+f.quiet) == 0 {
+			w.After(at, f.write)
+		}
+	}
+	w.After(time.Duration(random.IntN(4000))*time.Millisecond, func() { f.state(schema.CreateFeed) })
+	for at := time.Duration(0); at < competing-longestFault; at += time.Duration(random.IntN(1200)) * time.Millisecond {
+		w.After(at, f.trouble)
+	}
+}
+
+// state runs a statement about the feed until it has had its effect.
+func (f *fed) state(action schema.FeedAction) {
+	again := func() { f.state(action) }
+	if action == schema.CreateFeed && f.newest.Feed("f") != nil {
+		return
+	}
+	serving := f.serving()
+	if action == schema.CreateFeed || len(serving) == 0 {
+		f.world.After(time.Second, again)
+	}
+	if len(serving) == 0 {
+		return
+	}
+	m := serving[f.world.Rand().IntN(len(serving))]
+	c, _ := feed.Plan(m.machine.State(), &schema.FeedDef{ // a node that is behind may refuse the statement
+		Action: action, Name: "f", If: true, Sink: "s", HasSink: true, Tables: []schema.FeedTable{{Keyspace: "ks", Name: f.table.Name}},
+		With: []schema.Property{{Name: "initial_scan", Value: "true"}, {Name: "datacenter", Value: home}},
+	}, feed.Site{
+		Self: m.self, Now: m.host.Now(), NewID: m.replica.opts.NewID(), Sinks: map[string]bool{"s": false},
+		Placement: func(*schema.Table) *ring.Placement { return m.placement() },
+	})
+	if c != nil && c.Next != nil {
+		m.propose(&metadata.Command{Feed: c}, func(metadata.Outcome) {})
+	}
+}
+
+// trouble does one of the things that may disturb a feed.
+func (f *fed) trouble() {
+	w, random := f.world, f.world.Rand()
+	m := f.members[random.IntN(len(f.members))]
+	if x := f.newest.Feed("f"); x != nil && random.IntN(2) == 0 {
+		m = f.members[max(slices.IndexFunc(f.members, func(m *member) bool { return m.self != nil && m.self.ID == x.Runner }), 0)]
+	}
+	switch kind := random.IntN(16); {
+	case !m.host.Up() || m.engine == nil || m.gone:
+	case kind < 4:
+		f.hit(m)
+	case kind < 5: // long enough for another node to take over
+		m.host.Pause(5*time.Second + time.Duration(random.IntN(5000))*time.Millisecond)
+	case kind < 6:
+		f.isolate(m, time.Duration(random.IntN(9000))*time.Millisecond)
+	case kind < 8:
+		f.consumer.downUntil = w.Now().Add(time.Duration(random.IntN(6000)) * time.Millisecond)
+	case kind < 9:
+		f.state([]schema.FeedAction{schema.PauseFeed, schema.RescanFeed}[random.IntN(2)])
+		w.After(time.Duration(random.IntN(3000))*time.Millisecond, func() { f.state(schema.ResumeFeed) })
+	case kind < 10 && random.IntN(4) == 0:
+		if err := m.engine.Notices().OrderAll([]notice.Cause{notice.Lost, notice.Restored}[random.IntN(2)]); err != nil {
+			f.t.Error(err)
+		}
+		w.After(2*time.Second, func() { f.state(schema.ResumeFeed) })
+	case kind < 12:
+		if err := m.engine.Notices().Checkpoint(); err != nil {
+			f.t.Error(err)
+		}
+	default:
+		f.compactAll()
+	}
+}
+
+func (f *fed) compactAll() {
+	for _, m := range f.serving() {
+		m.compactedAt.Store(f.world.Now().Unix())
+		if err := errors.Join(m.engine.Flush(m.life, f.table.ID), m.engine.Compactions().Major(m.life, f.table.ID, false)); err != nil {
+			f.t.Error(err)
+		}
+	}
+}
+
+// fedWrite is a write or a deletion. A write stores its timestamp as its value.
+type fedWrite struct {
+	key, first, last int
+	timestamp        int64
+	deletes          bool
+	level            cql.Consistency
+	// acked is when the client got its answer, or zero.
+	acked time.Time
+}
+
+func (c *fedWrite) covers(at cell) bool {
+	return at.key == c.key && at.row >= c.first && at.row <= c.last
+}
+
+func (f *fed) write() {
+	random, serving := f.world.Rand(), f.serving()
+	if len(serving) == 0 {
+		return
+	}
+	m := serving[random.IntN(len(serving))]
+	f.clock += 1000
+	c := &fedWrite{key: random.IntN(fedKeys), first: random.IntN(fedRows+1) - 1, timestamp: f.clock, level: cql.LocalQuorum}
+	if c.last = c.first; random.IntN(5) == 0 && !f.purges {
+		c.timestamp = random.Int64N(f.clock/1000)*1000 + f.clock/1000%999 + 1
+	}
+	if random.IntN(3) == 0 {
+		c.level = cql.LocalOne
+	}
+	var b request.Builder
+	b.Reset(f.table, intBytes(c.key), token.Murmur3{}.Token(intBytes(c.key)))
+	deletion, kind := row.Deletion{Timestamp: c.timestamp, Local: f.world.Now().Unix()}, random.IntN(10)
+	value := row.Cell{Column: fedValue, Value: intBytes(int(c.timestamp)), Timestamp: c.timestamp, Local: row.NoLocal}
+	switch c.deletes = kind < 3; {
+	case kind == 0 || c.deletes && c.first == static:
+		c.first, c.last = static, fedRows
+		b.DeletePartition(deletion)
+	case kind == 1:
+		c.last += 1 + random.IntN(2)
+		b.DeleteRange(row.Slice{Start: row.Bound{Values: [][]byte{intBytes(c.first)}, Inclusive: true}, End: row.Bound{Values: [][]byte{intBytes(c.last + 1)}}}, deletion)
+	case c.deletes:
+		b.Row([][]byte{intBytes(c.first)})
+		b.DeleteRow(deletion)
+	case c.first == static:
+		value.Column = fedStatic
+		b.Static()
+		b.Cell(value)
+	default:
+		b.Row([][]byte{intBytes(c.first)})
+		b.Cell(value)
+	}
+	ms := []request.Mutation{b.Mutation()}
+	f.consumer.changes[c.key] = append(f.consumer.changes[c.key], c)
+	// A write at ONE often reaches no other replica than that of its coordinator.
+	if c.level == cql.LocalOne && random.IntN(2) == 0 && ring.Has(m.placement().Replicas(ms[0].Token), m.self.ID) && m.placement().Other() == nil {
+		f.refuses = func(messaging.Verb) bool { return true }
+		defer func() { f.refuses = nil }()
+	}
+	m.coord.StartWrite(m.placement(), ms, c.level, cql.WriteSimple, func(err error) {
+		if f.world.Note("%v writes %+v: %v", m, *c, err); err != nil {
+			f.got.failed++
+			return
+		}
+		if f.got.writes++; m.self.DC == home {
+			c.acked = f.world.Now()
+		}
+	})
+}
+
+// checkEnd waits for a mark of the level ALL, after which the consumer must have what the replicas have.
+func (f *fed) checkEnd() {
+	f.run(15 * time.Second)
+	var differs string
+	for range 20 { // a hint may still bring a write that no replica had
+		f.state(schema.ResumeFeed)
+		asked := f.world.Now()
+		if !f.until(10*time.Second, func() bool { return f.consumer.complete.After(asked) }) {
+			differs = fmt.Sprintf("no mark comes: %+v, %+v", f.newest.Feed("f"), f.serving()[0].feeds.Statuses())
+			continue
+		}
+		want := f.stored()
+		if maps.Equal(want, f.consumer.rows) {
+			return
+		}
+		maps.DeleteFunc(want, func(at cell, v int64) bool { return f.consumer.rows[at] == v })
+		if differs = fmt.Sprintf("the consumer has %v, but the table has %v", f.consumer.rows, want); f.hintless {
+			break
+		}
+	}
+	f.t.Error(differs)
+}
+
+// stored merges what the replicas of the feed's home have. Unlike a read, it repairs nothing.
+func (f *fed) stored() map[cell]int64 {
+	out, layout := map[cell]int64{}, row.NewLayout(f.table)
+	for key := range fedKeys {
+		rd := &request.Read{Table: f.table, Keys: [][]byte{intBytes(key)}, Now: f.world.Now().Unix()}
+		var answers []*answer.Answer
+		for _, m := range f.serving() {
+			if !m.left && m.self.DC == home && ring.Has(m.placement().Replicas(token.Murmur3{}.Token(rd.Keys[0])), m.self.ID) {
+				answers = append(answers, must(answer.Decode(must(m.engine.Answer(m.life, nil, rd)), f.table)))
+			}
+		}
+		it := row.LiveFilter(merge.Rows(f.t.Context(), layout, must(answer.Merge(layout, answers, false)).Source()), f.table, rd.Now)
+		for it.NextPartition() {
+			if s := it.Static(); s != nil {
+				out[cell{key, static}] = int64(types.Int32(s.Cells[0].Value))
+			}
+			for r := it.NextRow(); r != nil; r = it.NextRow() {
+				out[cell{key, int(types.Int32(r.Clustering[0]))}] = int64(types.Int32(r.Cells[0].Value))
+			}
+		}
+		it.Close()
+	}
+	return out
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}

@@ -1,0 +1,187 @@
+// Package kafka is the sink of change feeds that writes to Apache Kafka. Each batch is a transaction under the feed's id, so the broker refuses
+// a former runner once its successor has connected.
+package kafka
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/helenusdb/helenus/cluster/feed"
+	"github.com/helenusdb/helenus/cluster/feed/envelope"
+	"github.com/helenusdb/helenus/cluster/instance/sinks"
+	"github.com/helenusdb/helenus/cql/token"
+)
+
+// These are the sizes of a batch of records for one partition. Brokers take about a MiB by default. A message that is larger goes in a batch
+// of its own, which an operator may have allowed for the topic.
+const usualBatch, largestBatch = 1_000_000, 64 << 20
+
+// Connector returns the connector of a sink that is Kafka.
+func Connector(s *sinks.Settings) feed.Connector {
+	return func(ctx context.Context, t feed.Target) (feed.Connection, error) {
+		a, err := s.Read()
+		if err != nil {
+			return nil, err
+		}
+		options := []kgo.Opt{
+			kgo.SeedBrokers(s.Brokers...), kgo.ClientID("helenus"), kgo.TransactionalID("helenus." + t.Cluster + "." + t.Feed), kgo.DisableClientMetrics(),
+			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(largestBatch),
+		}
+		if a.TLS != nil {
+			options = append(options, kgo.DialTLSConfig(a.TLS))
+		}
+		switch login := (scram.Auth{User: s.Username, Pass: a.Secret}); s.SASL {
+		case "plain":
+			options = append(options, kgo.SASL(plain.Auth{User: s.Username, Pass: a.Secret}.AsMechanism()))
+		case "scram-sha-256":
+			options = append(options, kgo.SASL(login.AsSha256Mechanism()))
+		case "scram-sha-512":
+			options = append(options, kgo.SASL(login.AsSha512Mechanism()))
+		}
+		client, err := kgo.NewClient(options...)
+		if err != nil {
+			return nil, err
+		}
+		c := &connection{client: client, topics: topics{client: client, ends: map[string][]int64{}}}
+		// Getting the producer's id makes the broker refuse all earlier producers of the feed.
+		err = c.within(ctx, func() error {
+			if err := client.Ping(ctx); err != nil {
+				return err
+			}
+			_, _, err := client.ProducerID(ctx)
+			return err
+		})
+		if err != nil {
+			c.Close()
+			return nil, err
+		}
+		return c, nil
+	}
+}
+
+type connection struct {
+	client *kgo.Client
+	topics topics
+}
+
+// Close implements feed.Connection. The next producer of the feed aborts a transaction that is still open.
+func (c *connection) Close() { c.client.Close() }
+
+// within runs work that uses the client. It closes the client when ctx ends, because the client does not give up records that it has sent.
+func (c *connection) within(ctx context.Context, work func() error) error {
+	defer context.AfterFunc(ctx, c.Close)()
+	err := work()
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("no answer from Kafka in time: %w", err)
+	}
+	return err
+}
+
+// Send implements feed.Connection.
+func (c *connection) Send(ctx context.Context, batch []envelope.Message) error {
+	return c.within(ctx, func() error {
+		if err := c.client.BeginTransaction(); err != nil {
+			return err
+		}
+		for len(batch) > 0 {
+			n := together(batch)
+			if err := c.produce(ctx, batch[:n]); err != nil {
+				return err
+			}
+			batch = batch[n:]
+		}
+		return c.client.EndTransaction(ctx, kgo.TryCommit)
+	})
+}
+
+// together returns how many of the first messages may be produced at once. A mark goes alone, because it names the offsets of all earlier ones.
+func together(batch []envelope.Message) int {
+	const recordBytes = 100
+	size := 0
+	for i := range batch {
+		m := &batch[i]
+		if size += 2*(len(m.Key)+recordBytes) + len(m.Value); i > 0 && (size > usualBatch || m.Op == envelope.Resolved) {
+			return i
+		}
+	}
+	return len(batch)
+}
+
+// refusing lists the errors by which a broker says that it will never take a record.
+var refusing = []error{kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord}
+
+func (c *connection) produce(ctx context.Context, messages []envelope.Message) error {
+	var records []*kgo.Record
+	sources := map[*kgo.Record]*envelope.Message{}
+	for i := range messages {
+		made, err := c.recordsOf(ctx, &messages[i])
+		if err != nil {
+			return err
+		}
+		for _, r := range made {
+			records, sources[r] = append(records, r), &messages[i]
+		}
+	}
+	results := c.client.ProduceSync(ctx, records...)
+	var refusal *feed.Refusal
+	for _, r := range results {
+		if r.Err == nil {
+			c.topics.note(r.Record)
+		}
+		// A broker refuses a whole batch. Its largest message is the one to blame.
+		refused := slices.ContainsFunc(refusing, func(e error) bool { return errors.Is(r.Err, e) })
+		if m := sources[r.Record]; refused && (refusal == nil || len(m.Value) > len(refusal.Message.Value)) {
+			refusal = &feed.Refusal{Message: m, Reason: r.Err}
+		}
+	}
+	if refusal != nil {
+		return refusal
+	}
+	return results.FirstErr()
+}
+
+// recordsOf returns the records of a message. The partition key chooses the partition, so that a range comes in order with its rows.
+func (c *connection) recordsOf(ctx context.Context, m *envelope.Message) (out []*kgo.Record, err error) {
+	partitions, err := c.topics.partitions(ctx, m.Topic, m.Op == envelope.Resolved)
+	if err != nil {
+		return nil, err
+	}
+	value := m.Value
+	if m.Op == envelope.Resolved {
+		if value, err = c.withOffsets(ctx, m); err != nil {
+			return nil, err
+		}
+	}
+	if m.Partition == nil {
+		for p := range partitions {
+			out = append(out, &kgo.Record{Topic: m.Topic, Partition: p, Key: m.Key, Value: value})
+		}
+		return out, nil
+	}
+	p := int32(token.Murmur3{}.Token(m.Partition).Prefix % uint64(partitions)) //nolint:gosec // it is less than the number of partitions
+	if out = append(out, &kgo.Record{Topic: m.Topic, Partition: p, Key: m.Key, Value: value}); m.Tombstone {
+		out = append(out, &kgo.Record{Topic: m.Topic, Partition: p, Key: m.Key})
+	}
+	return out, nil
+}
+
+// withOffsets adds to a mark, for each partition of its topics, the offset below which a consumer must have read.
+func (c *connection) withOffsets(ctx context.Context, m *envelope.Message) ([]byte, error) {
+	offsets := map[string][]int64{}
+	for _, name := range m.Covers {
+		if _, err := c.topics.partitions(ctx, name, false); err != nil {
+			return nil, err
+		}
+		offsets[name] = c.topics.ends[name]
+	}
+	b, err := json.Marshal(offsets)
+	return slices.Concat(m.Value[:len(m.Value)-1], []byte(`,"offsets":`), b, []byte("}")), err
+}

@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# make feeds: fetches the jars of Kafka and Debezium into .cache, and lets them judge the change feeds and their page. Needs Java 17 and Maven.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")"
+cache=$(cd ../.. && pwd)/.cache
+export KAFKA_JARS=$cache/kafka
+[ "$KAFKA_JARS/.complete" -nt pom.xml ] || {
+	rm -rf "$KAFKA_JARS"
+	mvn -q -B -Dmaven.repo.local="$cache/m2" dependency:copy-dependencies -DoutputDirectory="$KAFKA_JARS"
+	touch "$KAFKA_JARS/.complete"
+}
+go test -tags outside -count=1 -timeout 30m -v "$@" .
+go test -count=1 -timeout 30m -v -run TestPages/feeds ../pages
