@@ -29,7 +29,7 @@ space := $(empty) $(empty)
 any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables encryption feeds medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint pylint jslint neon golangci fmt docs ci nightly clean
+.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables encryption feeds medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint staticcheck pylint jslint neon golangci fmt docs ci nightly clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
@@ -249,11 +249,13 @@ narrow: ## hold that the program compiles where a word has 32 bits
 	CGO_ENABLED=0 GOARCH=386 $(GO) build -o /dev/null ./cmd/helenus
 	CGO_ENABLED=0 GOARCH=arm $(GO) build -o /dev/null ./cmd/helenus
 
-lint: ## go vet, staticcheck, formatting
+lint: ## go vet and formatting
 	$(GO) vet ./...
 	cd integration && $(GO) vet -tags outside,kubernetes ./...
-	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
+
+staticcheck: ## staticcheck on the program without build tags; CI has it with the tags, in make golangci
+	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 
 pylint: ## ruff and mypy for the Python of the benchmarks, the tutorial and the reader of encrypted files (needs Python 3)
 	.cache/pylint/bin/python -c 'import mypy, cryptography' 2>/dev/null || { python3 -m venv .cache/pylint && .cache/pylint/bin/pip install -q ruff mypy numpy cryptography; }
@@ -293,7 +295,7 @@ docs: build ## write the pages that the program knows itself
 ci: ## what CI runs
 	.ci/run
 
-nightly: test-long many-cores planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
+nightly: staticcheck test-long many-cores planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
 
 clean: ## remove what was built
 	rm -rf bin .cache integration/.cache

@@ -279,7 +279,9 @@ func TestWebhook(t *testing.T) {
 		"BEGIN BATCH INSERT INTO k.t (p, c, v) VALUES (1, 1, 'first'); INSERT INTO k.t (p, c, v) VALUES (1, 2, 'poison'); INSERT INTO k.t (p, c, v) VALUES (1, 3, 'last'); APPLY BATCH")
 	await("the refusal", func() bool { return refusals > 0 })
 	time.Sleep(time.Second / 2) // a feed that had not paused would try again meanwhile
-	await("the pause", func() bool { return refusals == 1 && strings.Contains(taken.String(), "first") && !strings.Contains(taken.String(), "last") })
+	await("the pause", func() bool {
+		return refusals == 1 && strings.Contains(taken.String(), "first") && !strings.Contains(taken.String(), "last")
+	})
 	run(t, db, "UPDATE k.t SET v = 'cured' WHERE p = 1 AND c = 2")
 	await("the rest", func() bool {
 		run(t, db, "ALTER CHANGEFEED f RESUME")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -281,9 +282,7 @@ func (x *round) finish(sent *mark, hadNotices bool) {
 		a := x.answers[n.ID]
 		x.peers[n.ID].delivered, more = a.Next, more || a.Next != a.End
 	}
-	for table, place := range x.scanned {
-		x.scans[table] = place
-	}
+	maps.Copy(x.scans, x.scanned)
 	if sent != nil {
 		x.marks.delivered(x.runner, sent)
 	}

@@ -123,7 +123,9 @@ func TestTopicEqualsTable(t *testing.T) {
 	writer.Go(func() { s.writeUntil(ctx, session, &answered) })
 	goOn := func() {
 		want := answered.Load() + 300
-		s.await(func() error { return map[bool]error{true: errors.New("the writes stand still")}[answered.Load() < want] })
+		s.await(func() error {
+			return map[bool]error{true: errors.New("the writes stand still")}[answered.Load() < want]
+		})
 	}
 	goOn()
 	s.query("CREATE CHANGEFEED f FOR k.t INTO 'events' WITH initial_scan = true AND envelope = 'row'")
