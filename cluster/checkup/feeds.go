@@ -1,7 +1,6 @@
 package checkup
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -14,6 +13,7 @@ const feedsCheck = "feeds"
 // lateFeed is the lag from which a feed counts as late.
 const lateFeed = time.Minute
 
+// feeds leaves out the reasons and the errors, because they may name the key of a row.
 func feeds(c *Cluster) (out []admin.Finding) {
 	for _, f := range c.Feeds {
 		add := func(problem, fix, command string) {
@@ -21,9 +21,9 @@ func feeds(c *Cluster) (out []admin.Finding) {
 		}
 		switch lag := time.Duration(f.LagMS) * time.Millisecond; {
 		case f.State != "running":
-			add("is "+f.State+", because "+cmp.Or(f.Reason, "an operator has paused it"), "Resume the feed, or drop it.", "")
+			add("is in the state "+f.State, "See why. Then resume the feed, or drop it.", "nodetool feeds")
 		case f.Error != "":
-			add("does not go on: "+f.Error, "Remove the cause. The feed then goes on by itself.", "nodetool feeds")
+			add("meets an error", "Remove the cause. The feed then goes on by itself.", "nodetool feeds")
 		case lag > lateFeed && f.Scans == 0:
 			add(fmt.Sprint("is behind by ", lag.Round(time.Second)), "See that its consumer runs, and that all nodes are up.", "nodetool feeds")
 		}

@@ -122,7 +122,7 @@ func (m *monitor) scrape(w http.ResponseWriter, r *http.Request) {
 	var figures *metrics.Node
 	if err := m.use(func(n *cluster.Node) error {
 		figures = n.Reporter.Metrics()
-		addFeeds(figures, n.Feeds.Glance())
+		figures.Feeds = n.Feeds.Glance()
 		addMigration(figures, m.native.migration.Progress())
 		return nil
 	}, errNoNode); err != nil {

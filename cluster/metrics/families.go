@@ -21,6 +21,7 @@ func Write(out io.Writer, n *Node, jmx bool) error {
 	w.process()
 	w.requests(n)
 	w.peers(n)
+	w.feeds(n)
 	w.pools(n)
 	w.caches(n)
 	w.keyspaces(n)
@@ -66,6 +67,17 @@ func (w *writer) requests(n *Node) {
 	g.counter("unavailable_exceptions_total", "unavailables_count", "Requests with too few live replicas.",
 		func(x *Request) int64 { return x.Unavailables })
 	g.counter("failures_total", "failures_count", "Requests that failed on replicas.", func(x *Request) int64 { return x.Failures })
+}
+
+func (w *writer) feeds(n *Node) {
+	g := groupOf(w, "helenus_feed_", n.Feeds, func(f *admin.FeedStatus) string { return label("feed", f.Name) })
+	gauge := func(name, help string, of func(*admin.FeedStatus) float64) { g.number(name, name, "gauge", help, of) }
+	gauge("running", "1 if the change feed has a runner and meets no error.", func(f *admin.FeedStatus) float64 { return float64(One(f.Runner != "" && f.Error == "")) })
+	gauge("lag_milliseconds", "The age of the feed's newest resolved mark.", func(f *admin.FeedStatus) float64 { return float64(f.LagMS) })
+	gauge("backlog_bytes", "The size of the feed's notices that wait on the nodes.", func(f *admin.FeedStatus) float64 { return float64(f.Backlog) })
+	gauge("scans", "The tables that the feed must still scan.", func(f *admin.FeedStatus) float64 { return float64(f.Scans) })
+	gauge("scan_percent", "The finished part of the feed's scans.", func(f *admin.FeedStatus) float64 { return f.ScanPercent })
+	g.counter("messages_total", "messages_total", "The messages that the feed's present runner has sent.", func(f *admin.FeedStatus) int64 { return f.Sent })
 }
 
 func (w *writer) peers(n *Node) {

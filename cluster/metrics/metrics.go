@@ -25,6 +25,7 @@ type Node struct {
 	Requests    []Request
 	Caches      []Cache
 	Disks       []Disk
+	Feeds       []admin.FeedStatus
 	// Tables are ordered by keyspace.
 	Tables []Table
 }

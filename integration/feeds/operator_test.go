@@ -3,6 +3,7 @@ package feeds
 import (
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -35,7 +36,7 @@ func TestRestoredFeedIsPaused(t *testing.T) {
 	s = newSite(t, 1, "")
 	s.says("restore "+store+" --host HOST", "Change feed f is paused")
 	s.says("nodetool -h HOST feeds", "paused", "restored from a backup", "k.t")
-	s.says("nodetool -h HOST checkup", "The change feed f is paused")
+	s.says("nodetool -h HOST checkup", "The change feed f is in the state paused")
 	s.says("cqlsh HOST -f "+s.file("describe.cql", "DESCRIBE CHANGEFEED f;"), "max_lag = '5h'")
 	s.query("ALTER CHANGEFEED f RESUME")
 	s.says(tail, `{"op":"t"`, `{"op":"r","before":null,"after":{"k":7}`)
@@ -43,7 +44,8 @@ func TestRestoredFeedIsPaused(t *testing.T) {
 	answer, err := http.Get("http://" + s.Admin(0) + "/metrics")
 	s.must(err)
 	defer answer.Body.Close()
-	if page, err := io.ReadAll(answer.Body); err != nil || !strings.Contains(string(page), "helenus_feed_messages_total{feed=\"f\"} 2\n") {
+	counted := regexp.MustCompile(`# TYPE helenus_feed_messages_total counter\nhelenus_feed_messages_total\{[^{}]*,feed="f"\} 2\n`)
+	if page, err := io.ReadAll(answer.Body); err != nil || !counted.Match(page) {
 		t.Errorf("the metrics do not count the messages (%v):\n%s", err, page)
 	}
 }

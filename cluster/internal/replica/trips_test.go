@@ -284,7 +284,7 @@ func TestRoundTrips(t *testing.T) {
 // TestRoundTripsOfEachPlan fails for a new kind of plan, until it is measured or is known to need no replica.
 func TestRoundTripsOfEachPlan(t *testing.T) {
 	// These go through the metadata log, to all nodes in fixed steps, or to none. Roles are rows, read and written as any.
-	known := []string{"SchemaPlan", "TruncatePlan", "UsePlan", "DescribePlan", "AccessPlan"}
+	known := []string{"SchemaPlan", "TruncatePlan", "UsePlan", "DescribePlan", "AccessPlan", "FeedPlan"}
 	r := emptyRing(t, 1, farTable())
 	for _, s := range (farRing{r, &node{}}).statements() {
 		known = append(known, s.plan)
