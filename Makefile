@@ -18,11 +18,11 @@ KUBE      ?= .cache/kube/bin
 # make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
 LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
 	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
-	TestRoundTripsOfMoves/48 TestCostsOfLargeTables
+	TestRoundTripsOfMoves/48 TestCostsOfLargeTables TestFeedOfWidePartition
 LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
 	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
 	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
-	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras TestUserFunctions/^[ar]
+	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras TestUserFunctions/^[ar] TestTailThroughAnyNode
 SIMULATED := ./cluster/internal/coordinator ./cluster/metadata ./cluster/internal/replica ./cluster/internal/autorepair
 empty :=
 space := $(empty) $(empty)
