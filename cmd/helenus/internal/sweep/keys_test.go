@@ -70,12 +70,17 @@ func TestEachKindHasRole(t *testing.T) {
 	}
 }
 
+// isEncrypted reports whether a file begins with the header of encrypted files, which takes one sector.
+func isEncrypted(content []byte) bool {
+	return bytes.HasPrefix(content, []byte("\x00\x00HELENUS-AESGCM"))
+}
+
 // storedPlain returns the node's files that are not encrypted, although their kind should be.
 func (n *node) storedPlain() (names []string) {
 	for i := range kinds {
 		for _, name := range n.files(&kinds[i]) {
 			content, _ := vfs.ReadFile(n.disk, name, 1<<30) // the node may have removed it
-			if len(content) > 0 && !bytes.HasPrefix(content, []byte("\x00\x00HELENUS-AESGCM")) && !slices.Contains(plainKinds, kinds[i].name) {
+			if len(content) > 0 && !isEncrypted(content) && !slices.Contains(plainKinds, kinds[i].name) {
 				names = append(names, name)
 			}
 		}

@@ -129,7 +129,11 @@ func (r *rig) restoreSegments() error {
 	r.must(n.disk.MkdirAll(dir))
 	for _, name := range n.files(kindOf("commitlog-1.log")) {
 		archived, content := path.Join(dir, path.Base(name)), r.readFile(name)
-		if len(bytes.Trim(content, "\x00")) > 0 { // else it is only prepared
+		records := content
+		if isEncrypted(content) {
+			records = content[sector:]
+		}
+		if len(bytes.Trim(records, "\x00")) > 0 { // else it is only prepared
 			r.must(errors.Join(os.WriteFile(archived, nil, 0o600), vfs.WriteFile(n.disk, archived, content)))
 		}
 	}
