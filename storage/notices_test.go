@@ -222,3 +222,19 @@ func TestCrashBeforeFirstCheckpoint(t *testing.T) {
 		t.Errorf("the queue has %+v", q)
 	}
 }
+
+// TestReplayKnowsHiddenRows kills a node after a deletion whose row the consumer has. Only the deletion's record can name that row.
+func TestReplayKnowsHiddenRows(t *testing.T) {
+	t.Parallel()
+	table, fs := kvTable("a"), vfs.NewMem()
+	e := openFed(t, fs, table, 0)
+	mustApply(t, e, kv(table, 1, 1, 1, 1))
+	end := fetchAll(t, e).end
+	_, err := e.Notices().Fetch(feedID, end, end)
+	errorsOf(t, err)
+	errorsOf(t, e.Notices().Checkpoint())
+	mustApply(t, e, deletionOfPartition(table, 1, 2))
+	if q := fetchAll(t, openFed(t, fs.KillClone(), table, 0)); !q.rows["1/1"] {
+		t.Errorf("the queue has %+v", q)
+	}
+}

@@ -8,11 +8,12 @@ const (
 // feedBugs has a bug for each rule of cluster/feed/DESIGN.md.
 var feedBugs = []bug{
 	{"feed: a start does not make the notices again", notices + "files.go", "l.Add(ms, &w)", "l.Add(ms[:0], &w)", replica, "TestFeeds"},
-	{"feed: a checkpoint leaves out the notices in memory", notices + "files.go", "s.Tail[q.acked-start:]", "s.Tail[start-start:0]", replica, "TestFeeds"},
+	{"feed: a checkpoint leaves out the notices in memory", notices + "files.go", "s.Tail[q.acked-start:]", "s.Tail[start-start:0]",
+		"./storage", "TestNoticesSurvivePowerCuts"},
 	{"feed: notices overflow without a scan", notices + "queue.go", "\tq.orderAllLocked(Missed)\n", "", replica, "TestFeeds"},
 	{"feed: a deletion does not list the rows that it hides", notices + "notice.go", "f(Notice{table, Row, m.Key, r.Bytes()})", "r.Bytes()", replica, "TestFeeds"},
 	{"feed: a replay forgets the rows that a deletion has hidden", notices + "hidden.go",
-		"w.hidden = append(w.hidden, h)", "w.hidden = append(w.hidden, hiddenRows{mutation: h.mutation})", replica, "TestFeeds"},
+		"w.hidden = append(w.hidden, h)", "w.hidden = append(w.hidden, hiddenRows{mutation: h.mutation})", "./storage", "TestReplayKnowsHiddenRows"},
 	{"feed: notices show while a deletion lists its rows", notices + "log.go", "l.deleting.Lock()" + and + "l.deleting.Unlock()", and, "./storage", "TestNoticesWaitForDeletions"},
 	{"feed: a read leaves out the replica that has given the notice", feeds + "read.go", "x.opts.Level(x.ctx, p.Epoch, rd, nodes, later)",
 		"x.opts.Level(x.ctx, p.Epoch, rd, nodes[:len(nodes)/2+1], later)", replica, "TestFeeds"},
