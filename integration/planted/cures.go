@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"os/exec"
 	"regexp"
 )
@@ -25,13 +24,13 @@ var cures = []cure{
 
 var firstFailure = regexp.MustCompile(`_test.go:\d+: (.{1,90})`)
 
-func (c *cure) takeOut(root, dir string) (out, by string, err error) {
-	program, out, err := buildWith(root, dir, c.edits)
+func (c *cure) takeOut(b *builder) (out, by string, err error) {
+	without, err := b.helenus(c.name)
 	if err != nil {
-		return out, "", err
+		return "", "", err
 	}
 	test := exec.Command("go", "test", "./migration", "-count=1", "-run", "TestLive")
-	test.Env = append(os.Environ(), "HELENUS_BIN="+program)
+	test.Env = append(without.env, "HELENUS_BIN="+without.path)
 	o, err := test.CombinedOutput()
 	if m := firstFailure.FindSubmatch(o); m != nil {
 		return string(o), string(m[1]), nil

@@ -8,7 +8,6 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -169,14 +168,18 @@ func run(only string, seeds int, verbose bool) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	missed, tried := 0, 0
-	for _, t := range trials(root, dir, seeds) {
-		if !strings.Contains(t.name, only) {
-			continue
-		}
-		tried++
+	chosen := slices.DeleteFunc(trials(seeds), func(t trial) bool { return !strings.Contains(t.name, only) })
+	if len(chosen) == 0 {
+		return fmt.Errorf("no bug has %q in its name", only)
+	}
+	b, err := newBuilder(root, dir, chosen)
+	if err != nil {
+		return err
+	}
+	missed := 0
+	for _, t := range chosen {
 		begun := time.Now()
-		out, by, err := t.run()
+		out, by, err := t.run(b)
 		if err != nil {
 			return fmt.Errorf("%s: %w\n%s", t.name, err, out)
 		}
@@ -193,11 +196,8 @@ func run(only string, seeds int, verbose bool) error {
 			fmt.Println(out)
 		}
 	}
-	if tried == 0 {
-		return fmt.Errorf("no bug has %q in its name", only)
-	}
 	if missed > 0 {
-		return fmt.Errorf("%d of %d bugs were not found", missed, tried)
+		return fmt.Errorf("%d of %d bugs were not found", missed, len(chosen))
 	}
 	return nil
 }
@@ -206,21 +206,21 @@ func run(only string, seeds int, verbose bool) error {
 type trial struct {
 	name  string
 	edits []edit
-	run   func() (out, by string, err error)
+	run   func(*builder) (out, by string, err error)
 }
 
-func trials(root, dir string, seeds int) (all []trial) {
-	for _, b := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs) {
-		all = append(all, trial{b.name, b.edits(), func() (string, string, error) { return b.plant(root, dir, seeds) }})
+func trials(seeds int) (all []trial) {
+	for _, x := range slices.Concat(bugs, migrationBugs, transactionBugs, feedBugs) {
+		all = append(all, trial{x.name, x.edits(), func(b *builder) (string, string, error) { return x.plant(b, seeds) }})
 	}
 	for _, m := range safeguards {
-		all = append(all, trial{m.name, m.edits, func() (string, string, error) { return m.takeOut(root, dir, seeds) }})
+		all = append(all, trial{m.name, m.edits, func(b *builder) (string, string, error) { return m.takeOut(b, seeds) }})
 	}
 	for _, c := range cures {
-		all = append(all, trial{c.name, c.edits, func() (string, string, error) { return c.takeOut(root, dir) }})
+		all = append(all, trial{c.name, c.edits, c.takeOut})
 	}
 	for _, o := range overlaps {
-		all = append(all, trial{o.name, o.edits, func() (string, string, error) { return o.takeOut(root, dir) }})
+		all = append(all, trial{o.name, o.edits, o.takeOut})
 	}
 	return all
 }
@@ -233,56 +233,24 @@ func (b *bug) edits() (all []edit) {
 	return all
 }
 
-// overlay writes edited copies of files into dir, and returns the list of them for go build -overlay.
-func overlay(root, dir string, edits []edit) (list string, err error) {
-	copies := map[string]string{}
-	for i, e := range edits {
-		file := filepath.Join(root, e.file)
-		text, err := os.ReadFile(cmp.Or(copies[file], file))
-		if err != nil {
-			return "", err
-		}
-		if n := strings.Count(string(text), e.old); n != 1 {
-			return "", fmt.Errorf("%s contains %q %d times, not once", e.file, e.old, n)
-		}
-		copies[file] = filepath.Join(dir, fmt.Sprint("planted", i, ".go"))
-		if err := os.WriteFile(copies[file], []byte(strings.Replace(string(text), e.old, e.new, 1)), 0o600); err != nil {
-			return "", err
-		}
-	}
-	text, err := json.Marshal(map[string]any{"Replace": copies})
-	if err != nil {
-		return "", err
-	}
-	list = filepath.Join(dir, "overlay.json")
-	return list, os.WriteFile(list, text, 0o600)
-}
-
 // plant runs the test with the planted bug. by is the test if it failed because of it.
-func (b *bug) plant(root, dir string, seeds int) (out, by string, err error) {
-	out, failed, err := testEdited(root, dir, b.edits(), b.pkg, "^"+b.test+"$", fmt.Sprint("SIMULATOR_SEEDS=", seeds))
+func (b *bug) plant(with *builder, seeds int) (out, by string, err error) {
+	out, failed, err := testEdited(with, b.name, b.pkg, "^"+b.test+"$", fmt.Sprint("SIMULATOR_SEEDS=", seeds))
 	if failed {
 		by = b.test
 	}
 	return out, by, err
 }
 
-// testEdited builds the tests of a package with some edits, and runs the tests that match a pattern. The parameter setting is added to the
-// environment of the tests.
-func testEdited(root, dir string, edits []edit, pkg, pattern, setting string) (out string, failed bool, err error) {
-	list, err := overlay(root, dir, edits)
+// testEdited builds the tests of a package with the edits of a trial, and runs the tests that match a pattern. The parameter setting is added
+// to the environment of the tests.
+func testEdited(b *builder, trial, pkg, pattern, setting string) (out string, failed bool, err error) {
+	p, err := b.build(trial, pkg, "test", "-c")
 	if err != nil {
 		return "", false, err
 	}
-	binary := filepath.Join(dir, "test")
-	build := exec.Command("go", "test", "-c", "-overlay", list, "-o", binary, pkg)
-	build.Dir = root
-	if o, err := build.CombinedOutput(); err != nil {
-		return string(o), false, fmt.Errorf("it does not compile: %w", err)
-	}
-	test := exec.Command(binary, "-test.run", pattern, "-test.timeout", "5m", "-test.failfast")
-	test.Dir = filepath.Join(root, pkg)
-	test.Env = append(os.Environ(), setting)
+	test := exec.Command(p.path, "-test.run", pattern, "-test.timeout", "5m", "-test.failfast")
+	test.Dir, test.Env = filepath.Join(b.root, pkg), append(p.env, setting)
 	o, err := test.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && (exit.ExitCode() == 1 || strings.Contains(string(o), timedOut)) {
 		return string(o), true, nil

@@ -52,9 +52,9 @@ var overlaps = []overlap{
 }
 
 // takeOut runs the cases of the pair without the fix. by names the test if it failed with the symptom.
-func (o *overlap) takeOut(root, dir string) (out, by string, err error) {
+func (o *overlap) takeOut(b *builder) (out, by string, err error) {
 	pattern := "^TestPairs$/^" + strings.ReplaceAll(o.pair, "/", "$/^") + "$"
-	out, failed, err := testEdited(root, dir, o.edits, "./cmd/helenus/internal/sweep", pattern, "HELENUS_SWEEP=")
+	out, failed, err := testEdited(b, o.name, "./cmd/helenus/internal/sweep", pattern, "HELENUS_SWEEP=")
 	if failed && regexp.MustCompile(o.symptom).MatchString(out) {
 		by = "TestPairs"
 	}

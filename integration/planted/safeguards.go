@@ -4,12 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 )
-
-// edit replaces a piece of a file's text, which must occur exactly once.
-type edit struct{ file, old, new string }
 
 // safeguard is what keeps data safe when machines change or fail. Its edits take it out, and the bad week must notice.
 type safeguard struct {
@@ -102,43 +98,29 @@ var failedWeek = regexp.MustCompile(`(?s)FAIL .*?-replay '([^']*)'`)
 
 // takeOut runs bad weeks on a program without the safeguard, until one fails. That counts only if the whole program passes
 // the same steps. by has them.
-func (m *safeguard) takeOut(root, dir string, seeds int) (out, by string, err error) {
-	program, out, err := buildWith(root, dir, m.edits)
+func (m *safeguard) takeOut(b *builder, seeds int) (out, by string, err error) {
+	without, err := b.helenus(m.name)
 	if err != nil {
-		return out, "", err
+		return "", "", err
 	}
-	weeks := func(program string, flags ...string) (string, error) {
-		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", dir, "-jobs", "8", "-shrink", "0", "-patience", "60s"}, flags...)...)
+	weeks := func(p program, flags ...string) (string, error) {
+		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", p.path, "-dir", b.dir, "-jobs", "8", "-shrink", "0", "-patience", "60s"}, flags...)...)
+		cmd.Env = p.env
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}
 	if m.known != "" {
-		out, err = weeks(program, "-replay", m.known)
+		out, err = weeks(without, "-replay", m.known)
 	}
 	if !failedWeek.MatchString(out) {
-		out, err = weeks(program, "-failfast", "-until", m.until, "-seeds", fmt.Sprint(seeds))
+		out, err = weeks(without, "-failfast", "-until", m.until, "-seeds", fmt.Sprint(seeds))
 	}
 	failure := failedWeek.FindStringSubmatch(out)
 	if failure == nil {
 		return out, "", err
 	}
-	if o, err := weeks("", "-replay", failure[1]); err != nil {
+	if o, err := weeks(program{}, "-replay", failure[1]); err != nil {
 		return out + o, "", errors.New("the same steps fail with the safeguard too")
 	}
 	return out, failure[1], nil
-}
-
-// buildWith builds the program with some edits.
-func buildWith(root, dir string, edits []edit) (program, out string, err error) {
-	list, err := overlay(root, dir, edits)
-	if err != nil {
-		return "", "", err
-	}
-	program = filepath.Join(dir, "helenus")
-	build := exec.Command("go", "build", "-tags", "invariants,faults", "-overlay", list, "-o", program, "./cmd/helenus")
-	build.Dir = root
-	if o, err := build.CombinedOutput(); err != nil {
-		return "", string(o), fmt.Errorf("it does not compile: %w", err)
-	}
-	return program, "", nil
 }

@@ -34,8 +34,8 @@ type consumer struct {
 	rows    map[cell]int64
 	// least holds, for each row, the lowest timestamp that explains what the consumer has been told of it.
 	least map[cell]int64
-	// complete is the time of the newest mark of the level ALL.
-	complete time.Time
+	// resolved is the time of the newest mark, and complete is that of the newest one of the level ALL.
+	resolved, complete time.Time
 }
 
 func newConsumer(f *fed, seen map[string]int) *consumer {
@@ -196,6 +196,7 @@ func (c *consumer) advance(at cell, timestamp int64, value []byte) {
 
 // checkMark checks that each row reflects the writes that were acknowledged before a mark.
 func (c *consumer) checkMark(m *message) {
+	c.resolved = m.Resolved
 	if c.got.reads++; m.Level == "ALL" {
 		c.complete = m.Resolved
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
@@ -42,15 +44,14 @@ func TestFeeds(t *testing.T) {
 // fed is a simulated cluster with a change feed.
 type fed struct {
 	*changing
+	feedSetup
 	table    *schema.Table
 	consumer *consumer
-	got      *tally
+	got      tally
 	// clock is the timestamp of the last write that does not have an old one.
 	clock int64
-	// forgets says that the commit log is not synced, so that a crash loses acknowledged writes. purges says that tombstones go at once.
-	forgets, purges bool
-	// quiet is how many writes are left out for each one that is made.
-	quiet int
+	// lagging has the outdated metadata by which some nodes run and serve the feed.
+	lagging map[*member]*metadata.State
 }
 
 // The table has so many partitions, with so many rows each. The row "static" stands for the static column.
@@ -61,34 +62,57 @@ const (
 	home                                = "dc1"
 )
 
-func feedOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
-	r := emptyRing(t, seed, testTable(1, types.TInt))
-	random := r.world.Rand()
-	f := &fed{table: testTable(7, types.TInt), got: &got, forgets: random.IntN(4) == 0, quiet: []int{0, 4, 12}[random.IntN(3)]}
+// feedSetup has the circumstances of a run.
+type feedSetup struct {
+	// forgets says that the commit log is not synced, so that a crash loses acknowledged writes. purges says that tombstones go at once.
+	forgets, purges bool
+	// hints and readRepair say whether the replicas are brought level without the feed.
+	hints, readRepair bool
+	initialScan       bool
+	// space limits the bytes of a node's notices, unless it is 0.
+	space int64
+}
+
+// newFed starts the cluster that a seed draws, with a table that has no feed yet.
+func newFed(r *testRing, seed uint64, setup feedSetup, seen map[string]int) *fed {
+	f := &fed{feedSetup: setup, table: testTable(7, types.TInt), lagging: map[*member]*metadata.State{}}
 	addColumn(f.table, "s", schema.Static, types.TInt)
 	f.table.Options, f.table.Static[0].Position, f.table.Regular[0].Position = schema.DefaultOptions(), -1, -1
-	f.table.Finish()
-	f.table.Options.ReadRepair = []string{"BLOCKING", "NONE"}[random.IntN(2)]
-	moves := random.IntN(2) == 0
-	if f.purges = seed%3 == 0 && !moves; f.purges { // such a seed has one replica
+	if f.table.Finish(); !f.readRepair {
+		f.table.Options.ReadRepair = "NONE"
+	}
+	if f.purges {
 		f.table.Options.GCGraceSeconds = 0
 	}
-	space := []int64{0, 0, 400}[random.IntN(3)]
 	r.more, r.configure = []*schema.Table{f.table}, func(n *node, o *storage.Options) {
 		s := n.member.machine.State()
-		if o.Feeds = (storage.FeedOptions{Feeds: feed.Queues(s, n.self), Epoch: s.Epoch, Space: space}); f.forgets {
+		if o.Feeds = (storage.FeedOptions{Feeds: feed.Queues(s, n.self), Epoch: s.Epoch, Space: f.space}); f.forgets {
 			o.Sync = storage.SyncPeriodic
 		}
 	}
 	f.changing = newChanging(r, seed, map[string]int{})
-	defer f.close()
-	f.hintless, f.returned, f.opened = random.IntN(4) > 0, func(*member) {}, f.serve
+	f.hintless, f.returned, f.opened = !f.hints, func(*member) {}, f.serve
 	f.consumer = newConsumer(f, seen)
 	for _, m := range f.members {
 		f.serve(m)
 	}
 	f.alter(f.members[0], &schema.PutTable{Table: f.table})
 	f.run(time.Second)
+	return f
+}
+
+// smallSpace holds about twenty notices.
+const smallSpace = 400
+
+func feedOf(t *testing.T, seed uint64, seen map[string]int) tally {
+	r := emptyRing(t, seed, testTable(1, types.TInt))
+	random := r.world.Rand()
+	moves := random.IntN(2) == 0
+	f := newFed(r, seed, feedSetup{
+		forgets: random.IntN(4) == 0, purges: seed%3 == 0 && !moves, // such a seed has one replica
+		hints: random.IntN(4) == 0, readRepair: random.IntN(2) == 0, initialScan: true, space: []int64{0, 0, smallSpace}[random.IntN(3)],
+	}, seen)
+	defer f.close()
 	f.load()
 	if moves {
 		f.change()
@@ -97,14 +121,13 @@ func feedOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
 		f.run(competing)
 		f.world.Faults.Drop = 0
 	}
-	f.checkEnd()
-	got.trace = f.world.Trace()
-	return got
+	return f.end()
 }
 
 // serve gives a node its part in the feed.
 func (f *fed) serve(m *member) {
-	state, post := m.machine.State, func(run func()) { m.host.AfterFunc(0, run) }
+	state := func() *metadata.State { return cmp.Or(f.lagging[m], m.machine.State()) }
+	post := func(run func()) { m.host.AfterFunc(0, run) }
 	m.feeds = feed.New(m.host, feed.Options{
 		Self: m.self.ID, State: state, Placement: func(*schema.Table) *ring.Placement { return m.placement() }, Table: f.tableOf,
 		Token: token.Murmur3{}.Token, Alive: m.Alive, Serving: func() bool { return !m.away && !m.left }, Trusted: m.host.Now,
@@ -124,8 +147,9 @@ func (f *fed) serve(m *member) {
 // load schedules the writes, the statements and the faults.
 func (f *fed) load() {
 	w, random := f.world, f.world.Rand()
+	quiet := []int{0, 4, 12}[random.IntN(3)] // so many writes are left out for each one that is made
 	for at := time.Duration(0); at < competing; at += time.Duration(random.IntN(60)) * time.Millisecond {
-		if at < 2*time.Second || random.IntN(1+f.quiet) == 0 {
+		if at < 2*time.Second || random.IntN(1+quiet) == 0 {
 			w.After(at, f.write)
 		}
 	}
@@ -151,7 +175,7 @@ func (f *fed) state(action schema.FeedAction) {
 	m := serving[f.world.Rand().IntN(len(serving))]
 	c, _ := feed.Plan(m.machine.State(), &schema.FeedDef{ // a node that is behind may refuse the statement
 		Action: action, Name: "f", If: true, Sink: "s", HasSink: true, Tables: []schema.FeedTable{{Keyspace: "ks", Name: f.table.Name}},
-		With: []schema.Property{{Name: "initial_scan", Value: "true"}, {Name: "datacenter", Value: home}},
+		With: []schema.Property{{Name: "initial_scan", Value: fmt.Sprint(f.initialScan)}, {Name: "datacenter", Value: home}},
 	}, feed.Site{
 		Self: m.self, Now: m.host.Now(), NewID: m.replica.opts.NewID(), Sinks: map[string]bool{"s": false},
 		Placement: func(*schema.Table) *ring.Placement { return m.placement() },
@@ -161,12 +185,18 @@ func (f *fed) state(action schema.FeedAction) {
 	}
 }
 
+// runner returns the node that runs the feed, or nil.
+func (f *fed) runner() *member {
+	x := f.newest.Feed("f")
+	return lists.Find(f.members, func(m *member) bool { return x != nil && m.self != nil && m.self.ID == x.Runner })
+}
+
 // trouble does one of the things that may disturb a feed.
 func (f *fed) trouble() {
 	w, random := f.world, f.world.Rand()
 	m := f.members[random.IntN(len(f.members))]
-	if x := f.newest.Feed("f"); x != nil && random.IntN(2) == 0 {
-		m = f.members[max(slices.IndexFunc(f.members, func(m *member) bool { return m.self != nil && m.self.ID == x.Runner }), 0)]
+	if random.IntN(2) == 0 {
+		m = cmp.Or(f.runner(), m)
 	}
 	switch kind := random.IntN(16); {
 	case !m.host.Up() || m.engine == nil || m.gone:
@@ -210,6 +240,8 @@ type fedWrite struct {
 	timestamp        int64
 	deletes          bool
 	level            cql.Consistency
+	// stays says that a write at ONE reaches no other replica than that of its coordinator.
+	stays bool
 	// acked is when the client got its answer, or zero.
 	acked time.Time
 }
@@ -218,30 +250,39 @@ func (c *fedWrite) covers(at cell) bool {
 	return at.key == c.key && at.row >= c.first && at.row <= c.last
 }
 
+// write makes a random write or deletion through a random node.
 func (f *fed) write() {
 	random, serving := f.world.Rand(), f.serving()
 	if len(serving) == 0 {
 		return
 	}
-	m := serving[random.IntN(len(serving))]
 	f.clock += 1000
 	c := &fedWrite{key: random.IntN(fedKeys), first: random.IntN(fedRows+1) - 1, timestamp: f.clock, level: cql.LocalQuorum}
 	if c.last = c.first; random.IntN(5) == 0 && !f.purges {
 		c.timestamp = random.Int64N(f.clock/1000)*1000 + f.clock/1000%999 + 1
 	}
 	if random.IntN(3) == 0 {
-		c.level = cql.LocalOne
+		c.level, c.stays = cql.LocalOne, random.IntN(2) == 0
 	}
+	kind := random.IntN(10)
+	if c.deletes = kind < 3; kind == 0 || c.deletes && c.first == static {
+		c.first, c.last = static, fedRows
+	} else if kind == 1 {
+		c.last += 1 + random.IntN(2)
+	}
+	f.send(serving[random.IntN(len(serving))], c)
+}
+
+// send makes a write through a node.
+func (f *fed) send(m *member, c *fedWrite) {
 	var b request.Builder
 	b.Reset(f.table, intBytes(c.key), token.Murmur3{}.Token(intBytes(c.key)))
-	deletion, kind := row.Deletion{Timestamp: c.timestamp, Local: f.world.Now().Unix()}, random.IntN(10)
+	deletion := row.Deletion{Timestamp: c.timestamp, Local: f.world.Now().Unix()}
 	value := row.Cell{Column: fedValue, Value: intBytes(int(c.timestamp)), Timestamp: c.timestamp, Local: row.NoLocal}
-	switch c.deletes = kind < 3; {
-	case kind == 0 || c.deletes && c.first == static:
-		c.first, c.last = static, fedRows
+	switch {
+	case c.deletes && c.first == static:
 		b.DeletePartition(deletion)
-	case kind == 1:
-		c.last += 1 + random.IntN(2)
+	case c.last > c.first:
 		b.DeleteRange(row.Slice{Start: row.Bound{Values: [][]byte{intBytes(c.first)}, Inclusive: true}, End: row.Bound{Values: [][]byte{intBytes(c.last + 1)}}}, deletion)
 	case c.deletes:
 		b.Row([][]byte{intBytes(c.first)})
@@ -256,8 +297,7 @@ func (f *fed) write() {
 	}
 	ms := []request.Mutation{b.Mutation()}
 	f.consumer.changes[c.key] = append(f.consumer.changes[c.key], c)
-	// A write at ONE often reaches no other replica than that of its coordinator.
-	if c.level == cql.LocalOne && random.IntN(2) == 0 && ring.Has(m.placement().Replicas(ms[0].Token), m.self.ID) && m.placement().Other() == nil {
+	if c.stays && ring.Has(m.placement().Replicas(ms[0].Token), m.self.ID) && m.placement().Other() == nil {
 		f.refuses = func(messaging.Verb) bool { return true }
 		defer func() { f.refuses = nil }()
 	}
@@ -270,6 +310,13 @@ func (f *fed) write() {
 			c.acked = f.world.Now()
 		}
 	})
+}
+
+// end judges the end of a run, and returns its tally.
+func (f *fed) end() tally {
+	f.checkEnd()
+	f.got.trace = f.world.Trace()
+	return f.got
 }
 
 // checkEnd waits for a mark of the level ALL, after which the consumer must have what the replicas have.

@@ -1,0 +1,158 @@
+package replica
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/cql/types"
+)
+
+// feedScenes are sequences of events that the random faults of TestFeeds seldom bring about. All of them concern the first row of the
+// partition 0.
+var feedScenes = []struct {
+	name   string
+	copies uint64
+	setup  feedSetup
+	play   func(*fed)
+}{
+	{"the only replica of a row that was sent goes down", 3, feedSetup{}, func(f *fed) {
+		f.create()
+		holder := f.holder()
+		f.writeOn(holder, 2000)
+		f.awaitMark()
+		holder.crash()
+		f.send(f.serving()[0], &fedWrite{timestamp: 1000, level: cql.LocalQuorum})
+		f.awaitMark()
+		f.revive(holder)
+	}},
+	{"all nodes lose power after a row was sent", 3, feedSetup{forgets: true}, func(f *fed) {
+		f.create()
+		f.send(f.holder(), &fedWrite{timestamp: 1000, level: cql.LocalQuorum})
+		f.await("the row", func() bool { return len(f.consumer.rows) > 0 })
+		for _, m := range f.members {
+			m.crash()
+		}
+		f.revive(f.members...)
+	}},
+	{"a former runner has not heard of its successor", 3, feedSetup{}, func(f *fed) {
+		f.create()
+		former := f.runner()
+		f.lagging[former] = former.machine.State()
+		former.host.Pause(12 * time.Second)
+		f.run(16 * time.Second)
+		f.runner().host.Pause(3500 * time.Millisecond)
+		f.writeOn(f.holder(former), 1000)
+		f.run(4 * time.Second)
+		clear(f.lagging)
+	}},
+	{"a node takes a write before it has heard of the feed", 3, feedSetup{}, func(f *fed) {
+		holder := f.holder()
+		f.isolate(holder, 25*time.Second)
+		f.create()
+		f.writeOn(holder, 1000)
+		f.run(25 * time.Second)
+	}},
+	{"the only replica of a row is down during the scan", 3, feedSetup{initialScan: true}, func(f *fed) {
+		holder := f.holder()
+		f.writeOn(holder, 1000)
+		f.state(schema.CreateFeed)
+		f.await("the beginning", func() bool { return f.newest.Feed("f") != nil && f.newest.Feed("f").Begun })
+		holder.crash()
+		f.awaitMark()
+		f.revive(holder)
+	}},
+	{"a compaction meets a tombstone whose notice has overflowed", 1, feedSetup{purges: true, space: smallSpace}, func(f *fed) {
+		f.create()
+		f.writeOn(f.holder(), 1000)
+		f.pause()
+		f.send(f.holder(), &fedWrite{timestamp: 2000, deletes: true, level: cql.LocalQuorum})
+		for i := range int64(smallSpace / 4) {
+			f.send(f.holder(), &fedWrite{first: 1, last: 1, timestamp: 3000 + i, level: cql.LocalQuorum})
+		}
+		f.run(3 * time.Second)
+		f.compactAll()
+	}},
+	{"a node leaves while the feed is paused", 1, feedSetup{}, func(f *fed) {
+		f.create()
+		f.pause()
+		holder := f.holder()
+		f.writeOn(holder, 1000)
+		holder.propose(&metadata.Command{Move: &metadata.MoveStep{Action: metadata.Leave, Node: holder.self.ID}}, func(metadata.Outcome) {})
+		f.await("the departure", func() bool { return holder.left && f.atRest() })
+	}},
+}
+
+// TestFeedsInScenes plays the scenes before the consumer of TestFeeds. The seed draws the ring and the timing.
+func TestFeedsInScenes(t *testing.T) {
+	for _, scene := range feedScenes {
+		t.Run(scene.name, func(t *testing.T) {
+			many(t, 6, func(t *testing.T, seed uint64) (got tally) {
+				synctest.Test(t, func(t *testing.T) {
+					// Such a seed gives the cluster one data center and the scene's number of copies.
+					f := newFed(emptyRing(t, seed, testTable(1, types.TInt)), 6*seed+scene.copies-1, scene.setup, map[string]int{})
+					defer f.close()
+					f.consumer.canDie = false
+					if scene.play(f); f.end().writes == 0 {
+						t.Error("no write has succeeded")
+					}
+					got = f.got
+				})
+				return got
+			})
+		})
+	}
+}
+
+func (f *fed) await(what string, done func() bool) {
+	if !f.until(5*time.Minute, done) {
+		f.t.Fatalf("%s does not come: %+v", what, f.newest.Feed("f"))
+	}
+}
+
+// awaitMark waits for a mark that covers all writes so far.
+func (f *fed) awaitMark() {
+	f.run(100 * time.Millisecond)
+	asked := f.world.Now()
+	f.await("a mark", func() bool { return f.consumer.resolved.After(asked) })
+}
+
+func (f *fed) create() {
+	f.state(schema.CreateFeed)
+	f.awaitMark()
+}
+
+// pause pauses the feed after a mark. checkEnd resumes it.
+func (f *fed) pause() {
+	for f.awaitMark(); f.newest.Feed("f").State != metadata.FeedPaused; f.run(time.Second) {
+		f.state(schema.PauseFeed)
+	}
+}
+
+// holder returns a replica of the partition 0 that is none of the given nodes. If possible, it is not the runner either.
+func (f *fed) holder(except ...*member) *member {
+	all := lists.Filter(f.members, func(m *member) bool {
+		return ring.Has(m.placement().Replicas(token.Murmur3{}.Token(intBytes(0))), m.self.ID) && !slices.Contains(except, m)
+	})
+	return all[max(slices.IndexFunc(all, func(m *member) bool { return m != f.runner() }), 0)]
+}
+
+// writeOn writes the row on one replica alone.
+func (f *fed) writeOn(m *member, timestamp int64) {
+	f.send(m, &fedWrite{timestamp: timestamp, level: cql.LocalOne, stays: true})
+	f.run(10 * time.Millisecond)
+}
+
+func (f *fed) revive(members ...*member) {
+	for _, m := range members {
+		m.host.Restart()
+		m.boot()
+	}
+}
