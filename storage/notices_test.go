@@ -173,6 +173,8 @@ func TestImportOrdersScan(t *testing.T) {
 	t.Parallel()
 	table, fs := plainTable(), vfs.NewMem()
 	e := openFed(t, fs, table, 0)
+	// A commit log that has never had a record may have no file after a power cut, and the next start would take that for a loss.
+	mustApply(t, e, deletionOfPartition(table, 1, 1))
 	place(t, fs, "sstable/testdata/nb/plain", "/in", nil)
 	_, err := e.Transfers().ImportFolder(t.Context(), table.ID, "/in", transfer.ImportOptions{})
 	errorsOf(t, err)
