@@ -82,6 +82,8 @@ type lifeRecord struct {
 	// Moved holds the new addresses of peers that the metadata log still lists at other addresses. The new addresses are saved here
 	// because this node may crash before the log learns them.
 	Moved map[schema.UUID]place `json:"moved,omitempty"`
+	// Reached is a place that the metadata log has had on disk. It reveals a log that was cut short, or put back without the other files.
+	Reached logPlace `json:"reached,omitzero"`
 	// Lost and Relearn are set when the folder is found to be an older copy. Lost stays set until the node has arranged to get its missing
 	// rows back. Relearn stays set until the node has copied the metadata log from its peers.
 	Lost    bool `json:"lost,omitempty"`
@@ -94,6 +96,12 @@ type lifeRecord struct {
 	// Rival is set if this node founded a new cluster when it should have joined an existing one. It is the address of a member of the
 	// existing cluster.
 	Rival netip.AddrPort `json:"rival,omitzero"`
+}
+
+// logPlace names a committed entry of the metadata log.
+type logPlace struct {
+	Generation uint64 `json:"generation"`
+	Index      uint64 `json:"index"`
 }
 
 // life holds the content of the file LifeName, and facts about the current run of the node.
@@ -189,7 +197,7 @@ func (l *life) lose(beat int64) error {
 			g.Strided = false
 		}
 	}
-	l.Silent = l.Beat
+	l.Silent, l.Reached = l.Beat, logPlace{}
 	return l.save()
 }
 
@@ -199,8 +207,17 @@ func (l *life) lackLog() error {
 	if l.Relearn && l.Silent != 0 {
 		return nil
 	}
-	l.Relearn, l.Silent = true, l.began
+	l.Relearn, l.Silent, l.Reached = true, l.began, logPlace{}
 	return l.save()
+}
+
+// reach notes an entry that is committed and on disk, and reports whether it lies beyond the last one. The next save keeps it.
+func (l *life) reach(p logPlace) bool {
+	if p.Generation == l.Reached.Generation && p.Index <= l.Reached.Index {
+		return false
+	}
+	l.Reached = p
+	return true
 }
 
 // This method records the latest time at which a peer is known to have run. That time comes from h, the peer's own history. If h lacks the

@@ -203,6 +203,13 @@ func (m *Machine) load() error {
 		if err := m.restore(snapshot); err != nil {
 			return err
 		}
+		// In what is left of a log, this node may still be the only voter. It would commit entries of its own where the others have theirs.
+		if at := m.life.Reached; at.Generation == m.state.Generation && at.Index > d.last() {
+			m.opts.Log.Warn("This node's folder is an older copy, or its metadata log was cut short: it catches up from the other nodes")
+			if err := m.life.lose(0); err != nil {
+				return err
+			}
+		}
 		alone := d.aloneUntil()
 		if m.alone = alone == d.last(); alone > d.hard.GetCommit() {
 			d.hard.Commit = &alone
@@ -496,6 +503,9 @@ func (m *Machine) apply(e *raftpb.Entry) error {
 		// snapshot must not list the old members.
 		m.members = nil
 		m.members = m.node.ApplyConfChange(&cc)
+		if m.life.reach(logPlace{m.state.Generation, m.applied}) {
+			_ = m.life.save() // the file is saved again periodically, and that save reports a failure
+		}
 		return nil
 	}
 	if len(e.Data) == 0 {

@@ -269,3 +269,26 @@ func TestSecondNode(t *testing.T) {
 		}
 	}
 }
+
+// TestLogCutShort cuts off the end of the founder's log at many places, and leaves its other files alone. In the first records the founder is
+// the only voter, so it could commit entries of its own at places where the other nodes have committed theirs.
+func TestLogCutShort(t *testing.T) {
+	const cuts = 24
+	for cut := range int64(cuts) {
+		t.Run(fmt.Sprint(cut), func(t *testing.T) {
+			r := formed(t, uint64(2+cut%2), 3)
+			i := slices.IndexFunc(r.nodes, func(n *node) bool { return n.machine.founded })
+			r.create(r.nodes[i], "k")
+			r.world.Run(2 * beatEvery)
+			disk := r.nodes[i].host.FS().KillClone()
+			whole, err := vfs.ReadFile(disk, "metadata.log", 1<<20)
+			if err != nil || vfs.WriteFile(disk, "metadata.log", whole[:int64(len(whole))*(cut+8)/(cuts+8)]) != nil {
+				t.Fatal(err)
+			}
+			r.putBack(i, disk)
+			r.await("it has caught up", 20*time.Second, func() bool { return r.nodes[i].joined && r.allHave("k") })
+			r.create(r.nodes[i], "after")
+			r.await("all follow the log", 20*time.Second, func() bool { return r.allHave("k", "after") })
+		})
+	}
+}

@@ -183,6 +183,7 @@ func (r *roll) announce(count int, done func()) {
 		n := r.m.state.Node(id)
 		return n == nil || placeOf(n) == p || r.found[id] != p
 	})
+	life.reach(logPlace{r.m.state.Generation, r.m.applied})
 	err := life.beat(r.m.opts.Wall(), r.m.env.Rand())
 	if err != nil && !r.beatFailed {
 		r.m.opts.Log.Warn("Cannot note that this node runs: an older copy of its folder would not be recognized", slog.Any("reason", err))
