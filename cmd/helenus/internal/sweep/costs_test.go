@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -247,6 +248,7 @@ func (g *gauge) measure(w *work) (median cost) {
 // times its SSTables. A request must cost what it touches, and background work what has changed. The counts of memory are
 // those of the process, so no other test may run beside this one.
 func TestCostsOfLargeTables(t *testing.T) {
+	t.Setenv(storage.TinyBudgetVariable, "") // the rule assumes that filters and summaries fit their budget
 	var small []cost
 	for _, s := range append([]shape{smallShape}, largeShapes...) {
 		t.Run(fmt.Sprintf("%d partitions in %d SSTables", s.partitions, s.sstables), func(t *testing.T) {
