@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"net/netip"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -60,15 +59,6 @@ func (n *core) eachLive(t *schema.Table, f func(*table.File)) error {
 		f(file)
 	}
 	return nil
-}
-
-// fileSize returns the size of a component on disk, 0 when it is not there.
-func (n *core) fileSize(f *table.File, component string) int64 {
-	info, err := n.opts.FS.Stat(path.Join(f.Dir(), f.Descriptor().File(component)))
-	if err != nil {
-		return 0
-	}
-	return info.Size
 }
 
 // load returns the total size of all SSTables in bytes.

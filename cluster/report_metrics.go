@@ -214,7 +214,7 @@ func (rep *reporter) fileMetrics(files []*table.File) *metrics.Files {
 	var sums tableSums
 	s, sizes, cells := admin.TableStats{CompressionRatio: math.NaN()}, sstable.NewSpread(), sstable.NewSpread()
 	for _, f := range files {
-		sums.add(&s, f, rep.fileSize(f, sstable.CompFilter))
+		sums.add(&s, f)
 		sizes.Merge(f.Reader().Statistics().Stats.Partitions())
 		cells.Merge(f.Reader().Statistics().Stats.Cells())
 	}

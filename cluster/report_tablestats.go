@@ -56,7 +56,7 @@ func (rep *reporter) tableStats(t *schema.Table) (admin.TableStats, error) {
 		s.FilterFalseRatio = float64(e.BloomFilterFalsePositives) / float64(asked)
 	}
 	x := tableSums{now: time.Now().Unix() - int64(t.Options.GCGraceSeconds)}
-	if err := rep.eachLive(t, func(f *table.File) { x.add(&s, f, rep.fileSize(f, sstable.CompFilter)) }); err != nil {
+	if err := rep.eachLive(t, func(f *table.File) { x.add(&s, f) }); err != nil {
 		return s, err
 	}
 	x.finish(&s)
@@ -95,7 +95,7 @@ type tableSums struct {
 	highest          int
 }
 
-func (x *tableSums) add(s *admin.TableStats, f *table.File, filter int64) {
+func (x *tableSums) add(s *admin.TableStats, f *table.File) {
 	st := &f.Reader().Statistics().Stats
 	length := f.Reader().DataLength()
 	s.MaxSSTable = max(s.MaxSSTable, f.Size())
@@ -122,7 +122,7 @@ func (x *tableSums) add(s *admin.TableStats, f *table.File, filter int64) {
 	cells := st.Cells()
 	x.cells += math.Ceil(cells.Mean()) * float64(cells.Count())
 	x.droppable += st.Droppable(x.now)
-	s.FilterSpace += filter
+	s.FilterSpace += f.Reader().FilterSize()
 	if x.levels == nil {
 		x.levels = map[int]int64{}
 	}

@@ -45,6 +45,7 @@ func (r *Reader) openFilter() error {
 			return err
 		}
 	}
+	r.filterSize = size
 	if r.budget.declare(&r.filter.partState, max(size-filterHead, 1)); r.onDemand {
 		return nil
 	}

@@ -35,6 +35,9 @@ var components = [...]string{
 	CompAttached, CompChecksums,
 }
 
+// FilterSize returns the size of the Bloom filter on disk.
+func (r *Reader) FilterSize() int64 { return r.filterSize }
+
 // Size returns the size of all components on disk, by asking the file system.
 func (r *Reader) Size() (int64, error) {
 	return r.sizeOf(func(string) (int64, bool) { return 0, false })

@@ -55,6 +55,8 @@ type Reader struct {
 	// statsSum is the CRC-32C of Statistics.db, and statsSize its size.
 	statsSum  uint32
 	statsSize int32
+	// filterSize is the size of Filter.db, or 0 without that file.
+	filterSize int64
 	// rebuilding is held while damaged metadata is recomputed from a whole file. It also guards r.unvouched.
 	rebuilding sync.Mutex
 	// unvouched says that a damaged CRC.db cannot be recomputed, because Digest.crc32 does not confirm that Data.db is intact.
