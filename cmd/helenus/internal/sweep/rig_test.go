@@ -99,6 +99,9 @@ func newRig(t *testing.T, nodes int) *rig {
 				t.Logf("the log of %s ends:\n%s", n, n.log.tail(25))
 			}
 		}
+		// Package testing keeps this function until the parent test ends. The disks of a whole sweep would take over 15 GB.
+		r.nodes = nil
+		r.links.Clear()
 	})
 	return r
 }
