@@ -264,6 +264,15 @@ test("the cluster follows a node that joins while another is killed", async () =
   assert.deepEqual(arcs, [16, 16, 16, 16]);
 });
 
+test("a change feed shows its state", async () => {
+  await site.cqlsh("CREATE CHANGEFEED stock FOR shop.items;");
+  await card(page, "Change feeds").getByText(/stock is running on 127\./).waitFor();
+  await site.cqlsh("ALTER CHANGEFEED stock PAUSE;");
+  await card(page, "Change feeds").getByText(/stock is paused/).waitFor();
+  await site.cqlsh("DROP CHANGEFEED stock;");
+  await card(page, "Change feeds").waitFor({ state: "detached" });
+});
+
 test("a repair shows its progress", async () => {
   // A repair may end between two looks of the page, so they follow each other until one is seen.
   let seen = false;
