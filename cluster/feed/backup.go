@@ -14,30 +14,29 @@ import (
 // Save returns the definition of a feed for a backup.
 func Save(s *metadata.State, f *metadata.Feed) admin.SavedFeed {
 	return admin.SavedFeed{
-		Name: f.Name, Sink: f.Sink,
-		Tables: lists.Map(f.Tables, func(id schema.UUID) [2]string {
-			t := s.Schema.ByID.At(id)
-			return [2]string{t.Keyspace, t.Name}
-		}),
+		Name: f.Name, Sink: f.Sink, Tables: tablesOf(s, f),
 		Options: map[string]string{"datacenter": f.Home, "envelope": f.Envelope, "initial_scan": strconv.FormatBool(f.InitialScan), "max_lag": maxLagText(f)},
 	}
 }
 
 // PlanRestore returns the change that creates the feed of a backup, or nil if a feed has its name. The feed is paused. Its consumer may have
-// rows that are newer than the backup, so the feed begins anew when it resumes.
+// rows that are newer than the backup, so the feed begins anew when it resumes. Until then, the operator can add its sink to the settings.
 func PlanRestore(s *metadata.State, saved admin.SavedFeed, at Site) (*metadata.FeedChange, error) {
-	d := &schema.FeedDef{Action: schema.CreateFeed, Name: saved.Name, If: true, Sink: saved.Sink}
+	if s.Feed(saved.Name) != nil {
+		return nil, nil
+	}
+	d := &schema.FeedDef{Name: saved.Name, Sink: saved.Sink}
 	d.Tables = lists.Map(saved.Tables, func(t [2]string) schema.FeedTable { return schema.FeedTable{Keyspace: t[0], Name: t[1]} })
 	for name, value := range saved.Options {
 		if name != "datacenter" || slices.ContainsFunc(s.Topology.Nodes(), func(n *ring.Node) bool { return n.DC == value }) {
 			d.With = append(d.With, schema.Property{Name: name, Value: value})
 		}
 	}
-	at.Sinks = map[string]bool{saved.Sink: true} // the operator can add the sink before the feed resumes
-	c, err := Plan(s, d, at)
-	if c != nil && err == nil {
-		c.Next.State, c.Next.Reason = metadata.FeedPaused, "it was restored from a backup"
-		c.Next.OrderAll(metadata.ScanAnew)
+	f, err := create(s, d, at)
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	f.State, f.Reason = metadata.FeedPaused, "it was restored from a backup"
+	f.OrderAll(metadata.ScanAnew)
+	return &metadata.FeedChange{Name: f.Name, Next: f}, nil
 }

@@ -2,9 +2,12 @@ package feed
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
+	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/storage/answer"
@@ -22,44 +25,60 @@ type job interface {
 	take(x *round, rd *request.Read, a *answer.Answer) error
 }
 
-// These constants bound the memory of a runner.
-const (
-	// maxBatch is the size at which a round sends its messages, and only then reads on.
-	maxBatch = 1 << 20
-	// The window of reads doubles up to maxWindow, as long as so many answers of the last size would fit into maxBatch.
-	maxWindow = 64
-)
+// arrival is the answer to a job's read, and the bytes that the read was allowed.
+type arrival struct {
+	job     job
+	read    *request.Read
+	answer  *answer.Answer
+	allowed int
+}
 
 // run runs jobs side by side, and then calls "then". After a failure it ends the round instead.
 func (x *round) run(jobs []job, then func()) {
 	var pump func()
 	var failed error
-	running := 0
+	// Answers wait in "arrived" while the batch is full. "reserved" is what they and the running reads were allowed.
+	var arrived []arrival
+	running, reserved := 0, 0
+	start := func(j job) {
+		rd, at := j.next(x)
+		if rd == nil {
+			return
+		}
+		allowed := x.budget.limit(rd)
+		running, reserved = running+1, reserved+allowed
+		x.read(rd, at, func(a *answer.Answer, err error) {
+			switch running--; {
+			case errors.Is(err, coordinator.ErrLargeAnswer):
+				x.budget.refused()
+				jobs, reserved = append(jobs, j), reserved-allowed
+			case err != nil:
+				failed = cmp.Or(failed, err)
+			default:
+				arrived = append(arrived, arrival{j, rd, a, allowed})
+			}
+			if !x.stopped() {
+				pump()
+			}
+		})
+	}
 	pump = func() {
-		for failed == nil && len(jobs) > 0 && running < x.window && x.bytes < maxBatch {
+		for ; failed == nil && len(arrived) > 0 && x.bytes < x.budget.batch; arrived = slices.Delete(arrived, 0, 1) {
+			got, messages, bytes := arrived[0], len(x.batch), x.bytes
+			failed = got.job.take(x, got.read, got.answer)
+			x.budget.learn(got.answer.Size, len(x.batch)-messages, x.bytes-bytes)
+			jobs, reserved = append(jobs, got.job), reserved-got.allowed
+		}
+		for failed == nil && len(jobs) > 0 && x.budget.admits(reserved) && x.bytes < x.budget.batch {
 			j := jobs[0]
 			jobs = jobs[1:]
-			rd, at := j.next(x)
-			if rd == nil {
-				continue
-			}
-			running++
-			x.read(rd, at, func(a *answer.Answer, err error) {
-				if running--; err == nil && failed == nil {
-					before := x.bytes
-					err = j.take(x, rd, a)
-					x.window = max(min(2*x.window, maxWindow, maxBatch/max(a.Size, x.bytes-before, 1)), 1)
-				}
-				if failed, jobs = cmp.Or(failed, err), append(jobs, j); !x.stopped() {
-					pump()
-				}
-			})
+			start(j)
 		}
 		switch {
 		case running > 0:
 		case failed != nil:
 			x.fail(failed)
-		case len(jobs) > 0:
+		case len(jobs)+len(arrived) > 0:
 			x.flush(pump)
 		default:
 			then()
@@ -112,7 +131,7 @@ func (x *round) liveRows(rd *request.Read, p *answer.Partition) (static *row.Row
 
 // emit adds the message of a change to the batch, unless the consumer has that state of the row already.
 func (x *round) emit(c envelope.Change) {
-	if !x.sent.note(&c) && c.Op != envelope.Scanned {
+	if !x.sent.note(&c, x.budget.batch) && c.Op != envelope.Scanned {
 		return
 	}
 	if c.Row == nil && x.encoder.Envelope != envelope.JSON {

@@ -38,6 +38,7 @@ type round struct {
 
 func (r *runner) newRound(state *metadata.State) *round {
 	f := state.Feed(r.name)
+	r.budget.batch = cmp.Or(r.opts.Batch, usualBatch) / lists.Count(r.watches, func(w *watch) bool { return w.runner != nil })
 	return &round{
 		runner: r, state: state, feed: f, tables: lists.Map(f.Tables, r.opts.Table), began: r.opts.Trusted(),
 		answers: map[schema.UUID]*fetched{}, scanned: map[schema.UUID]scanPlace{},

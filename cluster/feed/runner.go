@@ -33,15 +33,14 @@ type runner struct {
 
 	peers map[schema.UUID]*peer
 	// epoch is the epoch of the runner's last change of the feed's record. No round begins before the node has it.
-	epoch   uint64
-	sent    sentRows
-	layouts map[schema.UUID]*row.Layout
-	scans   map[schema.UUID]scanPlace
-	marks   marks
-	saving  bool
-	saved   time.Time
-	// window is how many reads may be under way.
-	window      int
+	epoch       uint64
+	sent        sentRows
+	layouts     map[schema.UUID]*row.Layout
+	scans       map[schema.UUID]scanPlace
+	marks       marks
+	saving      bool
+	saved       time.Time
+	budget      budget
 	idle, retry backoff.Pause
 	report      admin.FeedProgress
 }
@@ -69,7 +68,7 @@ const (
 func startRunner(s *Service, f *metadata.Feed, sink Sink) *runner {
 	r := &runner{
 		Service: s, name: f.Name, id: f.ID, sink: sink, encoder: envelope.Encoder{Feed: f.Name, Envelope: f.Envelope, Term: f.Term},
-		peers: map[schema.UUID]*peer{}, scans: map[schema.UUID]scanPlace{}, layouts: map[schema.UUID]*row.Layout{}, window: 1, saved: s.env.Now(),
+		peers: map[schema.UUID]*peer{}, scans: map[schema.UUID]scanPlace{}, layouts: map[schema.UUID]*row.Layout{}, budget: newBudget(), saved: s.env.Now(),
 		idle: backoff.Pause{First: busyPause, Most: idlePause}, retry: backoff.Pause{First: firstRetry, Most: lastRetry},
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())

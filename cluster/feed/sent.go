@@ -17,13 +17,13 @@ type sentRows struct {
 // digest is a part of a SHA-256 hash. A weaker hash would let a client hide a change from the feed.
 type digest [16]byte
 
-// maxSent is how many rows each of the two maps holds.
-const maxSent = 1 << 13
+// sentBytes is the memory that a row takes in both maps together.
+const sentBytes = 128
 
 func (s *sentRows) clear() { s.newer, s.older = nil, nil }
 
-// note remembers a change, and reports whether it differs from the last state of its row.
-func (s *sentRows) note(c *envelope.Change) bool {
+// note remembers a change, and reports whether it differs from the last state of its row. It keeps about "room" bytes.
+func (s *sentRows) note(c *envelope.Change, room int) bool {
 	if c.Row == nil { // the consumer removes rows that are not named
 		s.clear()
 		return true
@@ -38,10 +38,10 @@ func (s *sentRows) note(c *envelope.Change) bool {
 	if !known {
 		last, known = s.older[key]
 	}
-	if s.newer == nil || len(s.newer) >= maxSent {
+	if s.newer == nil || len(s.newer) >= room/sentBytes {
 		s.newer, s.older = map[digest]digest{}, s.newer
 	}
-	if s.newer[key] = state; cap(s.buffer) > maxBatch {
+	if s.newer[key] = state; cap(s.buffer) > room {
 		s.buffer = nil
 	}
 	return !known || last != state

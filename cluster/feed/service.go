@@ -54,6 +54,8 @@ type Options struct {
 	Level func(ctx context.Context, epoch uint64, rd *request.Read, nodes []*ring.Node, done func(*answer.Answer, error))
 	// Sink returns the sink of a feed that has one, or nil if this node's settings lack it.
 	Sink func(*metadata.Feed) Sink
+	// Batch is the size in bytes of the batches of all runners on this node together. 0 means 1 MiB.
+	Batch int
 	// Post runs a function on the machine's goroutine, and Spawn runs one that may block. Any goroutine may call them.
 	Post, Spawn func(func())
 

@@ -48,6 +48,9 @@ func Plan(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.FeedChange, 
 		return nil, cql.Invalidf("Change feed '%s' already exists", d.Name)
 	case creates:
 		f, err := create(s, d, at)
+		if err == nil {
+			err = checkSink(f, d, at.Sinks)
+		}
 		return &metadata.FeedChange{Name: d.Name, Next: f}, err
 	case old == nil:
 		return nil, cql.Invalidf("Change feed '%s' doesn't exist", d.Name)
@@ -85,16 +88,11 @@ func create(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.Feed, erro
 			return nil, err
 		}
 	}
-	kafka, known := at.Sinks[d.Sink]
 	switch {
 	case !validName.MatchString(d.Name):
 		return nil, cql.Invalidf("The name of a change feed must have 1 to 48 letters, digits and underscores")
 	case len(s.Feeds) >= maxFeeds || len(d.Tables) > maxTables || len(d.Tables) == 0:
 		return nil, cql.Invalidf("A cluster can have %d change feeds, and each of them 1 to %d tables", maxFeeds, maxTables)
-	case d.HasSink && !known:
-		return nil, cql.Invalidf("This node has no sink '%s' in the setting feed_sinks", d.Sink)
-	case f.Envelope == envelope.Row && !kafka:
-		return nil, cql.Invalidf("The envelope 'row' needs a Kafka sink, because only the key of a record tells which row was deleted")
 	}
 	for _, name := range d.Tables {
 		t := s.Schema.Table(name.Keyspace, name.Name)
@@ -110,6 +108,16 @@ func create(s *metadata.State, d *schema.FeedDef, at Site) (*metadata.Feed, erro
 		f.OrderAll(metadata.FirstScan)
 	}
 	return f, nil
+}
+
+func checkSink(f *metadata.Feed, d *schema.FeedDef, sinks map[string]bool) error {
+	switch kafka, known := sinks[d.Sink]; {
+	case d.HasSink && !known:
+		return cql.Invalidf("This node has no sink '%s' in the setting feed_sinks", d.Sink)
+	case f.Envelope == envelope.Row && !kafka:
+		return cql.Invalidf("The envelope 'row' needs a Kafka sink, because only the key of a record tells which row was deleted")
+	}
+	return nil
 }
 
 func checkTable(f *metadata.Feed, t *schema.Table, p *ring.Placement) error {
@@ -151,11 +159,16 @@ func setOption(f *metadata.Feed, p schema.Property) (err error) {
 	return nil
 }
 
-func tableNames(s *metadata.State, f *metadata.Feed) []string {
-	return lists.Map(f.Tables, func(id schema.UUID) string {
+// tablesOf returns the keyspace and the name of each of a feed's tables.
+func tablesOf(s *metadata.State, f *metadata.Feed) [][2]string {
+	return lists.Map(f.Tables, func(id schema.UUID) [2]string {
 		t := s.Schema.ByID.At(id)
-		return cql.QuoteIdent(t.Keyspace) + "." + cql.QuoteIdent(t.Name)
+		return [2]string{t.Keyspace, t.Name}
 	})
+}
+
+func tableNames(s *metadata.State, f *metadata.Feed) []string {
+	return lists.Map(tablesOf(s, f), func(t [2]string) string { return cql.QuoteIdent(t[0]) + "." + cql.QuoteIdent(t[1]) })
 }
 
 // Describe returns the statement that creates a feed.

@@ -23,6 +23,7 @@ import (
 //	filter  if readFilter: count, then each: column, operator byte, key and value as values, values
 //	index   if readIndex: its name and the term, with their lengths
 //	parts   if readParts: MaxBytes; the count of Within, then two bounds for each
+//	refuse  if readRefuse: RefuseAbove
 //
 // Earlier versions refuse a read with the flag readParts. The flag readNearest says that the last filter encodes Read.Nearest. A version
 // that does not know this flag treats that filter as the condition that the row has a vector.
@@ -40,6 +41,7 @@ const (
 	readNearest
 	readParts
 	readAllTombstones
+	readRefuse
 
 	boundOpen      = 1
 	boundInclusive = 2
@@ -76,6 +78,9 @@ func AppendRead(dst []byte, r *Read) []byte {
 	}
 	if r.AllTombstones {
 		flags |= readAllTombstones
+	}
+	if r.RefuseAbove > 0 {
+		flags |= readRefuse
 	}
 	dst = binary.AppendVarint(binary.AppendUvarint(dst, flags), r.Now)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(r.RowLimit)), uint64(r.PartitionLimit))
@@ -120,6 +125,9 @@ func AppendRead(dst []byte, r *Read) []byte {
 		for i := range r.Within {
 			dst = appendBound(appendBound(dst, &r.Within[i].Start), &r.Within[i].End)
 		}
+	}
+	if r.RefuseAbove > 0 {
+		dst = binary.AppendUvarint(dst, uint64(r.RefuseAbove))
 	}
 	return dst
 }
@@ -223,6 +231,9 @@ func DecodeRead(b []byte, lookup func(schema.UUID) *schema.Table) (*Read, error)
 	}
 	if has(readParts) {
 		d.parts(r)
+	}
+	if has(readRefuse) {
+		r.RefuseAbove = d.limit()
 	}
 	if d.Bad || len(d.B) > 0 {
 		return nil, row.ErrEncoding

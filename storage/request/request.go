@@ -97,6 +97,9 @@ type Read struct {
 	BypassCache bool
 	// AllTombstones lifts the limits on tombstones. A replica of an earlier version ignores it.
 	AllTombstones bool
+	// RefuseAbove, if positive, is the size of an answer above which a replica sends an error instead. Unlike MaxBytes, it also holds for an
+	// answer of a single row. Only change feeds set it, because a version without feeds cannot decode such a read.
+	RefuseAbove int
 	// ForRepair lifts the limits on tombstones. The field Only restricts the answer to repaired or to unrepaired data. AppendRead encodes
 	// neither field.
 	ForRepair bool

@@ -217,7 +217,11 @@ func Reply(ctx context.Context, r Replica, dst []byte, rd *request.Read, kind by
 		asIs.AsIs = true
 		rd = &asIs
 	}
-	return r.Answer(ctx, dst, rd)
+	b, err := r.Answer(ctx, dst, rd)
+	if err == nil && rd.RefuseAbove > 0 && len(b)-len(dst) > rd.RefuseAbove {
+		return dst, ErrLargeAnswer
+	}
+	return b, err
 }
 
 // errReply reports a reply that this release never sends.

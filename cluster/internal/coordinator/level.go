@@ -10,16 +10,21 @@ import (
 	"github.com/helenusdb/helenus/storage/request"
 )
 
+// ErrLargeAnswer says that a replica's answer has exceeded request.Read.RefuseAbove.
+var ErrLargeAnswer = &messaging.Failure{Text: "the answer is larger than the reader allows"}
+
 // StartLevelling reads one block of rows from each of the given nodes, and writes to each of them what it lacks. It does so even for a table
 // with read_repair = 'NONE'. So all these nodes have the merged answer when the callback gets it. If one of them has failed, the error is a
-// *ReplicaError.
+// *ReplicaError, or ErrLargeAnswer.
 func (c *Coordinator) StartLevelling(ctx context.Context, epoch uint64, rd *request.Read, nodes []*ring.Node, done func(*answer.Answer, error)) {
 	b := &block{c: c, ctx: ctx, rd: rd, replicas: nodes, need: len(nodes), epoch: epoch, begun: c.clock.Now(), levels: true}
 	b.acks = &Acks{Consistency: cql.All, Need: len(nodes), quotas: []quota{{need: len(nodes)}}}
 	b.acks.expect(nodes)
 	b.done = func(a *answer.Answer, err error) {
 		if failed := b.failed.Load(); err != nil && failed != nil {
-			err = failed
+			if err = failed; messaging.FailureOf(failed.Err).Text == ErrLargeAnswer.Text {
+				err = ErrLargeAnswer
+			}
 		} else if c.truncating(rd.Table.ID, b.begun) {
 			err = ErrTruncating
 		}

@@ -71,6 +71,8 @@ type feedSetup struct {
 	initialScan       bool
 	// space limits the bytes of a node's notices, unless it is 0.
 	space int64
+	// batch is feed.Options.Batch. Under a small one, the replicas refuse some answers, and a round sends several batches.
+	batch int
 }
 
 // newFed starts the cluster that a seed draws, with a table that has no feed yet.
@@ -111,6 +113,7 @@ func feedOf(t *testing.T, seed uint64, seen map[string]int) tally {
 	f := newFed(r, seed, feedSetup{
 		forgets: random.IntN(4) == 0, purges: seed%3 == 0 && !moves, // such a seed has one replica
 		hints: random.IntN(4) == 0, readRepair: random.IntN(2) == 0, initialScan: true, space: []int64{0, 0, smallSpace}[random.IntN(3)],
+		batch: []int{0, 1000}[random.IntN(2)],
 	}, seen)
 	defer f.close()
 	f.load()
@@ -135,7 +138,7 @@ func (f *fed) serve(m *member) {
 			m.propose(&metadata.Command{Feed: c}, func(o metadata.Outcome) { post(func() { done(o, nil) }) })
 		},
 		Level: m.coord.StartLevelling, Sink: func(*metadata.Feed) feed.Sink { return &simulatedSink{consumer: f.consumer, on: m} },
-		Post: post, Spawn: func(run func()) { run() },
+		Batch: f.batch, Post: post, Spawn: func(run func()) { run() },
 		Notices: m.engine.Notices(), SyncLog: m.engine.Sync, Await: m.await, Fence: m.fence, Log: m.logger(),
 	})
 	for _, v := range feed.Verbs {

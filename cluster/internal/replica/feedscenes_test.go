@@ -92,23 +92,25 @@ var feedScenes = []struct {
 
 // TestFeedsInScenes plays the scenes before the consumer of TestFeeds. The seed draws the ring and the timing.
 func TestFeedsInScenes(t *testing.T) {
-	for _, scene := range feedScenes {
-		t.Run(scene.name, func(t *testing.T) {
-			many(t, 6, func(t *testing.T, seed uint64) (got tally) {
+	many(t, 6, func(t *testing.T, seed uint64) (sum tally) {
+		for _, scene := range feedScenes {
+			t.Run(scene.name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					// Such a seed gives the cluster one data center and the scene's number of copies.
 					f := newFed(emptyRing(t, seed, testTable(1, types.TInt)), 6*seed+scene.copies-1, scene.setup, map[string]int{})
 					defer f.close()
 					f.consumer.canDie = false
-					if scene.play(f); f.end().writes == 0 {
+					scene.play(f)
+					got := f.end()
+					if got.writes == 0 {
 						t.Error("no write has succeeded")
 					}
-					got = f.got
+					sum.writes, sum.reads, sum.trace = sum.writes+got.writes, sum.reads+got.reads, sum.trace^got.trace
 				})
-				return got
 			})
-		})
-	}
+		}
+		return sum
+	})
 }
 
 func (f *fed) await(what string, done func() bool) {
