@@ -50,11 +50,12 @@ test: build ## the tests of every package, in a few minutes; only Go is needed
 	@$(MAKE) --no-print-directory -k -j2 test-module test-integration
 	@echo "not run here: the long runs of make test-long, and cqlsh and the Python, Java, Node.js and Rust drivers of make clients and make tutorial"
 
+# make lint has go vet, so the tests need not pay for it again.
 test-module:
-	@SIMULATOR_SEEDS=3 $(GO) test -tags invariants -timeout 25m -p 3 -parallel 4 -skip $(call any-of,$(LONG)) ./...
+	@SIMULATOR_SEEDS=3 $(GO) test -vet=off -tags invariants -timeout 25m -p 3 -parallel 4 -skip $(call any-of,$(LONG)) ./...
 
 test-integration:
-	@cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 12m -skip $(call any-of,$(LONG_INTEGRATION)) ./...
+	@cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -vet=off -count=1 -timeout 12m -skip $(call any-of,$(LONG_INTEGRATION)) ./...
 
 # The package ring takes longest, so it starts first.
 test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, and the tests that take long
@@ -71,8 +72,8 @@ platforms: ## a user's day and the tests of storage, for Windows under Wine and 
 
 golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository
 	@test -d ../shared/golden-sstables || { echo "../shared/golden-sstables is missing"; exit 1; }
-	$(GO) test -tags invariants,golden -count=1 ./storage/sstable
-	$(GO) test -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
+	$(GO) test -vet=off -tags invariants,golden -count=1 ./storage/sstable
+	$(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
 
 sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
 	./integration/sstables/sample.sh
@@ -234,7 +235,7 @@ release-test: ## install the deb, the rpm, the archive, the image and the module
 	cd integration/release && $(GO) vet ./... && $(GO) test . && $(GO) run ./check $(abspath $(RELEASE))
 
 chart: $(KUBE)/helm ## helm lint, and the chart's manifests on a real API server (needs micromamba, or Helm, kubectl, etcd and Kubernetes' servers in KUBE)
-	cd integration && PATH="$(abspath $(KUBE)):$$PATH" $(GO) test -tags kubernetes -count=1 -run TestManifests ./kubernetes
+	cd integration && PATH="$(abspath $(KUBE)):$$PATH" $(GO) test -vet=off -tags kubernetes -count=1 -run TestManifests ./kubernetes
 
 kubernetes: $(KUBE)/helm ## the chart, cass-operator's calls and Bitnami's pod on a real control plane, with the image of the last commit (also needs Linux, root and ip)
 	$(MAKE) --no-print-directory release RELEASE=.cache/image TARGETS=linux/$$($(GO) env GOARCH)
