@@ -54,20 +54,21 @@ var (
 	chanceOnce = cost{32, 512 << 10, 20_000, 6 << 20}
 )
 
-// cached is what the cache may spare work on the small table, for each partition or SSTable that it has to read.
-var cached = cost{4, 16 << 10, 0, 0}
+// These costs are what the cache may spare work on the small table, for each partition or SSTable that it has to read. Work that looks into
+// each SSTable also allocates the pages that it reads.
+var cachedPartition, cachedSSTable = cost{4, 16 << 10, 0, 0}, cost{4, 16 << 10, 0, 16 << 10}
 
 // listingCost is what listing work may cost for each SSTable.
 var listingCost = cost{0, 0, 40, 16 << 10}
 
 // allowed returns the most that work may cost on a large table, given its cost on the small one.
 func (w *work) allowed(small cost, large shape) (most cost) {
-	factor, slack, pieces := int64(1), chance, int64(0)
+	factor, slack, pieces, cached := int64(1), chance, int64(0), cost{}
 	switch {
 	case w.rule == linear:
-		factor, pieces = growth, int64(large.partitions)
+		factor, pieces, cached = growth, int64(large.partitions), cachedPartition
 	case w.rule == eachSSTable:
-		factor, pieces = int64(large.sstables/smallShape.sstables), int64(large.sstables)
+		factor, pieces, cached = int64(large.sstables/smallShape.sstables), int64(large.sstables), cachedSSTable
 	}
 	if w.once {
 		slack = chanceOnce
