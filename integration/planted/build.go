@@ -39,11 +39,17 @@ func edited(root string, edits []edit) (sources, error) {
 	return out, nil
 }
 
-// bugVariable names the trial whose edits take effect in a program that holds those of many trials.
-const bugVariable = "PLANTED_BUG"
+// switchFile is added to each edited package. A file beside the program names the trial, because the nodes of a bad week inherit no variables.
+const switchFile = `package %s
+import "os"
+var plantedBug = func() string {
+	program, _ := os.Executable()
+	trial, _ := os.ReadFile(program + ".trial")
+	return string(trial)
+}()`
 
 // builder compiles programs with planted bugs. A compilation takes longer than most trials, so one program holds all edits that lie within
-// functions. Such a function begins with a test of bugVariable, and then runs either its edited body or its own.
+// functions. Such a function begins with a test of the variable in switchFile, and then runs either its edited body or its own.
 type builder struct {
 	root, dir string
 	shared    sources
@@ -89,7 +95,7 @@ func newBuilder(root, dir string, trials []trial) (*builder, error) {
 			text = text[:at] + branches[file][at] + text[at:]
 		}
 		b.shared[file] = text
-		b.shared[filepath.Join(filepath.Dir(file), "planted_bug.go")] = fmt.Sprintf("package %s\nimport \"os\"\nvar plantedBug = os.Getenv(%q)\n", p.pkg, bugVariable)
+		b.shared[filepath.Join(filepath.Dir(file), "planted_bug.go")] = fmt.Sprintf(switchFile, p.pkg)
 	}
 	return b, nil
 }
@@ -142,38 +148,39 @@ func (f function) branch(trial string) string {
 	return fmt.Sprintf("\nif plantedBug == %q {%s}\n", trial, call)
 }
 
-// program is a compiled program or test, and the environment in which it has its bug.
-type program struct {
-	path string
-	env  []string
-}
-
-// build runs a command of the Go tool on a package, with the edits of a trial.
-func (b *builder) build(trial, pkg string, command ...string) (program, error) {
-	files, key := b.apart[trial], fmt.Sprint(command, pkg)
-	p := program{filepath.Join(b.dir, "apart"), append(os.Environ(), bugVariable+"="+trial)}
-	if files == nil {
-		if p.path = b.built[key]; p.path != "" {
-			return p, nil
+// build runs a command of the Go tool on a package, with the edits of a trial. The program has that trial's bug until the next call.
+func (b *builder) build(trial, pkg string, command ...string) (program string, err error) {
+	key := fmt.Sprint(command, pkg)
+	if files := b.apart[trial]; files != nil {
+		program = filepath.Join(b.dir, "apart")
+		return program, b.compile(files, program, pkg, command)
+	}
+	if program = b.built[key]; program == "" {
+		program = filepath.Join(b.dir, fmt.Sprint("shared", len(b.built)))
+		if err := b.compile(b.shared, program, pkg, command); err != nil {
+			return "", err
 		}
-		files, p.path = b.shared, filepath.Join(b.dir, fmt.Sprint("shared", len(b.built)))
-		b.built[key] = p.path
+		b.built[key] = program
 	}
-	list, err := b.overlay(files)
-	if err != nil {
-		return p, err
-	}
-	build := exec.Command("go", append(command, "-overlay", list, "-o", p.path, pkg)...)
-	build.Dir = b.root
-	if out, err := build.CombinedOutput(); err != nil {
-		return p, fmt.Errorf("it does not compile: %w\n%s", err, out)
-	}
-	return p, nil
+	return program, os.WriteFile(program+".trial", []byte(trial), 0o600)
 }
 
 // helenus builds the program itself.
-func (b *builder) helenus(trial string) (program, error) {
+func (b *builder) helenus(trial string) (string, error) {
 	return b.build(trial, "./cmd/helenus", "build", "-tags", "invariants,faults")
+}
+
+func (b *builder) compile(files sources, program, pkg string, command []string) error {
+	list, err := b.overlay(files)
+	if err != nil {
+		return err
+	}
+	build := exec.Command("go", append(command, "-overlay", list, "-o", program, pkg)...)
+	build.Dir = b.root
+	if out, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("it does not compile: %w\n%s", err, out)
+	}
+	return nil
 }
 
 // overlay writes copies of some files, and returns the list of them for go build -overlay.

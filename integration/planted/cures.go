@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"os/exec"
 	"regexp"
 )
@@ -25,12 +26,12 @@ var cures = []cure{
 var firstFailure = regexp.MustCompile(`_test.go:\d+: (.{1,90})`)
 
 func (c *cure) takeOut(b *builder) (out, by string, err error) {
-	without, err := b.helenus(c.name)
+	program, err := b.helenus(c.name)
 	if err != nil {
 		return "", "", err
 	}
 	test := exec.Command("go", "test", "./migration", "-count=1", "-run", "TestLive")
-	test.Env = append(without.env, "HELENUS_BIN="+without.path)
+	test.Env = append(os.Environ(), "HELENUS_BIN="+program)
 	o, err := test.CombinedOutput()
 	if m := firstFailure.FindSubmatch(o); m != nil {
 		return string(o), string(m[1]), nil

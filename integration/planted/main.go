@@ -245,12 +245,12 @@ func (b *bug) plant(with *builder, seeds int) (out, by string, err error) {
 // testEdited builds the tests of a package with the edits of a trial, and runs the tests that match a pattern. The parameter setting is added
 // to the environment of the tests.
 func testEdited(b *builder, trial, pkg, pattern, setting string) (out string, failed bool, err error) {
-	p, err := b.build(trial, pkg, "test", "-c")
+	binary, err := b.build(trial, pkg, "test", "-c")
 	if err != nil {
 		return "", false, err
 	}
-	test := exec.Command(p.path, "-test.run", pattern, "-test.timeout", "5m", "-test.failfast")
-	test.Dir, test.Env = filepath.Join(b.root, pkg), append(p.env, setting)
+	test := exec.Command(binary, "-test.run", pattern, "-test.timeout", "5m", "-test.failfast")
+	test.Dir, test.Env = filepath.Join(b.root, pkg), append(os.Environ(), setting)
 	o, err := test.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && (exit.ExitCode() == 1 || strings.Contains(string(o), timedOut)) {
 		return string(o), true, nil

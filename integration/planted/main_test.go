@@ -34,13 +34,11 @@ func TestEachTrialHasOnlyItsBug(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"111", "112", "211", "121"} {
-		p, err := b.build(want, ".", "build")
+		program, err := b.build(want, ".", "build")
 		if err != nil {
 			t.Fatal(err)
 		}
-		cmd := exec.Command(p.path)
-		cmd.Env = p.env
-		if got, err := cmd.CombinedOutput(); err != nil || string(got) != want {
+		if got, err := exec.Command(program).CombinedOutput(); err != nil || string(got) != want {
 			t.Errorf("the trial %s prints %q: %v", want, got, err)
 		}
 	}

@@ -99,27 +99,26 @@ var failedWeek = regexp.MustCompile(`(?s)FAIL .*?-replay '([^']*)'`)
 // takeOut runs bad weeks on a program without the safeguard, until one fails. That counts only if the whole program passes
 // the same steps. by has them.
 func (m *safeguard) takeOut(b *builder, seeds int) (out, by string, err error) {
-	without, err := b.helenus(m.name)
+	program, err := b.helenus(m.name)
 	if err != nil {
 		return "", "", err
 	}
-	weeks := func(p program, flags ...string) (string, error) {
-		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", p.path, "-dir", b.dir, "-jobs", "8", "-shrink", "0", "-patience", "60s"}, flags...)...)
-		cmd.Env = p.env
+	weeks := func(program string, flags ...string) (string, error) {
+		cmd := exec.Command("go", append([]string{"run", "./badweek", "-program", program, "-dir", b.dir, "-jobs", "8", "-shrink", "0", "-patience", "60s"}, flags...)...)
 		o, err := cmd.CombinedOutput()
 		return string(o), err
 	}
 	if m.known != "" {
-		out, err = weeks(without, "-replay", m.known)
+		out, err = weeks(program, "-replay", m.known)
 	}
 	if !failedWeek.MatchString(out) {
-		out, err = weeks(without, "-failfast", "-until", m.until, "-seeds", fmt.Sprint(seeds))
+		out, err = weeks(program, "-failfast", "-until", m.until, "-seeds", fmt.Sprint(seeds))
 	}
 	failure := failedWeek.FindStringSubmatch(out)
 	if failure == nil {
 		return out, "", err
 	}
-	if o, err := weeks(program{}, "-replay", failure[1]); err != nil {
+	if o, err := weeks("", "-replay", failure[1]); err != nil {
 		return out + o, "", errors.New("the same steps fail with the safeguard too")
 	}
 	return out, failure[1], nil
