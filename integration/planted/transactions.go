@@ -12,7 +12,7 @@ var transactionBugs = []bug{
 	{"transaction: it is committed when one partition has accepted", transaction + "recovery.go",
 		"func (x *run) propose(m *intent, replicaSets []replicaSet) {\n", "func (x *run) propose(m *intent, replicaSets []replicaSet) {\nreplicaSets[len(replicaSets)-1].quotas = nil\n", replica, histories},
 	{"transaction: it is proposed again under a new ballot, without a new read", transaction + "run.go",
-		"x.recoverIntent(x.proposed.intent)", "x.prepare(x.proposed.replicaSets, func(*poll) { x.propose(x.proposed.intent, x.proposed.replicaSets) })", replica, histories},
+		"x.recoverIntent(x.proposed.intent)", "x.prepare(x.proposed.replicaSets, 0, func(*poll) { x.propose(x.proposed.intent, x.proposed.replicaSets) })", replica, histories},
 	{"transaction: its coordinator starts again without asking what became of it", transaction + "run.go",
 		"x.recoverIntent(x.proposed.intent)", "x.proposed = nil\nx.attempt()", replica, histories},
 	{"transaction: a partition that is only read gets no mark", transaction + "attempt.go",
