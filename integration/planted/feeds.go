@@ -33,5 +33,6 @@ var feedBugs = []bug{
 	{"feed: tombstones are purged before a scan has seen them", feeds + "service.go", "limit = min(limit, f.Complete-int64(t.Options.GCGraceSeconds))", "", replica, "TestFeedsInScenes"},
 	{"feed: an order that has paused the feed is not acknowledged", feeds + "round.go", "p.confirmed.Orders = recorded, recorded", "p.confirmed.Orders = recorded, 0",
 		replica, "TestFeeds"},
+	{"feed: many reads get large rows at once", feeds + "budget.go", "rd.RefuseAbove = b.allowance()", "", "./cmd/helenus", "TestSmallNodeWithFeeds"},
 	{"feed: a node leaves with its notices", "cluster/metadata/feed.go", "next.OrderAll(ScanAfterLoss)" + and + "next.OrderAll(Rescan)", and, replica, "TestFeedsInScenes"},
 }

@@ -1,6 +1,6 @@
 // Command planted checks that the simulator's tests find well-known bugs of distributed databases. It plants the bugs
-// in Helenus one at a time. The source files do not change: the compiler gets modified copies instead (go build
-// -overlay). In the same way it takes out safeguards, whose absence the bad week must find, the cures of a live migration,
+// in Helenus one at a time. The source files do not change: the compiler gets modified copies instead (build.go).
+// In the same way it takes out safeguards, whose absence the bad week must find, the cures of a live migration,
 // and the fixes for two operations at once, whose absence the sweep over pairs must find.
 //
 //	go run ./planted [-run name] [-seeds n] [-v]
@@ -122,6 +122,7 @@ var bugs = []bug{
 		"m.Term, m.Vote, m.Commit = hard.Term, hard.Vote, hard.Commit", "m.Term, m.Commit = hard.Term, hard.Commit", metadata, "TestFaults"},
 	{"the metadata log is compacted before any of it was applied", "cluster/metadata/machine.go",
 		"if m.applied > m.disk.snapshotAt() {", "if m.members != nil {", metadata, "TestFaults"},
+	{"a metadata log that was cut short is believed", "cluster/metadata/machine.go", " && at.Index > d.last()", " && at.Index < 0", metadata, "TestLogCutShort"},
 	{"a leader does not notice the absence of voters that it never heard from", "cluster/metadata/peers.go",
 		"m.lastSeen[id]++", "if _, heard := m.lastSeen[id]; heard {\nm.lastSeen[id]++\n}", metadata, "TestMembers"},
 	{"a membership change that Raft refused as too early counts as in progress", "cluster/metadata/machine.go",
