@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -72,12 +73,17 @@ func TestClocksGiveNoAdvantage(t *testing.T) {
 }
 
 // TestHotRowUnderOverload keeps 3, 201 and 1,500 plain writes to one row under way. The rate of commits must not collapse, and each
-// write that fails must say that it has no effect.
+// write that fails must say that it has no effect. Messages take no processor time in the simulator, so they are counted.
 func TestHotRowUnderOverload(t *testing.T) {
-	var calm int
+	var calm, calmMessages int
 	for _, each := range []int{1, 67, 500} {
 		l := newListLoad(t, 1, 3, 3, time.Minute)
+		messages := 0
+		l.sent = func(netip.AddrPort, messaging.Message) { messages++ }
 		committed, failed := l.hammer(l.nodes, each, 4*time.Second)
+		if calmMessages = cmp.Or(calmMessages, messages); messages > 2*calmMessages {
+			t.Errorf("with %d under way %d messages are sent, and with 3 only %d", 3*each, messages, calmMessages)
+		}
 		sum := lists.Sum(committed, func(n int) int { return n })
 		if calm = max(calm, sum); sum < calm*3/4 {
 			t.Errorf("with %d under way %d are committed, and with fewer %d", 3*each, sum, calm)
@@ -85,7 +91,7 @@ func TestHotRowUnderOverload(t *testing.T) {
 		if i := slices.IndexFunc(failed, func(err error) bool { return !hasCode(err, cql.CodeOverloaded) }); i >= 0 || each == 500 && failed == nil {
 			t.Errorf("with %d under way %d fail, such as with %v", 3*each, len(failed), failed[max(i, 0):min(max(i, 0)+1, len(failed))])
 		}
-		t.Logf("%d under way: %d committed, %d failed", 3*each, sum, len(failed))
+		t.Logf("%d under way: %d committed, %d failed, %d messages", 3*each, sum, len(failed), messages)
 		l.close()
 	}
 }
