@@ -187,7 +187,11 @@ func (t *trouble) dropTable() (afterwards func()) {
 		checkSaved()
 		t.victims[0].tool("clearsnapshot", admin.ClearArguments{All: true})
 	} else {
-		_ = t.try(t.tables.drop(h)[0])
+		for _, text := range t.tables.drop(h) { // a table's view goes first
+			if t.try(text) != nil {
+				break
+			}
+		}
 	}
 	return func() {
 		t.define(append(t.tables.drop(h), t.tables.create(h)...)...)
