@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/storage/request"
@@ -26,8 +27,8 @@ func TestDays(t *testing.T) {
 	})
 }
 
-// dayGrace is the table's gc_grace_seconds.
-const dayGrace = 7200
+// dayGrace is the table's gc_grace_seconds, and longestCrash is how long a node is down at most.
+const dayGrace, longestCrash = 7200, 10 * time.Minute
 
 // day records the repairs of a run.
 type day struct {
@@ -39,6 +40,7 @@ type day struct {
 	// of a range.
 	repairs, rows int
 	worst         time.Duration
+	crashes       []time.Time
 }
 
 func aDay(t *testing.T, seed uint64) (got tally) {
@@ -104,12 +106,13 @@ func (r *day) trouble(n *node) {
 		n.end()
 		synctest.Wait() // its repair ends
 		n.crash()
+		r.crashes = append(r.crashes, r.world.Now())
 		for x, by := range r.busy {
 			if by == n {
 				delete(r.busy, x)
 			}
 		}
-		r.world.After(time.Duration(random.Int64N(int64(10*time.Minute))), func() {
+		r.world.After(time.Duration(random.Int64N(int64(longestCrash))), func() {
 			n.host.Restart()
 			n.start()
 			n.rest()
@@ -128,10 +131,12 @@ func (r *day) trouble(n *node) {
 	}
 }
 
-// cameRound checks that a range was repaired in time.
+// cameRound checks that a range was repaired in time. The schedule leaves room for one crash in an interval. No range can be repaired while a
+// node is down, so each further crash may delay the repair.
 func (r *day) cameRound(x token.Range, now time.Time) {
 	alone := now.Sub(r.last[x])
-	if r.worst = max(r.worst, alone); alone > dayGrace/2*time.Second {
+	further := max(lists.Count(r.crashes, r.last[x].Before)-1, 0)
+	if r.worst = max(r.worst, alone); alone > dayGrace/2*time.Second+time.Duration(further)*longestCrash {
 		r.t.Errorf("%v was left alone for %v", x, alone)
 	}
 }
