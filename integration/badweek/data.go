@@ -148,6 +148,7 @@ func (w *week) compact(nodes []*node, tables ...string) {
 
 // away keeps a node down while rows are deleted, for longer than a short gc_grace_seconds. The others must keep the tombstones.
 func (w *week) away() {
+	w.dropFeed() // a feed would keep the tombstones while a node is down, and hide a purge that comes too early
 	w.replicate(firstDC, 3)
 	n := pick(w.rand, w.in(firstDC))
 	w.bringDown(n)
