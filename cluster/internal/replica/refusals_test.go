@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
@@ -502,12 +504,17 @@ func TestHoldGivesUp(t *testing.T) {
 			t.Fatal("the transaction is not stuck")
 		}
 		n := d.nodes[0]
+		// The race detector sees no order between the world's events and a hold that a timer wakes later. The counter shows it that order.
+		var turns atomic.Int64
+		nodes := n.replica.Voter().Nodes
+		n.replica.Voter().Nodes = func() []*ring.Node { turns.Add(1); return nodes() }
 		hold := func(id uint64) string {
 			ended := make(chan error, 1)
 			go func() { ended <- n.replica.Voter().Hold(n.life, n.coord, id, 80*time.Second) }()
 			for range 700 { // the hold waits by the clock of the bubble
 				time.Sleep(10 * time.Millisecond)
-				if d.run(10 * time.Millisecond); len(ended) > 0 {
+				// The world is for one goroutine at a time, and each event may wake the hold.
+				if d.world.RunUntil(10*time.Millisecond, func() bool { turns.Add(1); synctest.Wait(); return len(ended) > 0 }) {
 					return fmt.Sprint(<-ended)
 				}
 			}
