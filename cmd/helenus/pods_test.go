@@ -177,12 +177,14 @@ func TestManaged(t *testing.T) {
 }
 
 func TestCurl(t *testing.T) {
+	ended := make(chan struct{})
 	s := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {
-			<-r.Context().Done()
+			<-ended // an answer at the moment in which curl gives up might still reach it
 		}
 	}))
 	defer s.Close()
+	defer close(ended)
 	for line, want := range map[string]int{"-sk URL": 0, "-s URL": curlFailed, "-sk -m 0.1 URL/slow": curlTimeout, "-d x URL": exitUsage} {
 		if got := curl(strings.Fields(strings.Replace(line, "URL", s.URL, 1))); got != want {
 			t.Errorf("curl %s: exit code %d, want %d", line, got, want)

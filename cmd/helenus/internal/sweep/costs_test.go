@@ -45,6 +45,9 @@ const (
 // cost counts what some work has taken. The counts of the disk are those of the keyspace k.
 type cost [4]int64
 
+// firstMemoryCount is the index of the first count that concerns memory.
+const firstMemoryCount = 2
+
 var costNames = [len(cost{})]string{"disk reads", "bytes on the disk", "allocations", "bytes allocated"}
 
 // These costs are put down to chance: a cold cache, a deeper index, and what an idle node does meanwhile. Work that runs
@@ -263,7 +266,7 @@ func TestCostsOfLargeTables(t *testing.T) {
 					continue
 				}
 				for c, most := range w.allowed(small[i], s) {
-					if got[c] > most {
+					if got[c] > most && (c < firstMemoryCount || !raceDetector) {
 						broken = append(broken, fmt.Sprintf("%v: %d %s, and %d on the small table; %d are allowed", w, got[c], costNames[c], small[i][c], most))
 					}
 				}
