@@ -30,7 +30,7 @@ func openFed(t *testing.T, fs vfs.FS, table *schema.Table, space int64) *Engine 
 	return e
 }
 
-// queued is the content of a queue. It names each row as "p/c".
+// queued is the content of a queue. It names each row that has a clustering as "p/c".
 type queued struct {
 	rows   map[string]bool
 	orders []notice.Order
@@ -50,7 +50,7 @@ func fetchAll(t *testing.T, e *Engine) queued {
 			continue
 		}
 		errorsOf(t, notice.Each(b.Notices, func(n *notice.Notice) error {
-			if r := (row.Reader{B: n.Part}); n.Kind == notice.Row {
+			if r := (row.Reader{B: n.Part}); n.Kind == notice.Row && len(n.Part) > 1 {
 				q.rows[fmt.Sprint(types.Int32(n.Key), "/", types.Int32(r.Values(nil, 1)[0]))] = true
 			}
 			return nil
