@@ -338,7 +338,7 @@ func (m *Mem) Space(string) (free, total int64, err error) {
 	return max(m.capacity-m.usedLocked(), 0), m.capacity, nil
 }
 
-// reserve returns an error if a file cannot grow to the given size.
+// reserve returns an error if a file cannot grow to the given size. Otherwise it takes the room at once, so that no other writer gets it too.
 func (m *Mem) reserve(f *memNode, size int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -351,6 +351,9 @@ func (m *Mem) reserve(f *memNode, size int64) error {
 	if n > 0 && m.usedLocked()+n > m.capacity {
 		return syscall.ENOSPC
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.room = max(f.room, size)
 	return nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 )
@@ -251,5 +253,30 @@ func TestCapacity(t *testing.T) {
 	m.SetCapacity(12)
 	if _, err := a.WriteAt([]byte{1}, 10); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestLastSpaceGoesToOneWriter lets several writers compete for room that only one of them can have.
+func TestLastSpaceGoesToOneWriter(t *testing.T) {
+	content := make([]byte, 256<<10)
+	for range 200 {
+		m := NewMem()
+		m.SetCapacity(int64(len(content)))
+		var writers sync.WaitGroup
+		var written atomic.Int32
+		for _, name := range []string{"a", "b", "c", "d"} {
+			f, err := m.Create(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			writers.Go(func() {
+				if _, err := f.WriteAt(content, 0); err == nil {
+					written.Add(1)
+				}
+			})
+		}
+		if writers.Wait(); written.Load() != 1 {
+			t.Fatalf("%d files fit into the room of one", written.Load())
+		}
 	}
 }
