@@ -25,8 +25,9 @@ type backPressure struct {
 
 // brake paces the writes of one table.
 type brake struct {
-	rate atomic.Int64 // bytes of mutations per second
-	turn atomic.Int64 // earliest time of the next write, in nanoseconds since paceBase
+	origin time.Time    // when the pacing began
+	rate   atomic.Int64 // bytes of mutations per second
+	turn   atomic.Int64 // earliest time of the next write, in nanoseconds since origin
 }
 
 const (
@@ -53,7 +54,7 @@ func (p *backPressure) set(table schema.UUID, name string, backlog int, throughp
 		p.bg.Log.Info("Writes to a table are no longer slowed for its compaction", slog.String("table", name))
 	} else {
 		if next[table] == nil {
-			next[table] = new(brake)
+			next[table] = &brake{origin: time.Now()}
 			p.bg.Log.Warn("Compaction is behind, so writes to the table are slowed. If that lasts, raise compaction_throughput or concurrent_compactors",
 				slog.String("table", name), slog.Int("waiting_sstables", backlog))
 		}
@@ -88,7 +89,7 @@ func (p *backPressure) delay(brakes map[schema.UUID]*brake, ms []request.Mutatio
 
 // take reserves a time slot for a write of the given size, and returns how long the write must wait.
 func (b *brake) take(bytes int) time.Duration {
-	now := int64(time.Since(paceBase))
+	now := int64(time.Since(b.origin))
 	took := int64(float64(bytes) / float64(b.rate.Load()) * float64(time.Second))
 	for {
 		turn := b.turn.Load()

@@ -17,8 +17,9 @@ type writeThrottle struct {
 	bg       *background.Group
 	space    int64         // Options.MemtableSpace
 	wake     chan struct{} // capacity 1; wakes the maintenance loop
+	origin   time.Time     // the engine's start; times that are measured from it follow the monotonic clock
 	pressure atomic.Pointer[pressure]
-	// The field "turn" is the earliest time at which the next throttled write may proceed, in nanoseconds since paceBase.
+	// The field "turn" is the earliest time at which the next throttled write may proceed, in nanoseconds since origin.
 	turn     atomic.Int64
 	unseen   atomic.Int64 // bytes written since the last check
 	left     atomic.Int64 // free bytes on the disk at the last check, without the reserve
@@ -49,13 +50,9 @@ const (
 	maxSleep = 100 * time.Millisecond
 )
 
-// paceBase is the origin for the times in writeThrottle.turn. Measuring from a fixed time.Time makes those times follow the monotonic
-// clock.
-var paceBase = time.Now()
-
 // pace delays a write of the given size, so that all writes together stay below the given rate in bytes per second.
 func (t *writeThrottle) pace(rate float64, bytes int) {
-	now := int64(time.Since(paceBase))
+	now := int64(time.Since(t.origin))
 	took := int64(float64(bytes) / rate * float64(time.Second))
 	for {
 		turn := t.turn.Load()
@@ -118,7 +115,9 @@ const maxUnseen = 8
 // wrote is called by the log after it has written some bytes.
 func (t *writeThrottle) wrote(bytes int64) {
 	if t.unseen.Add(bytes) > min(t.space/maxUnseen, t.left.Load()/2) {
-		t.pressure.CompareAndSwap(nil, &pressure{relieved: make(chan struct{})})
+		if p := t.pressure.Load(); p == nil || p.rate > 0 { // a rate alone sets no bound on memory
+			t.pressure.CompareAndSwap(p, &pressure{relieved: make(chan struct{})})
+		}
 	}
 	wake.Up(t.wake)
 }
