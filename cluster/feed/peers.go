@@ -90,8 +90,12 @@ func (s *Service) serveRunner(v messaging.Verb, q *messaging.Request) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	head := encode(fetched{Life: s.life, Orders: b.Orders, Next: b.Next, End: b.End})
-	return append(append(binary.AppendUvarint(nil, uint64(len(head))), head...), b.Notices...), nil
+	return (&fetched{Life: s.life, Orders: b.Orders, Next: b.Next, End: b.End, notices: b.Notices}).encode(), nil
+}
+
+func (x *fetched) encode() []byte {
+	head := encode(x)
+	return append(append(binary.AppendUvarint(nil, uint64(len(head))), head...), x.notices...)
 }
 
 func decodeFetched(b []byte) (*fetched, error) {
