@@ -1,5 +1,6 @@
-# Every target is one readable line; `make help` lists them.
+# `make help` lists the targets. CONTRIBUTING.md describes the three tiers of tests.
 GO        ?= go
+TIER      ?= 1
 FUZZTIME  ?= 30s
 MODELTIME ?= 10m
 CUTS      ?= 20000
@@ -15,24 +16,22 @@ PAGE      := cluster/instance/console/page
 RELEASE   ?= bin/release
 KUBE      ?= .cache/kube/bin
 
-# make test leaves out these tests of the module and of integration, and make test-long runs just them. Each is a pattern for go test.
-LONG := TestMoveThroughCrashes TestGrow$$/[12] TestRegistersThroughPartitions/[12] TestScheduledGivesWay TestRestoreThroughPowerCuts TestReady$$ \
-	TestToolsKeepOwner TestManyRoles TestSmallNode TestFormats$$ TestWideRing TestStatefulSetByHand TestLargeSearchesTakeTurns TestPreparedView TestFailingWrites/ring TestDamage$$/ring \
-	TestRoundTripsOfMoves/48 TestCostsOfLargeTables TestFeedOfWidePartition
-LONG_INTEGRATION := TestSerializable TestForeignWrites TestConsistency TestScripts/^[b-z] TestMigrate$$ TestMoves TestChanges TestWatchMoves TestBackupUnderLoad TestRestoreOfWholeNodes \
-	TestRollingRestart TestSchemaChanges TestOtherFolders TestOtherAddresses TestSecretNodeByNode TestAbsence TestContention TestWaits TestLostMajority TestViews$$ \
-	TestCampaign TestMultiply TestSlowFrames TestSlowBombs TestWholeBombs TestNeverReads TestUnreadAnswers TestManyStatements TestStatements TestHarmfulFunctions \
-	TestGoClientsOnRing TestModesInRing TestGrowth TestBatchLog TestNoInternalErrorsInExtras TestUserFunctions/^[ar] TestTailThroughAnyNode
-SIMULATED := ./cluster/internal/coordinator ./cluster/metadata ./cluster/internal/replica ./cluster/internal/autorepair
-empty :=
-space := $(empty) $(empty)
-any-of = '$(subst $(space),|,$(addprefix ^,$(1)))'
+NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply \
+	clients tutorial sstables encryption feeds medusa migrate
+
+# The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
+GOTEST ?= $(GO) test
+TEST    = TEST_TIER=$(TIER) $(GOTEST) -trimpath -vet=off -timeout $(word $(TIER),10m 25m 90m)
+test-module test-smoke test-integration: export CGO_ENABLED = 0
+test-integration: export GOFLAGS += -trimpath
 
 .DEFAULT_GOAL := help
-.PHONY: help build run demo cluster test test-module test-integration test-long test-one-address platforms golden sample race many-cores fuzz bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage restart wide model indexes powercuts sweep simulate simulate-large badweek planted oracle clients clients-ring tutorial cqlsh cqlsh-fields bench-copy suites temporal dashboards sstables encryption feeds medusa migrate migrate-live migrate-twins simulate-migration bench-migrate abuse multiply release release-test chart kubernetes narrow console console-lint console-test lint staticcheck pylint jslint neon golangci fmt docs ci nightly clean
 
-help: ## list the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 15
+##@ Every day
+.PHONY: help build run demo cluster test lint fmt docs ci nightly nightly-targets clean
+
+help: ## this list
+	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-20s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build bin/helenus, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -o $(BIN) ./cmd/helenus
@@ -46,40 +45,60 @@ demo: build ## a cluster of three nodes in one process, with sample data and a p
 cluster: build ## a cluster of three nodes at 127.0.0.1 to 127.0.0.3, a process each, until Ctrl-C
 	./integration/cluster.sh $(BIN)
 
-test: build ## the tests of every package, in a few minutes; only Go is needed
-	@$(MAKE) --no-print-directory -k -j2 test-module test-integration
-	@echo "not run here: the long runs of make test-long, and cqlsh and the Python, Java, Node.js and Rust drivers of make clients and make tutorial"
+test: build ## the quick tests, which need only Go; make test TIER=2 runs all tests of CI
+ifeq ($(TIER),1)
+	@$(MAKE) --no-print-directory -k test-module test-smoke
+	@echo "This was the first tier. make test TIER=2 adds processes, drivers, old data formats and the race detector."
+else
+	@$(MAKE) --no-print-directory -k -j$(if $(filter 2,$(TIER)),2,1) test-module test-integration test-race
+endif
 
-# make lint has go vet, so the tests need not pay for it again.
-test-module:
-	@SIMULATOR_SEEDS=3 $(GO) test -vet=off -tags invariants -timeout 25m -p 3 -parallel 4 -skip $(call any-of,$(LONG)) ./...
+lint: ## go vet and formatting
+	$(GO) vet ./...
+	cd integration && $(GO) vet -tags outside,kubernetes ./...
+	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
 
-test-integration:
-	@cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -vet=off -count=1 -timeout 12m -skip $(call any-of,$(LONG_INTEGRATION)) ./...
+fmt: ## format all Go files
+	gofmt -w .
 
-# The package ring takes longest, so it starts first.
-test-long: build ## what make test leaves out: the simulator's seeds 4 to 30, and the tests that take long
-	@code=0; SIMULATOR_SEED=4 SIMULATOR_SEEDS=27 $(GO) test -tags invariants -timeout 25m $(SIMULATED) || code=1; \
-	$(GO) test -tags invariants -timeout 25m -run $(call any-of,$(LONG)) ./... || code=1; \
-	(cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 25m -run $(call any-of,$(LONG_INTEGRATION)) ./ring ./...) || code=1; \
-	exit $$code
+docs: build ## write the pages that the program knows itself
+	$(BIN) settings > docs/configuration.md
 
-test-one-address: ## make test as on a Mac: without root, and with no address but 127.0.0.1 (needs Linux and ip)
-	./integration/oneaddress.sh $(MAKE) --no-print-directory test
+ci: ## what CI runs: the first two tiers and all linters
+	.ci/run
 
-platforms: ## a user's day and the tests of storage, for Windows under Wine and for arm64 under qemu (needs Linux, wine, binutils-mingw-w64 and qemu-user)
-	@code=0; for system in windows arm64; do ./integration/platforms/run.sh $$system $(call any-of,$(LONG)) || code=1; done; exit $$code
+nightly: ## the third tier, for hours: fresh seeds, checks of speed, long campaigns and outside programs
+	@$(MAKE) --no-print-directory -k $(NIGHTLY)
 
-golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository
-	@test -d ../shared/golden-sstables || { echo "../shared/golden-sstables is missing"; exit 1; }
-	$(GO) test -vet=off -tags invariants,golden -count=1 ./storage/sstable
-	$(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
+# The nightly workflow for GitHub reads this list.
+nightly-targets:
+	@echo $(NIGHTLY)
 
-sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
-	./integration/sstables/sample.sh
+clean: ## remove what was built
+	rm -rf bin .cache integration/.cache
 
-race: ## the tests under the race detector, with three seeds of the simulator and without the moves on 48 nodes (needs a C compiler)
-	CGO_ENABLED=1 SIMULATOR_SEEDS=3 $(GO) test -tags invariants -race -timeout 0 -skip TestRoundTripsOfMoves/48 ./...
+##@ Parts and variants of make test
+.PHONY: test-module test-smoke test-integration test-race test-long race many-cores golden
+
+test-module: ## the tests of the main module, up to TIER
+	$(TEST) -tags invariants -parallel 4 ./...
+
+test-smoke: build ## a short test of the real program with a real driver
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./smoke
+
+test-integration: build ## the real program with drivers, rings and recorded answers of Cassandra
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(TEST) -count=1 ./...
+
+# Password hashes would take seconds each if the detector watched their cipher.
+test-race: override TIER = 1
+test-race: ## the first tier's tests of whole nodes under the race detector (needs a C compiler)
+	CGO_ENABLED=1 $(TEST) -tags invariants -race -gcflags=golang.org/x/crypto/blowfish=-race=false ./cluster ./cluster/instance ./internal/...
+
+test-long: ## make test TIER=3: with fresh seeds, strict time limits and the longest tests
+	@$(MAKE) --no-print-directory test TIER=3
+
+race: ## the first two tiers of the main module under the race detector (needs a C compiler)
+	CGO_ENABLED=1 TEST_TIER=2 $(GO) test -tags invariants -race -timeout 0 ./...
 
 many-cores: build ## the tests of memory_limit, and a burst and a short bad week under the race detector, all as if on 96 cores (needs a C compiler)
 	$(GO) test -tags invariants -exec 'env GOMAXPROCS=96' -count=1 -run 'TestSmallNode|TestLargeSearchesTakeTurns|TestPeersFollowMemory' ./cmd/helenus ./cluster/instance
@@ -88,8 +107,135 @@ many-cores: build ## the tests of memory_limit, and a burst and a short bad week
 	CGO_ENABLED=1 $(GO) build -tags invariants,faults -race -o .cache/helenus-race ./cmd/helenus
 	cd integration && HELENUS_WEEK_CORES=96 $(GO) run ./badweek -program $(CURDIR)/.cache/helenus-race -steps 10 -patience 5m -shrink 0
 
+golden: ## the tests of Cassandra's files on the large set in ../shared/golden-sstables, which is not part of the repository
+	@test -d ../shared/golden-sstables || { echo "../shared/golden-sstables is missing"; exit 1; }
+	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 ./storage/sstable
+	TEST_TIER=2 $(GO) test -vet=off -tags invariants,golden -count=1 -run 'Golden|ForeignSchema|OldFrozen' ./storage ./storage/compaction ./cluster/foreign ./cmd/helenus
+
+##@ Long campaigns of generated cases
+.PHONY: fuzz model indexes powercuts sweep simulate simulate-large simulate-migration badweek planted abuse multiply
+
 fuzz: ## each fuzz target for FUZZTIME (30s)
 	./integration/fuzz.sh $(FUZZTIME)
+
+model: ## the storage engine against a naive model for MODELTIME (10m), under many sets of options
+	HELENUS_MODEL=$(MODELTIME) $(GO) test -tags invariants ./storage -run 'TestModel$$' -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
+
+indexes: ## 100,000 random operations and 5,000 power cuts, after which indexes must give what filtering gives
+	HELENUS_INDEX_STEPS=100000 $(GO) test -tags invariants ./storage -run TestIndexesGive -count=1 -timeout 0
+
+powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened and compared
+	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
+
+sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; CI runs a sample
+	cd cmd/helenus/internal/sweep && TEST_TIER=3 HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
+
+# Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
+simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
+	@for first in $$(seq 1 50 $(SEEDS)); do \
+		echo "seeds from $$first"; TEST_SEED=$$first TEST_SEEDS=$$(($(SEEDS) - first < 50 ? $(SEEDS) - first + 1 : 50)) \
+		$(GO) test -tags invariants ./cluster/internal/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
+	done
+
+simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a join and a schema change; CI has 40 nodes (about 8 minutes)
+	SIMULATOR_NODES=200 $(GO) test -tags invariants ./cluster/metadata -run TestLargeRing -count=1 -timeout 0 -v
+
+simulate-migration: ## a live migration in the simulator, SEEDS (2000) runs
+	TEST_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/migration -run TestSimulatedMigrations -count=1 -timeout 0
+
+badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
+	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
+	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -seeds $(WEEKS) $(WEEKFLAGS)
+
+.cache/helenus-%:
+	mkdir -p .cache/source-$* && git archive $* | tar -x -C .cache/source-$*
+	cd .cache/source-$* && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../helenus-$* ./cmd/helenus
+	rm -rf .cache/source-$*
+
+planted: ## well-known bugs put into the cluster and safeguards taken out, one at a time: the simulator, the bad week or the sweep over pairs must find each
+	cd integration && $(GO) run ./planted
+
+abuse: build ## a million malformed frames, half-sent headers, floods and endless functions beside a good client
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_FRAMES=1000000 ABUSE_SECONDS=15 ABUSE_STRICT=1 $(GO) test ./abuse -run 'Campaign|HarmfulFunctions' -count=1 -timeout 40m -v
+
+multiply: build ## 20,000 small statements that need much memory, from 32 clients, against a memory_limit of 256MiB
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_STATEMENTS=20000 ABUSE_STRICT=1 $(GO) test ./abuse -run Multiply -count=1 -timeout 40m -v
+
+##@ Comparisons with a real Cassandra
+.PHONY: oracle cqlsh cqlsh-fields sstables sample migrate migrate-live migrate-twins
+
+oracle: build ## compare with a live Cassandra and record its answers anew (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./oracle/run.sh
+
+cqlsh: build ## one script through helenus cqlsh and the real cqlsh, against Helenus and Cassandra; records it anew (needs Python 3, Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh
+
+cqlsh-fields: build ## 20,000 generated CSV fields through COPY FROM of helenus cqlsh and of the real cqlsh; records the sample anew (needs Python 3)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -fields 20000
+
+sstables: build ## random schemas: Cassandra judges and serves our tables, we read its (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./sstables/run.sh
+
+sample: ## a real Cassandra writes the small set of its files in storage/testdata/sample anew (needs Java and Maven)
+	./integration/sstables/sample.sh
+
+migrate: build ## four nodes of Cassandra, one of them stale, move into three of Helenus and back (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -tags outside ./ring -run TestMigrateLive -count=1 -timeout 30m -v
+
+migrate-live: build ## three running nodes of Cassandra ORIGIN (5.0.6) move into three of Helenus under load and crashes, MOVES (10) times (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run 'TestLive|TestForeignWrites' -count=1 -timeout 0 -v
+
+migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left alone and on one that is moved, from snapshots and by CQL (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
+
+##@ Drivers and other outside programs
+.PHONY: clients clients-ring tutorial suites temporal dashboards encryption feeds medusa
+
+clients: build ## seven real clients against Helenus, as a table client x protocol version
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh
+
+clients-ring: build ## the same against three nodes, of which one is killed and started again in the middle of each run
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh -ring
+
+tutorial: build ## docs/tutorial.md as it is printed, in all four languages; CI runs its Go (needs Linux, Python 3, Java, Maven and Node.js)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) TUTORIAL=whole $(GO) test ./pages -run 'TestPages/tutorial' -count=1 -timeout 30m -v
+
+suites: build ## the drivers' own test suites against Helenus, on one node, on three and with ccm, with what fails and why
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./suites/run.sh
+
+temporal: build ## a Temporal server with Helenus as its database, killed under its workflows, or moved from Cassandra (TEMPORALFLAGS=-move); the first run compiles for minutes
+	cd integration/temporal && $(GO) run . $(TEMPORALFLAGS) $(CURDIR)/$(BIN)
+
+dashboards: build ## Prometheus checks /metrics and runs the queries of public Grafana dashboards (needs git; compiles for minutes)
+	cd integration/dashboards && HELENUS_BIN=$(CURDIR)/$(BIN) ./run.sh
+
+encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
+
+feeds: build ## a real Kafka and Debezium's transform judge the change feeds and their page (needs Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./feeds/run.sh
+
+medusa: build ## cassandra-medusa backs up and restores a node and a ring of three (needs Python 3)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./ring/medusa.sh
+
+##@ Other systems and processors
+.PHONY: test-one-address platforms narrow neon
+
+test-one-address: ## the first two tiers as on a Mac: without root, and with no address but 127.0.0.1 (needs Linux and ip)
+	./integration/oneaddress.sh $(MAKE) --no-print-directory test TIER=2
+
+platforms: ## a user's day and the tests of storage, for Windows under Wine and for arm64 under qemu (needs Linux, wine, binutils-mingw-w64 and qemu-user)
+	@code=0; for system in windows arm64; do ./integration/platforms/run.sh $$system || code=1; done; exit $$code
+
+narrow: ## hold that the program compiles where a word has 32 bits
+	CGO_ENABLED=0 GOARCH=386 $(GO) build -o /dev/null ./cmd/helenus
+	CGO_ENABLED=0 GOARCH=arm $(GO) build -o /dev/null ./cmd/helenus
+
+neon: ## the vector kernels for arm64 against the plain ones (needs qemu-user)
+	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
+
+##@ Benchmarks
+.PHONY: bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and the floor in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -125,108 +271,20 @@ bench-feed: build ## a change feed on three nodes at 5,000 writes a second: its 
 bench-storage: ## the storage engine and Pebble on the same work in one run, as ratios (BENCHFLAGS=-quick for a look)
 	cd integration && $(GO) run ./storagebench $(BENCHFLAGS)
 
+bench-copy: build ## COPY of a million rows each way beside the real cqlsh, as ratios (needs Python 3)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -copy 1000000
+
+bench-migrate: build ## a live migration's two copies beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0
+
 restart: build ## time from start to ready with 10 GiB of tables and a full commit log (BENCHFLAGS=-gib=2 for less, -schema=5000 for many tables, -many=25000 for many SSTables)
 	cd integration && $(GO) run ./restart $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: how much memory that takes
 	cd integration && $(GO) run ./wide $(BENCHFLAGS)
 
-model: ## the storage engine against a naive model for MODELTIME (10m), under many sets of options
-	HELENUS_MODEL=$(MODELTIME) $(GO) test -tags invariants ./storage -run 'TestModel$$' -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
-
-indexes: ## 100,000 random operations and 5,000 power cuts, after which indexes must give what filtering gives
-	HELENUS_INDEX_STEPS=100000 $(GO) test -tags invariants ./storage -run TestIndexesGive -count=1 -timeout 0
-
-powercuts: ## CUTS (20000) random power cuts of the storage engine, each opened and compared
-	HELENUS_CUTS=$(CUTS) $(GO) test -tags invariants ./storage -run TestPowerCuts -count=1 -timeout 0 -v | grep -v -e '^=== ' -e '^    --- PASS'
-
-sweep: ## every kind of file with failing writes and damage, every pair of operations, and histories of the schema; make test runs a sample
-	cd cmd/helenus/internal/sweep && HELENUS_SWEEP=all $(GO) test -tags invariants -count=1 -timeout 0 -parallel 8
-
-# Each process runs 50 seeds: one that runs thousands grows to over 12 GB.
-simulate: ## the cluster in the simulator, SEEDS (2000) runs of each kind
-	@for first in $$(seq 1 50 $(SEEDS)); do \
-		echo "seeds from $$first"; SIMULATOR_SEED=$$first SIMULATOR_SEEDS=$$(($(SEEDS) - first < 50 ? $(SEEDS) - first + 1 : 50)) \
-		$(GO) test -tags invariants ./cluster/internal/replica ./cluster/metadata -run '$(KINDS)' -count=1 -timeout 0 || exit; \
-	done
-
-simulate-large: ## a simulated ring of 200 nodes through a rolling restart, a join and a schema change; make test has 40 nodes (about 8 minutes)
-	SIMULATOR_NODES=200 $(GO) test -tags invariants ./cluster/metadata -run TestLargeRing -count=1 -timeout 0 -v
-
-badweek: .cache/helenus-$(OLDER) ## real nodes through WEEKS (500) drawn weeks of operators' work, wrong clocks, bad disks and power cuts, and an upgrade from commit OLDER (needs git)
-	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -upgrade
-	cd integration && $(GO) run ./badweek -old $(CURDIR)/.cache/helenus-$(OLDER) -seeds $(WEEKS) $(WEEKFLAGS)
-
-.cache/helenus-%:
-	mkdir -p .cache/source-$* && git archive $* | tar -x -C .cache/source-$*
-	cd .cache/source-$* && CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -o ../helenus-$* ./cmd/helenus
-	rm -rf .cache/source-$*
-
-planted: ## well-known bugs put into the cluster and safeguards taken out, one at a time: the simulator, the bad week or the sweep over pairs must find each
-	cd integration && $(GO) run ./planted
-
-oracle: build ## compare with a live Cassandra and record its answers anew (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./oracle/run.sh
-
-clients: build ## seven real clients against Helenus, as a table client x protocol version
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh
-
-clients-ring: build ## the same against three nodes, of which one is killed and started again in the middle of each run
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh -ring
-
-tutorial: build ## docs/tutorial.md as it is printed, in all four languages; make test runs its Go (needs Linux, Python 3, Java, Maven and Node.js)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) TUTORIAL=whole $(GO) test ./pages -run 'TestPages/tutorial' -count=1 -timeout 30m -v
-
-cqlsh: build ## one script through helenus cqlsh and the real cqlsh, against Helenus and Cassandra; records it anew (needs Python 3, Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh
-
-cqlsh-fields: build ## 20,000 generated CSV fields through COPY FROM of helenus cqlsh and of the real cqlsh; records the sample anew (needs Python 3)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -fields 20000
-
-bench-copy: build ## COPY of a million rows each way beside the real cqlsh, as ratios (needs Python 3)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./cqlsh/run.sh -copy 1000000
-
-suites: build ## the drivers' own test suites against Helenus, on one node, on three and with ccm, with what fails and why
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./suites/run.sh
-
-temporal: build ## a Temporal server with Helenus as its database, killed under its workflows, or moved from Cassandra (TEMPORALFLAGS=-move); the first run compiles for minutes
-	cd integration/temporal && $(GO) run . $(TEMPORALFLAGS) $(CURDIR)/$(BIN)
-
-dashboards: build ## Prometheus checks /metrics and runs the queries of public Grafana dashboards (needs git; compiles for minutes)
-	cd integration/dashboards && HELENUS_BIN=$(CURDIR)/$(BIN) ./run.sh
-
-sstables: build ## random schemas: Cassandra judges and serves our tables, we read its (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./sstables/run.sh
-
-encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
-
-feeds: build ## a real Kafka and Debezium's transform judge the change feeds and their page (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./feeds/run.sh
-
-medusa: build ## cassandra-medusa backs up and restores a node and a ring of three (needs Python 3)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./ring/medusa.sh
-
-migrate: build ## four nodes of Cassandra, one of them stale, move into three of Helenus and back (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) $(GO) test -tags outside ./ring -run TestMigrateLive -count=1 -timeout 30m -v
-
-migrate-live: build ## three running nodes of Cassandra ORIGIN (5.0.6) move into three of Helenus under load and crashes, MOVES (10) times (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(MOVES) $(GO) test ./migration -run 'TestLive|TestForeignWrites' -count=1 -timeout 0 -v
-
-migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left alone and on one that is moved, from snapshots and by CQL (needs Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
-
-simulate-migration: ## a live migration in the simulator, SEEDS (2000) runs
-	SIMULATOR_SEEDS=$(SEEDS) $(GO) test -tags invariants ./cluster/migration -run TestSimulatedMigrations -count=1 -timeout 0
-
-bench-migrate: build ## a live migration's two copies beside a scan of Cassandra, and a mirrored write beside a direct one (needs Linux, Java and Maven)
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) $(GO) test ./migration -run '^$$' -bench . -benchtime 1x -timeout 0
-
-abuse: build ## a million malformed frames, half-sent headers, floods and endless functions beside a good client
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_FRAMES=1000000 ABUSE_SECONDS=15 ABUSE_STRICT=1 $(GO) test ./abuse -run 'Campaign|HarmfulFunctions' -count=1 -timeout 40m -v
-
-multiply: build ## 20,000 small statements that need much memory, from 32 clients, against a memory_limit of 256MiB
-	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ABUSE_STATEMENTS=20000 ABUSE_STRICT=1 $(GO) test ./abuse -run Multiply -count=1 -timeout 40m -v
+##@ Releases and Kubernetes
+.PHONY: release release-test chart kubernetes
 
 release: ## archives, deb, rpm, container images and the Helm chart in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS)
 	cd integration/release && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
@@ -246,14 +304,27 @@ kubernetes: $(KUBE)/helm ## the chart, cass-operator's calls and Bitnami's pod o
 .cache/kube/bin/helm:
 	micromamba create -q -y -p $(CURDIR)/.cache/kube -c conda-forge kubernetes-server=1.34 kubernetes-client etcd kubernetes-helm=4
 
-narrow: ## hold that the program compiles where a word has 32 bits
-	CGO_ENABLED=0 GOARCH=386 $(GO) build -o /dev/null ./cmd/helenus
-	CGO_ENABLED=0 GOARCH=arm $(GO) build -o /dev/null ./cmd/helenus
+##@ The web console
+.PHONY: console console-lint console-test
 
-lint: ## go vet and formatting
-	$(GO) vet ./...
-	cd integration && $(GO) vet -tags outside,kubernetes ./...
-	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run make fmt"; exit 1; }
+console: $(PAGE)/node_modules ## build the web console's page, which is committed so that Go alone builds the program (needs Node.js)
+	cd $(PAGE) && npm run -s build
+
+console-lint: $(PAGE)/node_modules ## the page's build against its source, the type checker and eslint (needs Node.js)
+	cd $(PAGE) && npm run -s check
+
+console-test: build $(PAGE)/node_modules ## each view of the console in Chromium, against real nodes (needs Node.js and chromium)
+	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN) npm test
+
+$(PAGE)/node_modules: $(PAGE)/package-lock.json
+	cd $(PAGE) && npm ci --ignore-scripts --no-audit --no-fund
+
+##@ Further linters
+.PHONY: golangci staticcheck pylint jslint actionlint
+
+golangci: ## the further linters of .golangci.yml; the first run compiles them for minutes
+	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run
+	cd integration && $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run -c ../.golangci.yml
 
 staticcheck: ## staticcheck on the program without build tags; CI has it with the tags, in make golangci
 	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
@@ -268,35 +339,5 @@ jslint: $(PAGE)/node_modules ## the console's type checker and eslint on the Jav
 	cp integration/tutorial/*.mjs .cache/jslint
 	cd .cache/jslint && PATH="$(CURDIR)/$(PAGE)/node_modules/.bin:$$PATH" && tsc --checkJs --strict --noEmit --skipLibCheck --module nodenext --types node notes.mjs && eslint notes.mjs
 
-console: $(PAGE)/node_modules ## build the web console's page, which is committed so that Go alone builds the program (needs Node.js)
-	cd $(PAGE) && npm run -s build
-
-console-lint: $(PAGE)/node_modules ## the page's build against its source, the type checker and eslint (needs Node.js)
-	cd $(PAGE) && npm run -s check
-
-console-test: build $(PAGE)/node_modules ## each view of the console in Chromium, against real nodes (needs Node.js and chromium)
-	cd $(PAGE) && HELENUS_BIN=$(CURDIR)/$(BIN) npm test
-
-$(PAGE)/node_modules: $(PAGE)/package-lock.json
-	cd $(PAGE) && npm ci --ignore-scripts --no-audit --no-fund
-
-neon: ## the vector kernels for arm64 against the plain ones (needs qemu-user)
-	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
-
-golangci: ## the further linters of .golangci.yml; the first run compiles them for minutes
-	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run
-	cd integration && $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0 run -c ../.golangci.yml
-
-fmt: ## format all Go files
-	gofmt -w .
-
-docs: build ## write the pages that the program knows itself
-	$(BIN) settings > docs/configuration.md
-
-ci: ## what CI runs
-	.ci/run
-
-nightly: staticcheck test-long many-cores planted badweek fuzz simulate model indexes powercuts sweep ## hours of long tests, planted bugs, fuzzing and simulation
-
-clean: ## remove what was built
-	rm -rf bin .cache integration/.cache
+actionlint: ## check the workflows for GitHub
+	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12

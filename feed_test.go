@@ -23,6 +23,7 @@ import (
 
 	"github.com/helenusdb/helenus"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 var (
@@ -73,6 +74,7 @@ var quiet = slog.New(slog.DiscardHandler)
 
 // TestFeedMessages follows a feed through each kind of change, on disk with a restart, and in memory.
 func TestFeedMessages(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	const source, static = `"source":{"keyspace":"k","table":"t"}}`, `"source":{"keyspace":"k","table":"t","static":true}}`
 	for name, o := range map[string]helenus.Options{"disk": {Dir: t.TempDir()}, "memory": {Memory: true}} {
@@ -116,6 +118,7 @@ func TestFeedMessages(t *testing.T) {
 
 // TestFeedOfWidePartition scans a partition of many pages, and then deletes more rows than a deletion can list.
 func TestFeedOfWidePartition(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	const rows, kept = 12_000, 3000
 	db := open(t, helenus.Options{Memory: true, Log: quiet})
@@ -145,6 +148,7 @@ func TestFeedOfWidePartition(t *testing.T) {
 
 // TestFeedValues compares the values of a message with those of SELECT JSON.
 func TestFeedValues(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	db := open(t, helenus.Options{Memory: true})
 	run(t, db, keyspace, "CREATE TYPE k.u (a int, b text)", "CREATE TABLE k.n (k int PRIMARY KEY, n counter)",
@@ -215,6 +219,7 @@ func TestFeedStatements(t *testing.T) {
 
 // TestFeedFailsAfterMaxLag leaves a feed without a consumer. After RESUME, the consumer must begin anew.
 func TestFeedFailsAfterMaxLag(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	db := open(t, helenus.Options{Dir: t.TempDir(), Log: quiet})
 	run(t, db, keyspace, "CREATE TABLE k.t (k int PRIMARY KEY)", "CREATE CHANGEFEED f FOR k.t WITH max_lag = 10s", "ALTER CHANGEFEED f PAUSE", "INSERT INTO k.t (k) VALUES (1)")
@@ -229,6 +234,7 @@ func TestFeedFailsAfterMaxLag(t *testing.T) {
 
 // TestWebhook sends rows to a receiver that is down at first, and that refuses one row until it is changed.
 func TestWebhook(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	const secret = "0123456789abcdef"
 	var mu sync.Mutex
@@ -255,16 +261,11 @@ func TestWebhook(t *testing.T) {
 	defer server.Close()
 	await := func(what string, holds func() bool) {
 		t.Helper()
-		for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		harness.Await(t, what, func() bool {
 			mu.Lock()
-			done := holds()
-			if mu.Unlock(); done {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatal(what, " does not happen")
-			}
-		}
+			defer mu.Unlock()
+			return holds()
+		})
 	}
 	file := filepath.Join(t.TempDir(), "hook.key")
 	settings := map[string]string{"feed_sinks": fmt.Sprintf("{hook: {webhook: %q, secret_file: %q}}", server.URL, file)}

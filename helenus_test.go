@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // open opens a database that is closed when the test ends.
@@ -201,7 +202,7 @@ func TestFolder(t *testing.T) {
 	}
 	closers.Wait()
 	writers.Wait()
-	if took := time.Since(began); took > 8*time.Second {
+	if took := time.Since(began); took > harness.TimeLimit(8*time.Second) {
 		t.Errorf("closing took %s", took)
 	}
 	again := open(t, helenus.Options{Dir: dir})
@@ -211,6 +212,7 @@ func TestFolder(t *testing.T) {
 // TestOtherProcess checks that a folder is refused while another process has it open, and is free after that process is
 // killed.
 func TestOtherProcess(t *testing.T) {
+	harness.Tier2(t)
 	const variable = "HELENUS_TEST_FOLDER"
 	if dir := os.Getenv(variable); dir != "" { // this is the other process
 		open(t, helenus.Options{Dir: dir})
@@ -248,6 +250,7 @@ func TestOtherProcess(t *testing.T) {
 
 // TestCancelled cancels Open at many moments. It must leave nothing open.
 func TestCancelled(t *testing.T) {
+	harness.Tier2(t)
 	dir := t.TempDir()
 	if err := open(t, helenus.Options{Dir: dir}).Close(); err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // meter measures statements by the bytes that the process allocates, which a busy machine does not change.
@@ -76,6 +77,7 @@ func (m meter) steady(grow func(), statements ...string) {
 
 // TestManyTables checks that statements cost what they touch, whether the other tables are in their keyspace or not.
 func TestManyTables(t *testing.T) {
+	harness.Tier2(t)
 	for _, spread := range []bool{false, true} {
 		t.Run(fmt.Sprint("spread=", spread), func(t *testing.T) {
 			m := newMeter(t, open(t, helenus.Options{Dir: t.TempDir()}), client.Options{})
@@ -117,6 +119,7 @@ func TestPagesOfSchema(t *testing.T) {
 
 // TestManyRoles checks the statements about a role with many roles and permissions, and those that it runs itself.
 func TestManyRoles(t *testing.T) {
+	harness.Tier3(t)
 	db := open(t, helenus.Options{Memory: true, Settings: map[string]string{
 		"authenticator": "PasswordAuthenticator", "authorizer": "CassandraAuthorizer", "permissions_validity": "1h", "roles_validity": "1h",
 	}})

@@ -22,6 +22,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/workers"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -56,7 +57,7 @@ type core struct {
 	migrationBar migrationBar
 
 	// This mutex is held while the node applies a new metadata state, and while the starting node installs its storage engine.
-	following sync.Mutex
+	following longlock.Mutex
 	// This field points to the storage engine, and is nil until the engine is open. Code that may run while the node starts must use this
 	// pointer instead of the field "engine".
 	opened atomic.Pointer[storage.Engine]

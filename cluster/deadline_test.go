@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func TestDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
 		parent, stop := context.WithCancel(t.Context())
 		soon, endSoon := withDeadline(parent, time.Now().Add(time.Second))
 		defer endSoon()

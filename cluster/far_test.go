@@ -10,17 +10,16 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -34,6 +33,8 @@ type farCluster struct {
 	t      testing.TB
 	nodes  []*Node
 	tables []*schema.Table
+	// started counts all nodes that were ever added.
+	started byte
 	// tune, unless nil, changes the options of each new node.
 	tune func(*Options)
 }
@@ -50,7 +51,7 @@ func openFar(t testing.TB, sides []byte, copies, tables int) *farCluster {
 
 // newFar returns a cluster without nodes.
 func newFar(t testing.TB) *farCluster {
-	c := &farCluster{farLink: farLink{listeners: map[netip.AddrPort]*faultnet.Pipes{}}, t: t}
+	c := &farCluster{t: t}
 	t.Cleanup(func() {
 		var closing sync.WaitGroup
 		for _, n := range c.nodes {
@@ -61,9 +62,6 @@ func newFar(t testing.TB) *farCluster {
 			})
 		}
 		closing.Wait()
-		if _, inBubble := t.(*testing.T); inBubble {
-			time.Sleep(time.Minute) // for what is still on the link
-		}
 	})
 	return c
 }
@@ -91,7 +89,10 @@ func (c *farCluster) must(err error) {
 
 // add starts a node, and returns when it is in the ring.
 func (c *farCluster) add(side byte) *Node {
-	addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, side, byte(1 + len(c.listeners))}), 7000)
+	c.started++
+	addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, side, c.started}), 7000)
+	l, err := c.network.Listen(addr.String())
+	c.must(err)
 	seed := addr
 	if len(c.nodes) > 0 {
 		seed = c.nodes[0].self.Internode
@@ -99,7 +100,7 @@ func (c *farCluster) add(side byte) *Node {
 	o := Options{
 		FS: vfs.NewMem(), Dir: "data", ClusterName: "c", DC: fmt.Sprint("dc", side), Rack: "r", NumTokens: 16, Partitioner: token.Murmur3{},
 		Internode: addr, Native: netip.AddrPortFrom(addr.Addr(), 9042), Log: slog.New(slog.DiscardHandler),
-		Peers: &PeerOptions{Listener: c.listen(addr), Dial: c.dialer(addr), Seeds: []netip.AddrPort{seed}, NoSchedule: true},
+		Peers: &PeerOptions{Listener: l, Dial: c.dialer(addr), Seeds: []netip.AddrPort{seed}, NoSchedule: true},
 	}
 	if c.tune != nil {
 		c.tune(&o)
@@ -168,7 +169,7 @@ func (c *farCluster) within(what string, most int, byteTime time.Duration, opera
 
 // TestFarWrite checks on real nodes that a write or a commit of Paxos crosses the link once, and takes one round trip at most.
 func TestFarWrite(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	harness.Bubble(t, func(t *testing.T) {
 		c := openFar(t, []byte{0, 1, 1, 1}, 3, 1)
 		const writes, size = 10, 10_000
 		put := func(cl cql.Consistency) func() {
@@ -218,7 +219,8 @@ func (s largeStep) Decide(_ row.Iterator, timestamp int64) ([]request.Mutation, 
 
 // TestFarRepair counts the round trips of repairs of 20 tables, and of a rebuild.
 func TestFarRepair(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	harness.Tier2(t)
+	harness.Bubble(t, func(t *testing.T) {
 		c := openFar(t, []byte{0, 0, 1, 1, 1}, 2, 20)
 		n, late := c.nodes[0], c.nodes[1]
 		repair := func(full bool) func() {
@@ -252,7 +254,8 @@ func TestFarRepair(t *testing.T) {
 
 // TestFarJoin counts the round trips of a join whose data are all in the other data center.
 func TestFarJoin(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	harness.Tier2(t)
+	harness.Bubble(t, func(t *testing.T) {
 		c := openFar(t, []byte{0, 0}, 2, 10)
 		for i := range 3 { // so each table has several files
 			c.fill(c.nodes, *farRows*(i+1)/3)

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/faultnet"
+	"github.com/helenusdb/helenus/internal/memnet"
 )
 
 // linkTrip is the round trip between the two data centers of a farLink.
@@ -18,11 +18,12 @@ const linkTrip = 200 * time.Millisecond
 // farLink is the network of two data centers in a synctest bubble. The third byte of an address names the data center.
 // Work takes no time in a bubble, so the time of an operation counts its round trips.
 type farLink struct {
+	// network has no delay of its own, so that only the link takes time.
+	network memnet.Network
 	// apart puts the link between any two nodes.
 	apart atomic.Bool
 
-	mu        sync.Mutex // guards the rest
-	listeners map[netip.AddrPort]*faultnet.Pipes
+	mu sync.Mutex // guards the rest
 	// byteTime is how long the link takes for a byte. free is when it has sent all, and crossed how many bytes, by the data
 	// center that they come from.
 	byteTime time.Duration
@@ -32,13 +33,6 @@ type farLink struct {
 
 func sideOf(a netip.AddrPort) int { return int(a.Addr().As4()[2]) }
 
-func (f *farLink) listen(at netip.AddrPort) net.Listener {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.listeners[at] = faultnet.NewPipes(at)
-	return f.listeners[at]
-}
-
 // dialer returns the Dial of a node. A connection over the link takes a round trip, as with TCP.
 func (f *farLink) dialer(from netip.AddrPort) func(context.Context, string, string) (net.Conn, error) {
 	return func(_ context.Context, _, address string) (net.Conn, error) {
@@ -46,13 +40,7 @@ func (f *farLink) dialer(from netip.AddrPort) func(context.Context, string, stri
 		if sideOf(from) != sideOf(to) || from != to && f.apart.Load() {
 			time.Sleep(linkTrip)
 		}
-		f.mu.Lock()
-		l := f.listeners[to]
-		f.mu.Unlock()
-		if l == nil {
-			return nil, net.ErrClosed
-		}
-		b, err := l.Connect(context.Background(), netip.AddrPort{})
+		b, err := f.network.Dial(context.Background(), "tcp", address)
 		if err != nil {
 			return nil, err
 		}

@@ -6,12 +6,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // routine are the verbs that nodes send by the clock, whatever else happens.
@@ -70,7 +70,12 @@ func (c *farCluster) stop() *Node {
 func TestRoundTripsOfMoves(t *testing.T) {
 	for _, size := range [][2]int{{3, 1}, {3, 16}, {3, 256}, {9, 1}, {9, 16}, {9, 256}, {48, 1}, {48, 16}, {48, 256}} {
 		t.Run(fmt.Sprint(size[0], "x", size[1]), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { movesOn(t, size[0], size[1]) })
+			if size[0] > 9 {
+				harness.Tier3(t)
+			} else if size[0] > 3 || size[1] > 16 {
+				harness.Tier2(t)
+			}
+			harness.Bubble(t, func(t *testing.T) { movesOn(t, size[0], size[1]) })
 		})
 	}
 }

@@ -4,15 +4,18 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestPagingStatesBesideEarlierRelease lets one node gossip as earlier releases do, which refuse Cassandra's paging states. The other
 // node must issue none of them meanwhile.
 func TestPagingStatesBesideEarlierRelease(t *testing.T) {
-	nodes := openRing(t, 2)
-	await(t, "both take them", nodes[0].Gossiper.TakeCassandraPages)
-	nodes[1].peers.gossip.Set(gossip.PagingForms, "")
-	await(t, "the earlier release is noticed", func() bool { return !nodes[0].Gossiper.TakeCassandraPages() })
-	nodes[1].Gossiper.gossipStates()
-	await(t, "both take them after the upgrade", nodes[0].Gossiper.TakeCassandraPages)
+	harness.Bubble(t, func(t *testing.T) {
+		nodes := openRing(t, 2)
+		harness.Await(t, "both take them", nodes[0].Gossiper.TakeCassandraPages)
+		nodes[1].peers.gossip.Set(gossip.PagingForms, "")
+		harness.Await(t, "the earlier release is noticed", func() bool { return !nodes[0].Gossiper.TakeCassandraPages() })
+		nodes[1].Gossiper.gossipStates()
+		harness.Await(t, "both take them after the upgrade", nodes[0].Gossiper.TakeCassandraPages)
+	})
 }

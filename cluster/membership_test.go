@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"os"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,10 +19,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -34,10 +33,15 @@ type growing struct {
 	t       testing.TB
 	replace netip.AddrPort // for the next node
 	adjust  func(*Options) // may be nil
+	random  *rand.Rand     // chooses nodes, keys, and what a power cut leaves
 	mu      sync.Mutex
 	nodes   []*Node
 	// machines are what nodes run on, by their addresses.
 	machines map[netip.AddrPort]*machine
+}
+
+func newGrowing(t testing.TB, adjust func(*Options)) *growing {
+	return &growing{t: t, adjust: adjust, random: harness.Rand(1), machines: map[netip.AddrPort]*machine{}}
 }
 
 // machine is the part of a node that survives a kill.
@@ -59,16 +63,13 @@ func (g *growing) add() *Node {
 
 // start starts a node on a machine.
 func (g *growing) start(ctx context.Context, at netip.AddrPort, fs *vfs.Mem) (*Node, error) {
-	l, err := net.Listen("tcp", at.String())
+	l, err := harness.Listen(g.t, at.String())
 	if err != nil {
 		return nil, err
 	}
 	addr := l.Addr().(*net.TCPAddr).AddrPort()
-	m := &machine{fs: fs, faultnet: faultnet.New()}
+	m := &machine{fs: fs, faultnet: faultnet.New(harness.Dialer(g.t))}
 	g.mu.Lock()
-	if g.machines == nil {
-		g.machines = map[netip.AddrPort]*machine{}
-	}
 	g.machines[addr] = m
 	seed := addr
 	if len(g.nodes) > 0 {
@@ -111,7 +112,7 @@ func (g *growing) kill(n *Node) *vfs.Mem {
 	g.mu.Unlock()
 	m.faultnet.Pull()
 	m.closed = true
-	disk := m.fs.CrashClone(rand.New(rand.NewPCG(rand.Uint64(), 0)))
+	disk := m.fs.CrashClone(g.random)
 	g.remove(n)
 	_ = n.Close() // the returned disk is a clone, so Close cannot change it
 	return disk
@@ -121,7 +122,7 @@ func (g *growing) kill(n *Node) *vfs.Mem {
 func (g *growing) any() *Node {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.nodes[rand.IntN(len(g.nodes))]
+	return g.nodes[g.random.IntN(len(g.nodes))]
 }
 
 // remove takes a node away, without waiting for anything.
@@ -145,7 +146,7 @@ func keyOf(k int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(k)) 
 
 // begin starts clients and returns a function that stops them.
 func (g *growing) begin(copies int) (m *moving, end func()) {
-	await(g.t, "the first nodes see each other", func() bool {
+	harness.Await(g.t, "the first nodes see each other", func() bool {
 		return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 })
 	})
 	m = &moving{growing: g, table: testKeyspace(g.t, g.nodes[0], copies)}
@@ -154,8 +155,9 @@ func (g *growing) begin(copies int) (m *moving, end func()) {
 	for c := range 4 {
 		clients.Go(func() {
 			for v := int64(1); ctx.Err() == nil; v++ {
-				k := rand.IntN(movingKeys/4)*4 + c
-				if err := write(ctx, g.any(), m.table, keyOf(k), binary.BigEndian.AppendUint64(nil, uint64(v)), cql.Quorum); err != nil {
+				time.Sleep(4 * time.Millisecond)
+				k := g.random.IntN(movingKeys/4)*4 + c
+				if err := write(g.t.Context(), g.any(), m.table, keyOf(k), binary.BigEndian.AppendUint64(nil, uint64(v)), cql.Quorum); err != nil {
 					if m.failed.Add(1) < 5 && ctx.Err() == nil {
 						g.t.Log(err)
 					}
@@ -163,7 +165,6 @@ func (g *growing) begin(copies int) (m *moving, end func()) {
 				}
 				m.last[k].Store(v)
 				m.done.Add(1)
-				time.Sleep(200 * time.Microsecond)
 			}
 		})
 	}
@@ -177,7 +178,7 @@ func (g *growing) begin(copies int) (m *moving, end func()) {
 func (m *moving) check() {
 	t := m.t
 	t.Helper()
-	await(t, "all nodes have removed what is not theirs", func() bool {
+	harness.Await(t, "all nodes have removed what is not theirs", func() bool {
 		s := m.nodes[0].meta.State()
 		return s.AtRest() && len(s.Unclean) == 0
 	})
@@ -207,128 +208,131 @@ func TestGrow(t *testing.T) {
 	t.Parallel()
 	for copies := 1; copies <= 3; copies++ {
 		t.Run(fmt.Sprintf("%d copies", copies), func(t *testing.T) {
-			g := &growing{t: t}
-			for range copies {
-				g.add()
+			if copies < 3 {
+				harness.Tier2(t)
 			}
-			m, end := g.begin(copies)
-			for range 2 {
-				time.Sleep(200 * time.Millisecond)
-				g.add()
-			}
-			for range 2 {
-				n := g.any()
-				if err := n.Members.Decommission(t.Context(), false); err != nil {
-					t.Error(err)
+			harness.Bubble(t, func(t *testing.T) {
+				g := newGrowing(t, nil)
+				for range copies {
+					g.add()
 				}
-				g.remove(n)
-			}
-			end()
-			m.check()
-			if m.failed.Load() > 0 {
-				t.Errorf("%d writes failed", m.failed.Load())
-			}
+				m, end := g.begin(copies)
+				for range 2 {
+					time.Sleep(200 * time.Millisecond)
+					g.add()
+				}
+				for range 2 {
+					n := g.any()
+					if err := n.Members.Decommission(t.Context(), false); err != nil {
+						t.Error(err)
+					}
+					g.remove(n)
+				}
+				end()
+				m.check()
+				if m.failed.Load() > 0 {
+					t.Errorf("%d writes failed", m.failed.Load())
+				}
+			})
 		})
 	}
 }
 
 // TestMoveThroughCrashes kills the joining node or one of its sources, and restarts it. The move must finish and keep
-// all acknowledged writes. HELENUS_MOVES sets the number of rounds (3).
+// all acknowledged writes. HELENUS_MOVES sets the number of rounds.
 func TestMoveThroughCrashes(t *testing.T) {
 	t.Parallel()
-	rounds := 3
-	if n, err := strconv.Atoi(os.Getenv("HELENUS_MOVES")); err == nil {
-		rounds = n
-	}
-	for range rounds {
-		g := &growing{t: t}
-		for range 3 {
-			g.add()
-		}
-		m, end := g.begin(3)
-		time.Sleep(300 * time.Millisecond)
-		ctx, cancel := context.WithCancel(t.Context())
-		joined := make(chan error, 1)
-		disk := vfs.NewMem()
-		l := spareport.Listen(t)
-		at := l.Addr().(*net.TCPAddr).AddrPort()
-		_ = l.Close()
-		go func() {
-			_, err := g.start(ctx, at, disk)
-			joined <- err
-		}()
-		time.Sleep(time.Duration(rand.IntN(4000)) * time.Millisecond)
-		if rand.IntN(2) == 0 {
-			cancel() // in the middle of its start
-			if <-joined != nil {
-				go func() {
-					_, err := g.start(t.Context(), at, disk.CrashClone(rand.New(rand.NewPCG(1, 2))))
-					joined <- err
-				}()
-			} else {
-				joined <- nil
+	for seed := range harness.Seeds(t, harness.Count(t, "HELENUS_MOVES", harness.ByTier(1, 3, 20))) {
+		harness.Bubble(t, func(t *testing.T) {
+			g := newGrowing(t, nil)
+			g.random = harness.Rand(seed)
+			for range 3 {
+				g.add()
 			}
-		} else {
-			victim := g.nodes[1+rand.IntN(2)]
-			disk := g.kill(victim)
-			time.Sleep(time.Duration(rand.IntN(1000)) * time.Millisecond)
-			if _, err := g.start(t.Context(), victim.self.Internode, disk); err != nil {
+			m, end := g.begin(3)
+			time.Sleep(300 * time.Millisecond)
+			ctx, cancel := context.WithCancel(t.Context())
+			joined := make(chan error, 1)
+			disk := vfs.NewMem()
+			at := netip.MustParseAddrPort("127.0.0.1:7000")
+			go func() {
+				_, err := g.start(ctx, at, disk)
+				joined <- err
+			}()
+			time.Sleep(time.Duration(g.random.IntN(4000)) * time.Millisecond)
+			if g.random.IntN(2) == 0 {
+				cancel() // in the middle of its start
+				if <-joined != nil {
+					go func() {
+						_, err := g.start(t.Context(), at, disk.CrashClone(rand.New(rand.NewPCG(1, 2))))
+						joined <- err
+					}()
+				} else {
+					joined <- nil
+				}
+			} else {
+				victim := g.nodes[1+g.random.IntN(2)]
+				disk := g.kill(victim)
+				time.Sleep(time.Duration(g.random.IntN(1000)) * time.Millisecond)
+				if _, err := g.start(t.Context(), victim.self.Internode, disk); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := <-joined; err != nil {
 				t.Fatal(err)
 			}
-		}
-		if err := <-joined; err != nil {
-			t.Fatal(err)
-		}
-		cancel()
-		end()
-		m.check()
+			cancel()
+			end()
+			m.check()
+		})
 	}
 }
 
 // TestRemoveDead removes one dead node, whose data the others must re-replicate, and replaces a second.
 func TestRemoveDead(t *testing.T) {
 	t.Parallel()
-	g := &growing{t: t}
-	for range 5 {
-		g.add()
-	}
-	m, end := g.begin(3)
-	time.Sleep(500 * time.Millisecond)
-	end()
-	failed := m.failed.Load()
-	dead := g.any()
-	g.kill(dead)
-	await(t, "the others miss it", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 }) })
-	if err := g.any().Members.RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
-		t.Fatal(err)
-	}
-	m.check()
-	for k := range movingKeys { // three copies again, so that any one is enough
-		for _, x := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
-			i := slices.IndexFunc(g.nodes, func(n *Node) bool { return n.self.ID == x.ID })
-			if i < 0 {
-				t.Fatalf("%v has partitions and is no node", x.Internode)
-			}
-			if got := localValue(t, g.nodes[i], m.table, keyOf(k)); got < m.last[k].Load() {
-				t.Fatalf("key %d is %d on a node, %d was acknowledged", k, got, m.last[k].Load())
+	harness.Bubble(t, func(t *testing.T) {
+		g := newGrowing(t, nil)
+		for range 5 {
+			g.add()
+		}
+		m, end := g.begin(3)
+		time.Sleep(500 * time.Millisecond)
+		end()
+		failed := m.failed.Load()
+		dead := g.any()
+		g.kill(dead)
+		harness.Await(t, "the others miss it", func() bool { return all(g.nodes, func(n *Node) bool { return len(n.livePeers()) == len(g.nodes)-1 }) })
+		if err := g.any().Members.RemoveNode(t.Context(), uuidText(dead.self.ID)); err != nil {
+			t.Fatal(err)
+		}
+		m.check()
+		for k := range movingKeys { // three copies again, so that any one is enough
+			for _, x := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
+				i := slices.IndexFunc(g.nodes, func(n *Node) bool { return n.self.ID == x.ID })
+				if i < 0 {
+					t.Fatalf("%v has partitions and is no node", x.Internode)
+				}
+				if got := localValue(t, g.nodes[i], m.table, keyOf(k)); got < m.last[k].Load() {
+					t.Fatalf("key %d is %d on a node, %d was acknowledged", k, got, m.last[k].Load())
+				}
 			}
 		}
-	}
-	if failed > 0 {
-		t.Errorf("%d writes failed", failed)
-	}
+		if failed > 0 {
+			t.Errorf("%d writes failed", failed)
+		}
 
-	spareport.NeedAddresses(t) // the replacement starts at another IP address
-	second := g.any()
-	disk := g.kill(second)
-	g.replace = second.self.Internode
-	if _, err := g.start(t.Context(), netip.AddrPortFrom(netip.MustParseAddr("127.0.0.9"), second.self.Internode.Port()), vfs.NewMem()); err != nil {
-		t.Fatal(err)
-	}
-	m.check()
-	if back, err := g.start(t.Context(), second.self.Internode, disk); err == nil || !errors.Is(err, metadata.ErrRemoved) {
-		t.Errorf("a node that was replaced comes back: %v, %v", back, err)
-	}
+		second := g.any()
+		disk := g.kill(second)
+		g.replace = second.self.Internode
+		if _, err := g.start(t.Context(), netip.AddrPortFrom(netip.MustParseAddr("127.0.0.9"), second.self.Internode.Port()), vfs.NewMem()); err != nil {
+			t.Fatal(err)
+		}
+		m.check()
+		if back, err := g.start(t.Context(), second.self.Internode, disk); err == nil || !errors.Is(err, metadata.ErrRemoved) {
+			t.Errorf("a node that was replaced comes back: %v, %v", back, err)
+		}
+	})
 }
 
 func valueAt(t testing.TB, n *Node, tb *schema.Table, key []byte, cl cql.Consistency) int64 {
@@ -367,16 +371,18 @@ func firstValue(t testing.TB, it row.Iterator) (v int64) {
 // TestRemovedUnawares removes a node that is only cut off. When it is connected again, it must stop answering.
 func TestRemovedUnawares(t *testing.T) {
 	t.Parallel()
-	d := newDiverging(t, nil)
-	n := d.nodes[2]
-	d.remove(n)
-	d.machines[n.self.Internode].faultnet.Pull()
-	d.awaitUp()
-	d.must(d.nodes[0].Members.RemoveNode(t.Context(), uuidText(n.self.ID)))
-	time.Sleep(3 * time.Second) // the leader stops sending it the log
-	d.machines[n.self.Internode].faultnet.Plug()
-	await(t, "it has noticed", func() bool { return n.Members.mode() == "DECOMMISSIONED" })
-	if _ = write(t.Context(), n, d.table, keyOf(1), []byte{7: 1}, cql.One); localValue(t, n, d.table, keyOf(1)) != 0 {
-		t.Error("it still takes writes")
-	}
+	harness.Bubble(t, func(t *testing.T) {
+		d := newDiverging(t, nil)
+		n := d.nodes[2]
+		d.remove(n)
+		d.machines[n.self.Internode].faultnet.Pull()
+		d.awaitUp()
+		d.must(d.nodes[0].Members.RemoveNode(t.Context(), uuidText(n.self.ID)))
+		time.Sleep(3 * time.Second) // the leader stops sending it the log
+		d.machines[n.self.Internode].faultnet.Plug()
+		harness.Await(t, "it has noticed", func() bool { return n.Members.mode() == "DECOMMISSIONED" })
+		if _ = write(t.Context(), n, d.table, keyOf(1), []byte{7: 1}, cql.One); localValue(t, n, d.table, keyOf(1)) != 0 {
+			t.Error("it still takes writes")
+		}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -18,7 +19,7 @@ func openRingWithNetworks(t testing.TB, n int) ([]*Node, []*faultnet.Network) {
 	t.Helper()
 	networks := make([]*faultnet.Network, n)
 	nodes := openRingWith(t, n, func(i int, o *Options) {
-		c := faultnet.New()
+		c := faultnet.New(o.Peers.Dial)
 		networks[i], o.Peers.Dial, o.Peers.Listener = c, c.Dial, c.Listener(o.Peers.Listener)
 	})
 	return nodes, networks
@@ -42,57 +43,51 @@ func write(ctx context.Context, n *Node, t *schema.Table, key, value []byte, cl 
 	return n.Proxy.Write(ctx, []request.Mutation{m.Borrow()}, cql.WriteSimple, cl)
 }
 
-// await waits until something holds.
-func await(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for begun := time.Now(); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Since(begun) > 90*time.Second { // a busy machine needs that long for a few time-outs
-			t.Fatalf("not within 90 seconds: %s", what)
-		}
-	}
-}
-
 // TestPartition cuts a node off. Both sides must see each other as down, the node must accept writes that need no other
 // replica, and the ring must heal afterwards.
 func TestPartition(t *testing.T) {
 	t.Parallel()
-	nodes, networks := openRingWithNetworks(t, 3)
-	tb := testKeyspace(t, nodes[0], 3)
-	networks[0].Pull()
-	await(t, "all see that node 1 is cut off", func() bool {
-		return len(nodes[0].livePeers()) == 0 && len(nodes[1].livePeers()) == 1 && len(nodes[2].livePeers()) == 1
+	harness.Bubble(t, func(t *testing.T) {
+		nodes, networks := openRingWithNetworks(t, 3)
+		tb := testKeyspace(t, nodes[0], 3)
+		networks[0].Pull()
+		harness.Await(t, "all see that node 1 is cut off", func() bool {
+			return len(nodes[0].livePeers()) == 0 && len(nodes[1].livePeers()) == 1 && len(nodes[2].livePeers()) == 1
+		})
+		if err := writeByte(nodes[0], tb, 1, 1, cql.One); err != nil {
+			t.Errorf("a write at ONE to the node that is cut off: %v", err)
+		}
+		if err := writeByte(nodes[0], tb, 1, 2, cql.Quorum); err == nil {
+			t.Error("a node that is cut off writes at QUORUM")
+		}
+		if err := writeByte(nodes[1], tb, 2, 2, cql.Quorum); err != nil {
+			t.Errorf("a write at QUORUM to the majority: %v", err)
+		}
+		networks[0].Plug()
+		harness.Await(t, "all see each other again", func() bool { return all(nodes, func(x *Node) bool { return len(x.livePeers()) == 2 }) })
+		if err := writeByte(nodes[0], tb, 3, 3, cql.All); err != nil {
+			t.Errorf("a write at ALL to the ring that is whole again: %v", err)
+		}
 	})
-	if err := writeByte(nodes[0], tb, 1, 1, cql.One); err != nil {
-		t.Errorf("a write at ONE to the node that is cut off: %v", err)
-	}
-	if err := writeByte(nodes[0], tb, 1, 2, cql.Quorum); err == nil {
-		t.Error("a node that is cut off writes at QUORUM")
-	}
-	if err := writeByte(nodes[1], tb, 2, 2, cql.Quorum); err != nil {
-		t.Errorf("a write at QUORUM to the majority: %v", err)
-	}
-	networks[0].Plug()
-	await(t, "all see each other again", func() bool { return all(nodes, func(x *Node) bool { return len(x.livePeers()) == 2 }) })
-	if err := writeByte(nodes[0], tb, 3, 3, cql.All); err != nil {
-		t.Errorf("a write at ALL to the ring that is whole again: %v", err)
-	}
 }
 
 // TestChangeWithoutNode checks that a schema change waits for a vanished node only until it is marked down.
 func TestChangeWithoutNode(t *testing.T) {
-	nodes, networks := openRingWithNetworks(t, 3)
-	testKeyspace(t, nodes[0], 3)
-	networks[2].Pull()
-	begun := time.Now()
-	res, err := nodes[0].Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
-		return schema.Result{Change: &schema.PutKeyspace{Name: "late", Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": "1"}}}, nil
+	harness.Bubble(t, func(t *testing.T) {
+		nodes, networks := openRingWithNetworks(t, 3)
+		testKeyspace(t, nodes[0], 3)
+		networks[2].Pull()
+		begun := time.Now()
+		res, err := nodes[0].Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
+			return schema.Result{Change: &schema.PutKeyspace{Name: "late", Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": "1"}}}, nil
+		})
+		if err != nil || len(res.Warnings) > 0 || len(nodes[0].livePeers()) != 1 || time.Since(begun) > 8*time.Second {
+			t.Errorf("%v, warnings %q after %v, when %v are up", err, res.Warnings, time.Since(begun), nodes[0].livePeers())
+		}
+		if nodes[1].Schema().Keyspaces.At("late") == nil {
+			t.Error("a node that is up does not have it")
+		}
+		networks[2].Plug()
+		harness.Await(t, "the node has the change when it is back", func() bool { return nodes[2].Schema().Keyspaces.At("late") != nil })
 	})
-	if err != nil || len(res.Warnings) > 0 || len(nodes[0].livePeers()) != 1 || time.Since(begun) > 8*time.Second {
-		t.Errorf("%v, warnings %q after %v, when %v are up", err, res.Warnings, time.Since(begun), nodes[0].livePeers())
-	}
-	if nodes[1].Schema().Keyspaces.At("late") == nil {
-		t.Error("a node that is up does not have it")
-	}
-	networks[2].Plug()
-	await(t, "the node has the change when it is back", func() bool { return nodes[2].Schema().Keyspaces.At("late") != nil })
 }

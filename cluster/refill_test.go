@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -36,7 +37,7 @@ func (d *diverging) resume(n *Node, disk *vfs.Mem) *Node {
 }
 
 func (d *diverging) awaitDown(n *Node) {
-	await(d.t, "the node counts as down", func() bool { return all(d.nodes, func(x *Node) bool { return !x.net.Alive(n.self) }) })
+	harness.Await(d.t, "the node counts as down", func() bool { return all(d.nodes, func(x *Node) bool { return !x.net.Alive(n.self) }) })
 }
 
 // flushed flushes a table and returns the path of a component of its newest SSTable.
@@ -61,7 +62,7 @@ func (d *diverging) spoil(disk vfs.FS, name string) {
 
 func (d *diverging) awaitWhole(n *Node) {
 	d.t.Helper()
-	await(d.t, "the node has its rows back", func() bool { return len(n.engine.Damaged()) == 0 && !n.gaps.Any() })
+	harness.Await(d.t, "the node has its rows back", func() bool { return len(n.engine.Damaged()) == 0 && !n.gaps.Any() })
 }
 
 // read is valueAt for a read that may fail.
@@ -117,7 +118,7 @@ func TestDamageIsRepaired(t *testing.T) {
 					d.t.Fatalf("key %d: %d, %v", k, v, err)
 				}
 			}
-			await(d.t, "the cleanup ends", func() bool { return len(n.metadata().Unclean) == 0 })
+			harness.Await(d.t, "the cleanup ends", func() bool { return len(n.metadata().Unclean) == 0 })
 			return n
 		},
 		"start": func(d *diverging, n *Node) *Node {
@@ -129,22 +130,24 @@ func TestDamageIsRepaired(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := newDiverging(t, nil)
-			d.put(0, manyKeys, 1, d.nodes...)
-			n := d.nodes[1]
-			file := d.flushed(n, d.table, sstable.CompData)
-			d.spoil(n.opts.FS, file)
-			n = meet(d, n)
-			await(t, "the file is set aside", func() bool {
-				_, err := n.opts.FS.Stat(path.Join(path.Dir(file), "damaged", path.Base(file)))
-				return err == nil
-			})
-			d.awaitWhole(n)
-			for k := range manyKeys {
-				if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
-					d.expect(k, k+1, 1, n)
+			harness.Bubble(t, func(t *testing.T) {
+				d := newDiverging(t, nil)
+				d.put(0, manyKeys, 1, d.nodes...)
+				n := d.nodes[1]
+				file := d.flushed(n, d.table, sstable.CompData)
+				d.spoil(n.opts.FS, file)
+				n = meet(d, n)
+				harness.Await(t, "the file is set aside", func() bool {
+					_, err := n.opts.FS.Stat(path.Join(path.Dir(file), "damaged", path.Base(file)))
+					return err == nil
+				})
+				d.awaitWhole(n)
+				for k := range manyKeys {
+					if ring.Has(n.state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))), n.self.ID) {
+						d.expect(k, k+1, 1, n)
+					}
 				}
-			}
+			})
 		})
 	}
 }
@@ -152,60 +155,64 @@ func TestDamageIsRepaired(t *testing.T) {
 // TestLostRowsWait damages rows that one other replica has, and that one is down.
 func TestLostRowsWait(t *testing.T) {
 	t.Parallel()
-	d := newDiverging(t, nil)
-	b, c := d.nodes[1], d.nodes[2]
-	d.put(0, manyKeys, 1, b, c)
-	d.spoil(b.opts.FS, d.flushed(b, d.table, sstable.CompData))
-	disk := d.stop(c)
-	d.awaitDown(c)
-	d.verify(b)
-	await(t, "the file is replaced", func() bool { return len(b.engine.Damaged()) == 0 })
-	b = d.resume(b, d.stop(b))
-	d.awaitUp()
-	await(t, "the node says for whom it waits", func() bool {
-		return strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool removenode "+c.self.ID.String())
-	})
-	failed := 0
-	for k := range manyKeys {
-		if v, err := d.read(d.nodes[k%2], k, cql.Quorum); err != nil {
-			failed++
-		} else if v != 1 {
-			t.Fatalf("key %d is missing", k)
+	harness.Bubble(t, func(t *testing.T) {
+		d := newDiverging(t, nil)
+		b, c := d.nodes[1], d.nodes[2]
+		d.put(0, manyKeys, 1, b, c)
+		d.spoil(b.opts.FS, d.flushed(b, d.table, sstable.CompData))
+		disk := d.stop(c)
+		d.awaitDown(c)
+		d.verify(b)
+		harness.Await(t, "the file is replaced", func() bool { return len(b.engine.Damaged()) == 0 })
+		b = d.resume(b, d.stop(b))
+		d.awaitUp()
+		harness.Await(t, "the node says for whom it waits", func() bool {
+			return strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool removenode "+c.self.ID.String())
+		})
+		failed := 0
+		for k := range manyKeys {
+			if v, err := d.read(d.nodes[k%2], k, cql.Quorum); err != nil {
+				failed++
+			} else if v != 1 {
+				t.Fatalf("key %d is missing", k)
+			}
 		}
-	}
-	if failed == 0 || failed == manyKeys {
-		t.Errorf("%d reads have failed", failed)
-	}
-	d.resume(c, disk)
-	d.awaitWhole(b)
-	d.expect(0, manyKeys, 1, b)
+		if failed == 0 || failed == manyKeys {
+			t.Errorf("%d reads have failed", failed)
+		}
+		d.resume(c, disk)
+		d.awaitWhole(b)
+		d.expect(0, manyKeys, 1, b)
+	})
 }
 
 // TestLostTombstones damages tombstones that the other replicas have purged.
 func TestLostTombstones(t *testing.T) {
 	t.Parallel()
-	d := newDiverging(t, func(o *Options) { o.Storage.Compaction.Paused = true })
-	a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
-	d.put(0, manyKeys, 1, a, b, c)
-	d.flushed(b, d.table, sstable.CompData)
-	d.put(0, manyKeys, 0, a, b, c)
-	file := d.flushed(b, d.table, sstable.CompData)
-	d.repair(admin.RepairOptions{Full: true}, "successfully")
-	d.compacted(a, 0, 0)
-	d.compacted(c, 0, 0)
-	for k := manyKeys; k < 2*manyKeys; k++ { // written at ONE just now
-		d.must(b.replica.Apply(d.cell(k, 2, time.Now().UnixMicro())))
-	}
-	d.spoil(b.opts.FS, file)
-	d.verify(b)
-	d.awaitWhole(b)
-	d.repair(admin.RepairOptions{Full: true}, "successfully")
-	for k := range manyKeys {
-		if v, err := d.read(a, k, cql.All); v != 0 || err != nil {
-			t.Fatalf("key %d is back: %d, %v", k, v, err)
+	harness.Bubble(t, func(t *testing.T) {
+		d := newDiverging(t, func(o *Options) { o.Storage.Compaction.Paused = true })
+		a, b, c := d.nodes[0], d.nodes[1], d.nodes[2]
+		d.put(0, manyKeys, 1, a, b, c)
+		d.flushed(b, d.table, sstable.CompData)
+		d.put(0, manyKeys, 0, a, b, c)
+		file := d.flushed(b, d.table, sstable.CompData)
+		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		d.compacted(a, 0, 0)
+		d.compacted(c, 0, 0)
+		for k := manyKeys; k < 2*manyKeys; k++ { // written at ONE just now
+			d.must(b.replica.Apply(d.cell(k, 2, time.Now().UnixMicro())))
 		}
-	}
-	d.expect(manyKeys, 2*manyKeys, 2, a, b, c)
+		d.spoil(b.opts.FS, file)
+		d.verify(b)
+		d.awaitWhole(b)
+		d.repair(admin.RepairOptions{Full: true}, "successfully")
+		for k := range manyKeys {
+			if v, err := d.read(a, k, cql.All); v != 0 || err != nil {
+				t.Fatalf("key %d is back: %d, %v", k, v, err)
+			}
+		}
+		d.expect(manyKeys, 2*manyKeys, 2, a, b, c)
+	})
 }
 
 // cell sets a key to v, as an INSERT does.
@@ -221,62 +228,66 @@ func (d *diverging) cell(k int, v byte, at int64) []request.Mutation {
 // TestDamageWithOneReplica checks that only the lost rows fail, until the operator gives them up.
 func TestDamageWithOneReplica(t *testing.T) {
 	t.Parallel()
-	d := &diverging{growing: &growing{t: t}, t: t}
-	a, b := d.add(), d.add()
-	d.awaitUp()
-	d.table = testKeyspace(t, a, 1)
-	const keys = 2 * manyKeys
-	for k := range keys {
-		d.must(write(t.Context(), a, d.table, keyOf(k), []byte{7: 1}, cql.One))
-	}
-	d.spoil(b.opts.FS, d.flushed(b, d.table, sstable.CompData))
-	d.verify(b)
-	await(t, "the node names the command", func() bool {
-		return len(b.engine.Damaged()) == 0 && strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool scrub k t")
-	})
-	count := func() (failed, missing int) {
+	harness.Bubble(t, func(t *testing.T) {
+		d := &diverging{growing: newGrowing(t, nil), t: t}
+		a, b := d.add(), d.add()
+		d.awaitUp()
+		d.table = testKeyspace(t, a, 1)
+		const keys = 2 * manyKeys
 		for k := range keys {
-			if v, err := d.read(d.nodes[k%2], k, cql.One); err != nil {
-				failed++
-			} else if v != 1 {
-				missing++
-			}
+			d.must(write(t.Context(), a, d.table, keyOf(k), []byte{7: 1}, cql.One))
 		}
-		return failed, missing
-	}
-	lost, missing := count()
-	if lost == 0 || lost > keys/4 || missing > 0 {
-		t.Errorf("%d reads fail, and %d miss their row", lost, missing)
-	}
-	d.must(b.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{d.table}))
-	if failed, missing := count(); failed > 0 || missing > lost {
-		t.Errorf("after the scrub %d reads fail, and %d miss their row", failed, missing)
-	}
+		d.spoil(b.opts.FS, d.flushed(b, d.table, sstable.CompData))
+		d.verify(b)
+		harness.Await(t, "the node names the command", func() bool {
+			return len(b.engine.Damaged()) == 0 && strings.Contains(strings.Join(b.Refills.filler.Waits(), ""), "nodetool scrub k t")
+		})
+		count := func() (failed, missing int) {
+			for k := range keys {
+				if v, err := d.read(d.nodes[k%2], k, cql.One); err != nil {
+					failed++
+				} else if v != 1 {
+					missing++
+				}
+			}
+			return failed, missing
+		}
+		lost, missing := count()
+		if lost == 0 || lost > keys/4 || missing > 0 {
+			t.Errorf("%d reads fail, and %d miss their row", lost, missing)
+		}
+		d.must(b.Tables.Rewrite(t.Context(), admin.Rewrite{Kind: "scrub"}, []*schema.Table{d.table}))
+		if failed, missing := count(); failed > 0 || missing > lost {
+			t.Errorf("after the scrub %d reads fail, and %d miss their row", failed, missing)
+		}
+	})
 }
 
 // TestAllReplicasLoseRows checks that they do not wait for each other.
 func TestAllReplicasLoseRows(t *testing.T) {
 	t.Parallel()
-	d := newDiverging(t, nil)
-	nodes := slices.Clone(d.nodes)
-	var disks []*vfs.Mem
-	for i, n := range nodes {
-		d.put(i*10, i*10+10, 1, n)
-		disks = append(disks, d.stop(n))
-		d.lose(disks[i], refill.LostLog)
-	}
-	started := make(chan error)
-	for i, n := range nodes {
-		go func() {
-			_, err := d.start(t.Context(), n.self.Internode, disks[i])
-			started <- err
-		}()
-	}
-	d.must(<-started, <-started, <-started)
-	for _, n := range d.nodes {
-		d.awaitWhole(n)
-	}
-	d.expect(0, 30, 1, d.nodes...)
+	harness.Bubble(t, func(t *testing.T) {
+		d := newDiverging(t, nil)
+		nodes := slices.Clone(d.nodes)
+		var disks []*vfs.Mem
+		for i, n := range nodes {
+			d.put(i*10, i*10+10, 1, n)
+			disks = append(disks, d.stop(n))
+			d.lose(disks[i], refill.LostLog)
+		}
+		started := make(chan error)
+		for i, n := range nodes {
+			go func() {
+				_, err := d.start(t.Context(), n.self.Internode, disks[i])
+				started <- err
+			}()
+		}
+		d.must(<-started, <-started, <-started)
+		for _, n := range d.nodes {
+			d.awaitWhole(n)
+		}
+		d.expect(0, 30, 1, d.nodes...)
+	})
 }
 
 func (d *diverging) lose(disk vfs.FS, why refill.Cause) {

@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -74,19 +73,22 @@ func (s *registerStep) run(n *Node) (linear.Result, error) {
 // number of rounds (2).
 func TestRegistersThroughPartitions(t *testing.T) {
 	t.Parallel()
-	partitions := 2
-	if s := os.Getenv("HELENUS_PARTITIONS"); s != "" {
-		partitions, _ = strconv.Atoi(s)
-	}
+	partitions := harness.Count(t, "HELENUS_PARTITIONS", 2)
 	for copies := 1; copies <= 3; copies++ {
-		t.Run(fmt.Sprintf("%d copies", copies), func(t *testing.T) { registersThroughPartitions(t, copies, partitions) })
+		t.Run(fmt.Sprintf("%d copies", copies), func(t *testing.T) {
+			if copies < 3 {
+				harness.Tier2(t)
+			}
+			for seed := range harness.Seeds(t, 1) {
+				harness.Bubble(t, func(t *testing.T) { registersThroughPartitions(t, seed, copies, partitions) })
+			}
+		})
 	}
 }
 
-func registersThroughPartitions(t *testing.T, copies, partitions int) {
+func registersThroughPartitions(t *testing.T, seed uint64, copies, partitions int) {
 	nodes, networks := openRingWithNetworks(t, 3)
 	tb := testKeyspace(t, nodes[0], copies)
-	seed := uint64(time.Now().UnixNano())
 	var history linear.History
 	var next, done, failed atomic.Int64
 	var last sync.Map // by key: a value that is likely to be there
@@ -96,7 +98,7 @@ func registersThroughPartitions(t *testing.T, copies, partitions int) {
 	for i := range 12 {
 		random := rand.New(rand.NewPCG(seed, uint64(i)))
 		clients.Go(func() {
-			for !stop.Load() {
+			for ; !stop.Load(); time.Sleep(time.Duration(1+random.IntN(8000)) * time.Microsecond) {
 				s := linear.Step{Key: string([]byte{0, 0, 0, byte(random.IntN(60))}), Read: random.IntN(4) == 0, To: int(next.Add(1))}
 				if v, ok := last.Load(s.Key); ok {
 					s.From = v.(int)

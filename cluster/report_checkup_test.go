@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -23,48 +24,50 @@ func inspectorOf(n *Node) *Inspector {
 // awaitCheck waits until a check has a verdict, and findings that hold a text.
 func awaitCheck(t *testing.T, in *Inspector, name string, verdict admin.Verdict, text string) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+	harness.AwaitSuccess(t, func() error {
 		check := lists.Filter(in.Checkup(t.Context()).Checks, func(c admin.Check) bool { return c.Name == name })[0]
-		if check.Verdict == verdict && strings.Contains(fmt.Sprint(check.Findings), text) {
-			return
+		if check.Verdict != verdict || !strings.Contains(fmt.Sprint(check.Findings), text) {
+			return fmt.Errorf("want %s with %q, got %v", verdict, text, check)
 		}
-		if time.Since(began) > time.Minute {
-			t.Fatalf("want %s with %q, got %v", verdict, text, check)
-		}
-	}
+		return nil
+	})
 }
 
 func TestCheckupOfMachines(t *testing.T) {
-	disk := vfs.NewMem()
-	nodes := openRingWith(t, 3, func(i int, o *Options) {
-		if o.Dir = "data"; i == 2 {
-			o.FS, o.Wall = disk, func() time.Time { return time.Now().Add(time.Hour).Round(0) }
+	harness.Bubble(t, func(t *testing.T) {
+		disk := vfs.NewMem()
+		nodes := openRingWith(t, 3, func(i int, o *Options) {
+			if o.Dir = "data"; i == 2 {
+				o.FS, o.Wall = disk, func() time.Time { return time.Now().Add(time.Hour).Round(0) }
+			}
+		})
+		in := lists.Map(nodes, inspectorOf)[0]
+		third := nodes[2].self.Internode.String()
+		awaitCheck(t, in, "clocks", admin.Unsafe, third+" says: This node's clock is 60.0 minutes ahead")
+		for _, v := range in.Vitals(t.Context()).Nodes {
+			if ahead := time.Duration(*v.ClockAheadMS) * time.Millisecond; (ahead.Round(time.Minute) == time.Hour) != (v.HostID == uuidText(nodes[2].self.ID)) {
+				t.Errorf("the clock of %s is %v ahead", v.HostID, ahead)
+			}
 		}
-	})
-	in := lists.Map(nodes, inspectorOf)[0]
-	third := nodes[2].self.Internode.String()
-	awaitCheck(t, in, "clocks", admin.Unsafe, third+" says: This node's clock is 60.0 minutes ahead")
-	for _, v := range in.Vitals(t.Context()).Nodes {
-		if ahead := time.Duration(*v.ClockAheadMS) * time.Millisecond; (ahead.Round(time.Minute) == time.Hour) != (v.HostID == uuidText(nodes[2].self.ID)) {
-			t.Errorf("the clock of %s is %v ahead", v.HostID, ahead)
-		}
-	}
 
-	awaitCheck(t, in, "disk", admin.Safe, "")
-	disk.SetCapacity(1 << 20)
-	awaitCheck(t, in, "disk", admin.Unsafe, third+" has 0 B of 1.0 MiB free in data")
-	disk.SetCapacity(0)
+		awaitCheck(t, in, "disk", admin.Safe, "")
+		disk.SetCapacity(1 << 20)
+		awaitCheck(t, in, "disk", admin.Unsafe, third+" has 0 B of 1.0 MiB free in data")
+		disk.SetCapacity(0)
+	})
 }
 
 func TestCheckupBesideSilentNodes(t *testing.T) {
-	nodes := openRing(t, 3)
-	in := inspectorOf(nodes[0])
-	// The second node answers as the messenger of an earlier version does. The third has no inspector yet.
-	lateNetwork{nodes[1].peers}.Handle(messaging.Inspect, func(_ *messaging.Request, reply func([]byte, error)) {
-		reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
+	harness.Bubble(t, func(t *testing.T) {
+		nodes := openRing(t, 3)
+		in := inspectorOf(nodes[0])
+		// The second node answers as the messenger of an earlier version does. The third has no inspector yet.
+		lateNetwork{nodes[1].peers}.Handle(messaging.Inspect, func(_ *messaging.Request, reply func([]byte, error)) {
+			reply(nil, &messaging.Failure{Text: "this node does not serve UNKNOWN"})
+		})
+		awaitCheck(t, in, "nodes", admin.Unknown, nodes[1].self.Internode.String()+" runs an earlier version")
+		awaitCheck(t, in, "nodes", admin.Unknown, nodes[2].self.Internode.String()+" is up, but has not answered")
+		awaitCheck(t, in, "settings", admin.Unknown, "Not checked on ")
+		awaitCheck(t, in, "roles", admin.Unsafe, "1 replica on a ring of 3 nodes")
 	})
-	awaitCheck(t, in, "nodes", admin.Unknown, nodes[1].self.Internode.String()+" runs an earlier version")
-	awaitCheck(t, in, "nodes", admin.Unknown, nodes[2].self.Internode.String()+" is up, but has not answered")
-	awaitCheck(t, in, "settings", admin.Unknown, "Not checked on ")
-	awaitCheck(t, in, "roles", admin.Unsafe, "1 replica on a ring of 3 nodes")
 }

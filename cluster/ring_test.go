@@ -9,13 +9,12 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -33,7 +32,10 @@ func openRingWith(t testing.TB, n int, adjust func(i int, o *Options)) []*Node {
 	listeners := make([]net.Listener, n)
 	addrs := make([]netip.AddrPort, n)
 	for i := range n {
-		l := spareport.Listen(t)
+		l, err := harness.Listen(t, "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
 		listeners[i], addrs[i] = l, l.Addr().(*net.TCPAddr).AddrPort()
 	}
 	nodes := make([]*Node, n)
@@ -44,7 +46,7 @@ func openRingWith(t testing.TB, n int, adjust func(i int, o *Options)) []*Node {
 			o := Options{
 				FS: vfs.NewMem(), ClusterName: "c", DC: "datacenter1", Rack: "rack1", NumTokens: 16, Partitioner: token.Murmur3{},
 				Internode: addrs[i], Native: netip.AddrPortFrom(addrs[i].Addr(), uint16(9000+i)), Log: slog.New(slog.DiscardHandler),
-				Peers: &PeerOptions{Listener: listeners[i], Seeds: addrs[:1]},
+				Peers: &PeerOptions{Listener: listeners[i], Dial: harness.Dialer(t), Seeds: addrs[:1]},
 			}
 			adjust(i, &o)
 			nodes[i], errs[i] = Open(context.Background(), o)
@@ -56,11 +58,7 @@ func openRingWith(t testing.TB, n int, adjust func(i int, o *Options)) []*Node {
 			t.Fatal(err)
 		}
 	}
-	for begun := time.Now(); !all(nodes, func(x *Node) bool { return len(x.livePeers()) == n-1 }); time.Sleep(time.Millisecond) {
-		if time.Since(begun) > 10*time.Second {
-			t.Fatal("the nodes do not see each other")
-		}
-	}
+	harness.Await(t, "the nodes see each other", func() bool { return all(nodes, func(x *Node) bool { return len(x.livePeers()) == n-1 }) })
 	t.Cleanup(func() {
 		for _, x := range nodes {
 			if err := x.Close(); err != nil {

@@ -4,12 +4,14 @@ import (
 	"context"
 	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -25,7 +27,7 @@ func (l slowListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &slowConn{Conn: c, delay: l.delay, out: make(chan late, 1<<16)}
+	s := &slowConn{Conn: c, delay: l.delay, out: make(chan late, 1<<16), closed: make(chan struct{})}
 	go s.send()
 	return s, nil
 }
@@ -37,8 +39,16 @@ type late struct {
 
 type slowConn struct {
 	net.Conn
-	delay *atomic.Int64
-	out   chan late
+	delay   *atomic.Int64
+	out     chan late
+	closed  chan struct{}
+	closing sync.Once
+}
+
+// Close implements net.Conn.
+func (c *slowConn) Close() error {
+	c.closing.Do(func() { close(c.closed) })
+	return c.Conn.Close()
 }
 
 // Write implements net.Conn. What it is given is sent later, in order.
@@ -48,35 +58,42 @@ func (c *slowConn) Write(b []byte) (int, error) {
 }
 
 func (c *slowConn) send() {
-	for x := range c.out {
-		time.Sleep(time.Until(x.due))
-		if _, err := c.Conn.Write(x.data); err != nil {
+	for {
+		select {
+		case <-c.closed:
 			return
+		case x := <-c.out:
+			time.Sleep(time.Until(x.due))
+			if _, err := c.Conn.Write(x.data); err != nil {
+				return
+			}
 		}
 	}
 }
 
 // TestSlowReplica delays one of three nodes by 200 ms. Nearly all QUORUM reads through the other nodes must avoid it.
 func TestSlowReplica(t *testing.T) {
-	var delay atomic.Int64
-	nodes := openRingWith(t, 3, func(i int, o *Options) {
-		if i == 2 {
-			o.Peers.Listener = slowListener{o.Peers.Listener, &delay}
+	harness.Bubble(t, func(t *testing.T) {
+		var delay atomic.Int64
+		nodes := openRingWith(t, 3, func(i int, o *Options) {
+			if i == 2 {
+				o.Peers.Listener = slowListener{o.Peers.Listener, &delay}
+			}
+		})
+		tb := testKeyspace(t, nodes[0], 3)
+		for i := range 100 {
+			if err := writeByte(nodes[0], tb, byte(i), 1, cql.All); err != nil {
+				t.Fatal(err)
+			}
+		}
+		healthy := readTimes(t, nodes[:2], tb)
+		delay.Store(int64(200 * time.Millisecond))
+		slow := readTimes(t, nodes[:2], tb)
+		t.Logf("p50 %v and %v, p99 %v and %v", healthy[len(healthy)/2], slow[len(slow)/2], healthy[len(healthy)*99/100], slow[len(slow)*99/100])
+		if p99 := slow[len(slow)*99/100]; p99 > 100*time.Millisecond {
+			t.Errorf("one of a hundred reads takes %v", p99)
 		}
 	})
-	tb := testKeyspace(t, nodes[0], 3)
-	for i := range 100 {
-		if err := writeByte(nodes[0], tb, byte(i), 1, cql.All); err != nil {
-			t.Fatal(err)
-		}
-	}
-	healthy := readTimes(t, nodes[:2], tb)
-	delay.Store(int64(200 * time.Millisecond))
-	slow := readTimes(t, nodes[:2], tb)
-	t.Logf("p50 %v and %v, p99 %v and %v", healthy[len(healthy)/2], slow[len(slow)/2], healthy[len(healthy)*99/100], slow[len(slow)*99/100])
-	if p99 := slow[len(slow)*99/100]; p99 > 100*time.Millisecond {
-		t.Errorf("one of a hundred reads takes %v", p99)
-	}
 }
 
 // readTimes returns how long each of many reads at QUORUM took, sorted.

@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -169,6 +170,7 @@ func (s *splitting) randomSelect(grouped bool) string {
 
 // TestSplitScans compares scans on several cores with the same scans on one.
 func TestSplitScans(t *testing.T) {
+	harness.Tier2(t)
 	for _, limits := range []reading.TombstoneLimits{{}, {Warn: 20, Fail: 150}} {
 		s := openSplitting(t, limits)
 		for range 400 {
@@ -220,6 +222,7 @@ func TestSplitBesideFlushes(t *testing.T) {
 
 // TestSplitMetrics holds that a table's metrics see one scan, however many pieces it has.
 func TestSplitMetrics(t *testing.T) {
+	harness.Tier2(t)
 	var got []string
 	for _, split := range []bool{false, true} {
 		s, o := openSplitting(t, reading.TombstoneLimits{}), exec.Options{Consistency: cql.One}

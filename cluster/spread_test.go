@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // replicate changes the replication factor of the test keyspace.
@@ -28,77 +28,81 @@ func replicate(t *testing.T, n *Node, copies int) error {
 // TestSpread raises a replication factor under load. No read may miss an acknowledged write, and no operation may fail.
 // In the end each replica must hold all rows.
 func TestSpread(t *testing.T) {
-	g := &growing{t: t}
-	for range 4 {
-		g.add()
-	}
-	m, end := g.begin(1)
-	ctx, cancel := context.WithCancel(t.Context())
-	var readers sync.WaitGroup
-	for range 2 {
-		readers.Go(func() {
-			for ctx.Err() == nil {
-				k := rand.IntN(movingKeys)
-				want := m.last[k].Load()
-				if got := valueAt(t, g.any(), m.table, keyOf(k), cql.Quorum); got < want {
-					t.Errorf("key %d was read as %d, %d was acknowledged before", k, got, want)
+	harness.Bubble(t, func(t *testing.T) {
+		g := newGrowing(t, nil)
+		for range 4 {
+			g.add()
+		}
+		m, end := g.begin(1)
+		ctx, cancel := context.WithCancel(t.Context())
+		var readers sync.WaitGroup
+		for range 2 {
+			readers.Go(func() {
+				for ctx.Err() == nil {
+					k := g.random.IntN(movingKeys)
+					want := m.last[k].Load()
+					if got := valueAt(t, g.any(), m.table, keyOf(k), cql.Quorum); got < want {
+						t.Errorf("key %d was read as %d, %d was acknowledged before", k, got, want)
+					}
+					time.Sleep(time.Millisecond)
 				}
-				time.Sleep(time.Millisecond)
+			})
+		}
+		for _, copies := range []int{3, 1, 2} {
+			time.Sleep(500 * time.Millisecond)
+			if err := replicate(t, g.any(), copies); err != nil {
+				t.Fatal(err)
 			}
-		})
-	}
-	for _, copies := range []int{3, 1, 2} {
-		time.Sleep(500 * time.Millisecond)
-		if err := replicate(t, g.any(), copies); err != nil {
-			t.Fatal(err)
+			if g.nodes[0].metadata().AtRest() {
+				t.Errorf("no rows are copied for %d copies", copies)
+			}
+			harness.Await(t, "the rows are copied", func() bool { return g.nodes[0].metadata().AtRest() })
 		}
-		if g.nodes[0].metadata().AtRest() {
-			t.Errorf("no rows are copied for %d copies", copies)
+		cancel()
+		readers.Wait()
+		end()
+		m.check()
+		if m.failed.Load() > 0 {
+			t.Errorf("%d writes failed", m.failed.Load())
 		}
-		await(t, "the rows are copied", func() bool { return g.nodes[0].metadata().AtRest() })
-	}
-	cancel()
-	readers.Wait()
-	end()
-	m.check()
-	if m.failed.Load() > 0 {
-		t.Errorf("%d writes failed", m.failed.Load())
-	}
-	missing := 0
-	for k := range movingKeys {
-		want := m.last[k].Load()
-		for _, r := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
-			for _, n := range g.nodes {
-				if n.self.ID == r.ID && localValue(t, n, m.table, keyOf(k)) < want {
-					missing++
+		missing := 0
+		for k := range movingKeys {
+			want := m.last[k].Load()
+			for _, r := range g.nodes[0].state.Load().placements.Of("k").Replicas(token.Murmur3{}.Token(keyOf(k))) {
+				for _, n := range g.nodes {
+					if n.self.ID == r.ID && localValue(t, n, m.table, keyOf(k)) < want {
+						missing++
+					}
 				}
 			}
 		}
-	}
-	if missing > 0 {
-		t.Errorf("%d rows are not on all replicas", missing)
-	}
+		if missing > 0 {
+			t.Errorf("%d rows are not on all replicas", missing)
+		}
+	})
 }
 
 // TestSpreadWithoutNode changes the replication while a node is down. Fewer copies take effect at once. More copies wait
 // for the node, or for its removal, and reads stay with the replicas that have the rows.
 func TestSpreadWithoutNode(t *testing.T) {
-	d := newDiverging(t, nil)
-	n, victim := d.nodes[0], d.nodes[2]
-	d.put(0, 100, 1, d.nodes...)
-	d.kill(victim)
-	d.awaitUp()
-	copies := func() int { return n.state.Load().placements.Of("k").Strategy.Factor }
-	if d.must(replicate(t, n, 2)); copies() != 2 {
-		t.Errorf("%d copies after the reduction", copies())
-	}
-	d.must(replicate(t, n, 3))
-	await(t, "the move waits", func() bool { return n.metadata().Moves[0].Phase == metadata.Moving })
-	for k := range 100 {
-		if d.must(write(t.Context(), n, d.table, keyOf(100+k), []byte{1}, cql.One)); copies() != 2 || valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
-			t.Fatalf("key %d with %d copies", k, copies())
+	harness.Bubble(t, func(t *testing.T) {
+		d := newDiverging(t, nil)
+		n, victim := d.nodes[0], d.nodes[2]
+		d.put(0, 100, 1, d.nodes...)
+		d.kill(victim)
+		d.awaitUp()
+		copies := func() int { return n.state.Load().placements.Of("k").Strategy.Factor }
+		if d.must(replicate(t, n, 2)); copies() != 2 {
+			t.Errorf("%d copies after the reduction", copies())
 		}
-	}
-	d.must(n.Members.Assassinate(t.Context(), victim.self.Internode.String()))
-	await(t, "the keyspace follows", func() bool { return n.metadata().AtRest() && copies() == 3 })
+		d.must(replicate(t, n, 3))
+		harness.Await(t, "the move waits", func() bool { return n.metadata().Moves[0].Phase == metadata.Moving })
+		for k := range 100 {
+			if d.must(write(t.Context(), n, d.table, keyOf(100+k), []byte{1}, cql.One)); copies() != 2 || valueAt(t, n, d.table, keyOf(k), cql.One) != 1 {
+				t.Fatalf("key %d with %d copies", k, copies())
+			}
+		}
+		d.must(n.Members.Assassinate(t.Context(), victim.self.Internode.String()))
+		harness.Await(t, "the keyspace follows", func() bool { return n.metadata().AtRest() && copies() == 3 })
+	})
 }

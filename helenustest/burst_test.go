@@ -9,11 +9,13 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/helenustest"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestBursts sends thousands of prepared statements at once on one connection, so that the nodes share them among their cores. Each write
 // must be applied exactly once.
 func TestBursts(t *testing.T) {
+	harness.Tier2(t)
 	const rounds, keys = 3, 500
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint("nodes=", nodes), func(t *testing.T) {

@@ -15,11 +15,13 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/helenustest"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestNothingLeaks starts, uses and stops nodes, and checks for leaked goroutines, files, memory and ports.
 // HELENUS_STARTS sets the number of rounds (20). Every tenth round uses three nodes.
 func TestNothingLeaks(t *testing.T) {
+	harness.Tier2(t)
 	rounds := 20
 	if s := os.Getenv("HELENUS_STARTS"); s != "" {
 		var err error
@@ -92,7 +94,7 @@ func take(t *testing.T, before *usage) (u usage) {
 	t.Helper()
 	const period = 100 * time.Millisecond
 	steady := 0
-	for end := time.Now().Add(15 * time.Second); time.Now().Before(end); time.Sleep(period) {
+	for end := time.Now().Add(harness.Patience); time.Now().Before(end); time.Sleep(period) {
 		runtime.GC()
 		runtime.GC() // what finalizers and pools let go
 		var m runtime.MemStats

@@ -15,10 +15,12 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/helenustest"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestReady checks that a node is ready in 20 ms. The best of many tries counts, because the machine may be busy.
 func TestReady(t *testing.T) {
+	harness.Tier3(t)
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("the race detector takes more time than the node")
 	}

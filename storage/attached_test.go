@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vector"
@@ -380,6 +381,7 @@ func TestIndexesGiveWhatFilteringGives(t *testing.T) {
 
 // TestGraphsGiveLiveRows searches a table that is large enough for a graph, while its rows are overwritten, deleted and expire.
 func TestGraphsGiveLiveRows(t *testing.T) {
+	harness.Tier2(t)
 	const rows, dim, now = 9000, 96, 1000
 	table := newTable("graph", col{"k", schema.PartitionKey, types.TInt, false}, col{"c", schema.Clustering, types.TInt, false},
 		col{"tag", schema.Regular, types.TInt, false}, col{"v", schema.Regular, types.VectorOf(types.TFloat, dim), false})

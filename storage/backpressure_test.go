@@ -12,14 +12,15 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
 // flushRows writes and flushes an SSTable of 20 rows. It returns the table's SSTables, and how long the writes took.
-func flushRows(t *testing.T, e *Engine, table *schema.Table) (sstables int, took time.Duration) {
+func flushRows(t *testing.T, e *Engine, table *schema.Table, random *rand.Rand) (sstables int, took time.Duration) {
 	begun := time.Now()
 	for p := range 20 {
-		mustApply(t, e, kv(table, p, rand.Int(), rand.Int(), 1))
+		mustApply(t, e, kv(table, p, random.Int(), random.Int(), 1))
 	}
 	took = time.Since(begun)
 	mustFlush(t, e)
@@ -30,6 +31,7 @@ func flushRows(t *testing.T, e *Engine, table *schema.Table) (sstables int, took
 // TestBackPressure writes as fast as it may beside a slow compaction. The SSTables must stay bounded, other tables must
 // not be slowed, and the pressure must end when compaction has caught up.
 func TestBackPressure(t *testing.T) {
+	random := harness.Rand(1)
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		a, other := compacted("a", map[string]string{"min_sstable_size": "1"}), kvTable("other")
@@ -38,17 +40,17 @@ func TestBackPressure(t *testing.T) {
 		}, a, other)
 		most := 0
 		for range 200 {
-			n, _ := flushRows(t, e, a)
+			n, _ := flushRows(t, e, a, random)
 			most = max(most, n)
 		}
 		for e.Stats().TablesSlowed == 0 {
-			flushRows(t, e, a)
+			flushRows(t, e, a, random)
 		}
-		if _, took := flushRows(t, e, other); most > 70 || took > 0 || e.Stats().WritesDelayed == 0 {
+		if _, took := flushRows(t, e, other, random); most > 70 || took > 0 || e.Stats().WritesDelayed == 0 {
 			t.Errorf("up to %d SSTables; writes to another table take %v; %+v", most, took, e.Stats())
 		}
 		time.Sleep(time.Hour)
-		if _, took := flushRows(t, e, a); took > 0 || e.Pressed() {
+		if _, took := flushRows(t, e, a, random); took > 0 || e.Pressed() {
 			t.Errorf("writes take %v after compaction has caught up", took)
 		}
 		e.Close()
@@ -60,6 +62,7 @@ func TestBackPressure(t *testing.T) {
 
 // TestBackPressureNeedsProgress checks that writes are not slowed when that could not help compaction to catch up.
 func TestBackPressureNeedsProgress(t *testing.T) {
+	random := harness.Rand(1)
 	for _, cause := range []string{"disabled", "failing", "nothing to do"} {
 		synctest.Test(t, func(t *testing.T) {
 			a := compacted("a", map[string]string{"class": "SizeTieredCompactionStrategy"})
@@ -77,7 +80,7 @@ func TestBackPressureNeedsProgress(t *testing.T) {
 			}, a)
 			defer e.Close()
 			for i := 0; e.Stats().TablesSlowed == 0; i++ {
-				if flushRows(t, e, a); i > 50 {
+				if flushRows(t, e, a, random); i > 50 {
 					t.Fatal("writes are never slowed")
 				}
 			}
@@ -92,7 +95,7 @@ func TestBackPressureNeedsProgress(t *testing.T) {
 			}
 			synctest.Wait()
 			for range 30 {
-				if n, took := flushRows(t, e, a); took > 0 || e.Pressed() {
+				if n, took := flushRows(t, e, a, random); took > 0 || e.Pressed() {
 					t.Fatalf("%s: writes take %v beside %d SSTables", cause, took, n)
 				}
 			}

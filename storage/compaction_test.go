@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
@@ -56,6 +57,7 @@ func fillForCompaction(t testing.TB, e *Engine, table *schema.Table) {
 // TestCompactionCrashes cuts the power before each file operation of a compaction. The data must be the same after the
 // restart, after another compaction and after a second restart.
 func TestCompactionCrashes(t *testing.T) {
+	harness.Tier2(t)
 	ctx := context.Background()
 	for _, options := range []map[string]string{
 		nil, {"class": "LeveledCompactionStrategy", "sstable_size_in_mb": "1"},
@@ -203,15 +205,15 @@ func TestDropDuringCompaction(t *testing.T) {
 		opts := Options{FS: fs, Sync: SyncBatch, Compaction: CompactionOptions{Throughput: 1000}}
 		e, _ := mustOpen(t, "/d", opts, table, other)
 		fillForCompaction(t, e, table)
-		waitFor(t, func() bool { return len(e.Compactions().Running()) > 0 })
+		harness.Await(t, "a compaction runs", func() bool { return len(e.Compactions().Running()) > 0 })
 		if drop {
 			e.SetSchema(snapshotOf(other))
 		} else if err := e.Truncate(table.ID, nil); err != nil {
 			t.Fatal(err)
 		}
 		e.Compactions().SetThroughput(0)
-		waitFor(t, func() bool { return len(e.Compactions().Running()) == 0 })
-		waitFor(t, func() bool {
+		harness.Await(t, "the compaction ends", func() bool { return len(e.Compactions().Running()) == 0 })
+		harness.Await(t, "its files are removed", func() bool {
 			names, _ := fs.List(folder.Dir("/d", table))
 			return len(names) == 0
 		})
@@ -227,100 +229,103 @@ func TestDropDuringCompaction(t *testing.T) {
 // TestCompactionStress calls everything concurrently for a while. Nothing may hang, and all data that was written and
 // not deleted must be there.
 func TestCompactionStress(t *testing.T) {
-	ctx := context.Background()
-	def := compacted("a", map[string]string{"class": "LeveledCompactionStrategy", "sstable_size_in_mb": "1"})
-	sized := compacted("a", map[string]string{"class": "SizeTieredCompactionStrategy", "min_threshold": "2"})
-	other := kvTable("b")
-	fs := vfs.NewMem()
-	opts := Options{FS: fs, Sync: SyncBatch, Compaction: CompactionOptions{Throughput: -1}}
-	e, _ := mustOpen(t, "/d", opts, def, other)
-	m := e.Compactions()
-	end := time.Now().Add(1500 * time.Millisecond)
-	var all sync.WaitGroup
-	again := func(f func(r *rand.Rand) error) {
-		r := rand.New(rand.NewPCG(rand.Uint64(), 1))
-		all.Go(func() {
-			for time.Now().Before(end) {
-				err := f(r)
-				for _, fine := range []error{compaction.ErrStopped, compaction.ErrGone, compaction.ErrUnknownStore, ErrUnknownTable, table.ErrNotLive} {
-					if errors.Is(err, fine) {
-						err = nil
+	harness.Tier2(t)
+	for seed := range harness.Seeds(t, 1) {
+		ctx := context.Background()
+		def := compacted("a", map[string]string{"class": "LeveledCompactionStrategy", "sstable_size_in_mb": "1"})
+		sized := compacted("a", map[string]string{"class": "SizeTieredCompactionStrategy", "min_threshold": "2"})
+		other := kvTable("b")
+		fs := vfs.NewMem()
+		opts := Options{FS: fs, Sync: SyncBatch, Compaction: CompactionOptions{Throughput: -1}}
+		e, _ := mustOpen(t, "/d", opts, def, other)
+		m := e.Compactions()
+		end := time.Now().Add(1500 * time.Millisecond)
+		var all sync.WaitGroup
+		r := harness.Rand(seed)
+		again := func(f func(r *rand.Rand) error) {
+			all.Go(func() {
+				for time.Now().Before(end) {
+					err := f(r)
+					for _, fine := range []error{compaction.ErrStopped, compaction.ErrGone, compaction.ErrUnknownStore, ErrUnknownTable, table.ErrNotLive} {
+						if errors.Is(err, fine) {
+							err = nil
+						}
+					}
+					if err != nil {
+						t.Error(err)
+						return
 					}
 				}
-				if err != nil {
-					t.Error(err)
-					return
+			})
+		}
+		var writes atomic.Int64
+		again(func(r *rand.Rand) error {
+			n := int(writes.Load())
+			mustApply(t, e, kv(def, n, 1, n, 10), kv(def, n%50, 2, n, int64(n+1)))
+			writes.Add(1)
+			return nil
+		})
+		again(func(r *rand.Rand) error { return e.Flush(ctx, def.ID) })
+		again(func(r *rand.Rand) error { return m.Major(ctx, def.ID, r.IntN(2) == 0) })
+		again(func(r *rand.Rand) error {
+			switch r.IntN(4) {
+			case 0:
+				return m.GarbageCollect(ctx, def.ID, compaction.ProvideCell, r.IntN(3))
+			case 1:
+				return m.Rewrite(ctx, def.ID, r.IntN(3), func(*compaction.Table) bool { return true })
+			case 2:
+				_, err := m.Scrub(ctx, def.ID, 0)
+				return err
+			}
+			short, cancel := context.WithTimeout(ctx, time.Duration(r.IntN(2000))*time.Microsecond)
+			defer cancel()
+			if err := m.Major(short, def.ID, false); err != nil && short.Err() == nil {
+				return err
+			}
+			return nil
+		})
+		again(func(r *rand.Rand) error {
+			m.SetAuto(def.ID, r.IntN(3) > 0)
+			m.SetConcurrent(1 + r.IntN(3))
+			m.SetThroughput(int64(r.IntN(2)) * 1 << 20)
+			m.Stop(compaction.Kind(r.IntN(5)))
+			m.Pending(def.ID)
+			m.Running()
+			m.History()
+			time.Sleep(time.Millisecond)
+			return nil
+		})
+		again(func(r *rand.Rand) error {
+			tables := [][]*schema.Table{{def, other}, {sized, other}, {sized}}[r.IntN(3)]
+			e.SetSchema(snapshotOf(tables...))
+			mustFlush(t, e)
+			if len(tables) == 2 && r.IntN(2) == 0 {
+				mustApply(t, e, kv(other, 1, 1, 1, 1))
+				return e.Truncate(other.ID, nil)
+			}
+			return nil
+		})
+		all.Wait()
+		check := func() {
+			t.Helper()
+			got := map[string]bool{}
+			for v := range strings.FieldsSeq(values(t, e, def)) {
+				got[v] = true
+			}
+			for n := range int(writes.Load()) {
+				if want := fmt.Sprintf("%d/1=%d", n, n); !got[want] {
+					t.Fatalf("%s of %d is missing", want, writes.Load())
 				}
 			}
-		})
-	}
-	var writes atomic.Int64
-	again(func(r *rand.Rand) error {
-		n := int(writes.Load())
-		mustApply(t, e, kv(def, n, 1, n, 10), kv(def, n%50, 2, n, int64(n+1)))
-		writes.Add(1)
-		return nil
-	})
-	again(func(r *rand.Rand) error { return e.Flush(ctx, def.ID) })
-	again(func(r *rand.Rand) error { return m.Major(ctx, def.ID, r.IntN(2) == 0) })
-	again(func(r *rand.Rand) error {
-		switch r.IntN(4) {
-		case 0:
-			return m.GarbageCollect(ctx, def.ID, compaction.ProvideCell, r.IntN(3))
-		case 1:
-			return m.Rewrite(ctx, def.ID, r.IntN(3), func(*compaction.Table) bool { return true })
-		case 2:
-			_, err := m.Scrub(ctx, def.ID, 0)
-			return err
 		}
-		short, cancel := context.WithTimeout(ctx, time.Duration(r.IntN(2000))*time.Microsecond)
-		defer cancel()
-		if err := m.Major(short, def.ID, false); err != nil && short.Err() == nil {
-			return err
+		check()
+		if err := e.Close(); err != nil {
+			t.Fatal(err)
 		}
-		return nil
-	})
-	again(func(r *rand.Rand) error {
-		m.SetAuto(def.ID, r.IntN(3) > 0)
-		m.SetConcurrent(1 + r.IntN(3))
-		m.SetThroughput(int64(r.IntN(2)) * 1 << 20)
-		m.Stop(compaction.Kind(r.IntN(5)))
-		m.Pending(def.ID)
-		m.Running()
-		m.History()
-		time.Sleep(time.Millisecond)
-		return nil
-	})
-	again(func(r *rand.Rand) error {
-		tables := [][]*schema.Table{{def, other}, {sized, other}, {sized}}[r.IntN(3)]
-		e.SetSchema(snapshotOf(tables...))
-		mustFlush(t, e)
-		if len(tables) == 2 && r.IntN(2) == 0 {
-			mustApply(t, e, kv(other, 1, 1, 1, 1))
-			return e.Truncate(other.ID, nil)
+		e, _ = mustOpen(t, "/d", opts, def, other)
+		check()
+		if err := e.Close(); err != nil {
+			t.Fatal(err)
 		}
-		return nil
-	})
-	all.Wait()
-	check := func() {
-		t.Helper()
-		got := map[string]bool{}
-		for v := range strings.FieldsSeq(values(t, e, def)) {
-			got[v] = true
-		}
-		for n := range int(writes.Load()) {
-			if want := fmt.Sprintf("%d/1=%d", n, n); !got[want] {
-				t.Fatalf("%s of %d is missing", want, writes.Load())
-			}
-		}
-	}
-	check()
-	if err := e.Close(); err != nil {
-		t.Fatal(err)
-	}
-	e, _ = mustOpen(t, "/d", opts, def, other)
-	check()
-	if err := e.Close(); err != nil {
-		t.Fatal(err)
 	}
 }

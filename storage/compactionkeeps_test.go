@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"math/rand/v2"
 	"path"
 	"runtime"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"time"
 	"weak"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -16,6 +16,7 @@ import (
 // TestCompactionKeepsOnlyItsInputs flushes a memtable and replaces an SSTable while a slow compaction of another runs.
 // Both must be freed, although the compaction has looked at them for a purge.
 func TestCompactionKeepsOnlyItsInputs(t *testing.T) {
+	random := harness.Rand(1)
 	synctest.Test(t, func(t *testing.T) {
 		a, fs := kvTable("a"), vfs.NewMem()
 		e, _ := mustOpen(t, "/d", Options{FS: fs, Compaction: CompactionOptions{Paused: true, Throughput: 4 << 10}}, a)
@@ -23,7 +24,7 @@ func TestCompactionKeepsOnlyItsInputs(t *testing.T) {
 		st := e.tables.Get(a.ID)
 		first := 0
 		for p := range 20_000 {
-			m := kv(a, p, rand.Int(), rand.Int(), 10)
+			m := kv(a, p, random.Int(), random.Int(), 10)
 			if mustApply(t, e, m); m.Token.Less(kv(a, first, 0, 0, 0).Token) {
 				first = p
 			}

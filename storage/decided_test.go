@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -46,7 +47,7 @@ func TestDecidedWriteLargerThanSegment(t *testing.T) {
 			t.Errorf("%d rows are replayed", got)
 		}
 
-		waitFor(t, func() bool { return e.archiver.CatchUp(t.Context(), true) })
+		harness.Await(t, "the archive catches up", func() bool { return e.archiver.CatchUp(t.Context(), true) })
 		names, err := mem.List("/backup")
 		if err != nil {
 			t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
@@ -63,42 +64,44 @@ func TestEmptiedLog(t *testing.T) {
 // TestQuietLogIsArchived checks that a write reaches the archive without further writes: after a while, at a drain, and
 // at the start after a crash. Segments of an emptied log must not replace the archived ones.
 func TestQuietLogIsArchived(t *testing.T) {
-	table, mem := kvTable("a"), vfs.NewMem()
-	errorsOf(t, mem.MkdirAll("/backup"))
-	var ahead atomic.Int64
-	o := Options{FS: mem, Archive: func(ctx context.Context, from, name string) error {
-		return copyWhole(mem, from, path.Join("/backup", name))
-	}}
-	o.Compaction.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Add(int64(10 * time.Second)))) }
-	archived := func() (writes int) {
-		names, _ := mem.List("/backup")
-		for _, name := range names {
-			_, _ = commitlog.ReadSegment(mem, path.Join("/backup", name), func(r commitlog.Record) error {
-				return request.SplitMutations(r.Body, func(int, int, uint64, []byte) error { writes++; return nil })
-			})
+	harness.Bubble(t, func(t *testing.T) {
+		table, mem := kvTable("a"), vfs.NewMem()
+		errorsOf(t, mem.MkdirAll("/backup"))
+		var ahead atomic.Int64
+		o := Options{FS: mem, Archive: func(ctx context.Context, from, name string) error {
+			return copyWhole(mem, from, path.Join("/backup", name))
+		}}
+		o.Compaction.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Add(int64(10 * time.Second)))) }
+		archived := func() (writes int) {
+			names, _ := mem.List("/backup")
+			for _, name := range names {
+				_, _ = commitlog.ReadSegment(mem, path.Join("/backup", name), func(r commitlog.Record) error {
+					return request.SplitMutations(r.Body, func(int, int, uint64, []byte) error { writes++; return nil })
+				})
+			}
+			return writes
 		}
-		return writes
-	}
-	e, _ := mustOpen(t, "/d", o, table)
-	mustApply(t, e, kv(table, 1, 1, 1, 1))
-	waitFor(t, func() bool { return archived() == 1 })
-	errorsOf(t, e.Close())
+		e, _ := mustOpen(t, "/d", o, table)
+		mustApply(t, e, kv(table, 1, 1, 1, 1))
+		harness.Await(t, "a segment is archived", func() bool { return archived() == 1 })
+		errorsOf(t, e.Close())
 
-	o.Compaction.Now = func() time.Time { return time.Unix(4e9, 0) } // nothing is due any more
-	e, _ = mustOpen(t, "/d", Options{FS: mem}, table)
-	mustApply(t, e, kv(table, 1, 2, 1, 1))
-	errorsOf(t, e.Close())
-	e, _ = mustOpen(t, "/d", o, table)
-	waitFor(t, func() bool { return archived() == 2 })
-
-	for want := 3; want <= 4; want++ {
-		mustApply(t, e, kv(table, 1, want, 1, 1))
-		errorsOf(t, e.Drain(t.Context()))
-		if got := archived(); got != want {
-			t.Errorf("%d writes are archived after a drain, want %d", got, want)
-		}
-		errorsOf(t, errors.Join(e.Close(), vfs.RemoveAll(mem, "/d/commitlog")))
+		o.Compaction.Now = func() time.Time { return time.Unix(4e9, 0) } // nothing is due any more
+		e, _ = mustOpen(t, "/d", Options{FS: mem}, table)
+		mustApply(t, e, kv(table, 1, 2, 1, 1))
+		errorsOf(t, e.Close())
 		e, _ = mustOpen(t, "/d", o, table)
-	}
-	errorsOf(t, e.Close())
+		harness.Await(t, "a second segment is archived", func() bool { return archived() == 2 })
+
+		for want := 3; want <= 4; want++ {
+			mustApply(t, e, kv(table, 1, want, 1, 1))
+			errorsOf(t, e.Drain(t.Context()))
+			if got := archived(); got != want {
+				t.Errorf("%d writes are archived after a drain, want %d", got, want)
+			}
+			errorsOf(t, errors.Join(e.Close(), vfs.RemoveAll(mem, "/d/commitlog")))
+			e, _ = mustOpen(t, "/d", o, table)
+		}
+		errorsOf(t, e.Close())
+	})
 }

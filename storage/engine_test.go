@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/reading"
 	"github.com/helenusdb/helenus/storage/request"
@@ -143,75 +144,75 @@ func TestRestart(t *testing.T) {
 // TestCrash cuts the power while writers wait for the disk. Each acknowledged batch must be complete, and nothing else
 // may appear, nor half a batch.
 func TestCrash(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	table := kvTable("a")
-	for round := range 25 {
-		mode := []SyncMode{SyncBatch, SyncGroup}[round%2]
-		fs := vfs.NewMem()
-		opts := Options{FS: fs, Sync: mode, GroupWindow: 100 * time.Microsecond, SegmentSize: minSegment}
-		e, _ := mustOpen(t, "/d", opts, table)
-		var mu sync.Mutex
-		acked := map[int]bool{}
-		var next atomic.Int64
-		var wg sync.WaitGroup
-		for range 4 {
-			wg.Go(func() {
-				for range 30 {
-					n := int(next.Add(1))
-					// One batch with two partitions: both must survive, or neither.
-					c, err := e.Apply([]request.Mutation{kv(table, n, 1, n, 1), kv(table, -n, 1, n, 1)})
-					if err == nil {
-						err = c.Wait()
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		table := kvTable("a")
+		for round := range 25 {
+			mode := []SyncMode{SyncBatch, SyncGroup}[round%2]
+			fs := vfs.NewMem()
+			opts := Options{FS: fs, Sync: mode, GroupWindow: 100 * time.Microsecond, SegmentSize: minSegment}
+			e, _ := mustOpen(t, "/d", opts, table)
+			var mu sync.Mutex
+			acked := map[int]bool{}
+			var next atomic.Int64
+			var wg sync.WaitGroup
+			for range 4 {
+				wg.Go(func() {
+					for range 30 {
+						n := int(next.Add(1))
+						// One batch with two partitions: both must survive, or neither.
+						c, err := e.Apply([]request.Mutation{kv(table, n, 1, n, 1), kv(table, -n, 1, n, 1)})
+						if err == nil {
+							err = c.Wait()
+						}
+						if err != nil {
+							t.Error(err)
+							return
+						}
+						mu.Lock()
+						acked[n] = true
+						mu.Unlock()
 					}
-					if err != nil {
-						t.Error(err)
-						return
-					}
-					mu.Lock()
-					acked[n] = true
-					mu.Unlock()
+				})
+			}
+			time.Sleep(time.Duration(r.IntN(2000)) * time.Microsecond)
+			mu.Lock()
+			before := make([]int, 0, len(acked))
+			for n := range acked {
+				before = append(before, n)
+			}
+			mu.Unlock()
+			clone := fs.CrashClone(r)
+			wg.Wait()
+			written := int(next.Load())
+			if err := e.Close(); err != nil {
+				t.Fatal(err)
+			}
+			opts.FS = clone
+			e, _ = mustOpen(t, "/d", opts, table)
+			there := map[string]bool{}
+			for x := range strings.FieldsSeq(values(t, e, table)) {
+				there[x] = true
+			}
+			for _, n := range before {
+				if !there[fmt.Sprintf("%d/1=%d", n, n)] {
+					t.Fatalf("round %d: batch %d was acknowledged and is gone", round, n)
 				}
-			})
-		}
-		time.Sleep(time.Duration(r.IntN(2000)) * time.Microsecond)
-		mu.Lock()
-		before := make([]int, 0, len(acked))
-		for n := range acked {
-			before = append(before, n)
-		}
-		mu.Unlock()
-		clone := fs.CrashClone(r)
-		wg.Wait()
-		written := int(next.Load())
-		if err := e.Close(); err != nil {
-			t.Fatal(err)
-		}
-		opts.FS = clone
-		e, _ = mustOpen(t, "/d", opts, table)
-		there := map[string]bool{}
-		for x := range strings.FieldsSeq(values(t, e, table)) {
-			there[x] = true
-		}
-		for _, n := range before {
-			if !there[fmt.Sprintf("%d/1=%d", n, n)] {
-				t.Fatalf("round %d: batch %d was acknowledged and is gone", round, n)
 			}
-		}
-		for n := 1; n <= written; n++ {
-			one, other := fmt.Sprintf("%d/1=%d", n, n), fmt.Sprintf("%d/1=%d", -n, n)
-			if there[one] != there[other] {
-				t.Fatalf("round %d: half of batch %d is there", round, n)
+			for n := 1; n <= written; n++ {
+				one, other := fmt.Sprintf("%d/1=%d", n, n), fmt.Sprintf("%d/1=%d", -n, n)
+				if there[one] != there[other] {
+					t.Fatalf("round %d: half of batch %d is there", round, n)
+				}
+				delete(there, one)
+				delete(there, other)
 			}
-			delete(there, one)
-			delete(there, other)
-		}
-		if len(there) > 0 {
-			t.Fatalf("round %d: invented %v", round, there)
-		}
-		if err := e.Close(); err != nil {
-			t.Fatal(err)
+			if len(there) > 0 {
+				t.Fatalf("round %d: invented %v", round, there)
+			}
+			if err := e.Close(); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 }

@@ -6,13 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -135,7 +134,7 @@ func (w *faulted) waiting(what string, allowed bool, f func() error) error {
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(20 * time.Second):
+	case <-time.After(harness.Patience):
 		w.t.Fatalf("%v: %s waits", w.f, what)
 	}
 	return nil
@@ -313,7 +312,7 @@ func runFault(t *testing.T, seed uint64, f *fault, steps int) map[vfs.Op]int {
 	}()
 	select {
 	case <-closed:
-	case <-time.After(30 * time.Second):
+	case <-time.After(harness.Patience):
 		t.Fatalf("%v: close hangs", f)
 	}
 	for what, fs := range map[string]*vfs.Mem{"after a power cut": crashed, "after a stop": base.fs} {
@@ -330,43 +329,33 @@ func runFault(t *testing.T, seed uint64, f *fault, steps int) map[vfs.Op]int {
 // in a power cut, reads must return right rows or an error, and everything must work once the fault ends. Each run
 // tries a sample of the operations; HELENUS_FAULTS=n tries n for each kind of fault.
 func TestFaults(t *testing.T) {
-	per := 2
-	if s := os.Getenv("HELENUS_FAULTS"); s != "" {
-		var err error
-		if per, err = strconv.Atoi(s); err != nil {
-			t.Fatal(err)
-		}
-	}
-	seed := rand.Uint64()
-	if s := os.Getenv("HELENUS_SEED"); s != "" {
-		if _, err := fmt.Sscan(s, &seed); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("HELENUS_SEED=%d", seed)
-	const steps = 30
-	all := runFault(t, seed, &fault{}, steps)
-	r := rand.New(rand.NewPCG(seed, 3))
-	n := 0
-	for _, op := range []vfs.Op{
-		vfs.OpSync, vfs.OpWrite, vfs.OpCreate, vfs.OpRename, vfs.OpRemove, vfs.OpSyncDir, vfs.OpRead, vfs.OpOpen, vfs.OpTruncate, vfs.OpClose,
-		vfs.OpMkdir, vfs.OpList, vfs.OpSize, vfs.OpLink, vfs.OpStat,
-	} {
-		for _, forth := range []bool{false, true} {
-			nths := r.Perm(all[op])
-			for _, nth := range nths[:min(per, len(nths))] {
-				err := errors.New("input/output error")
-				if op == vfs.OpWrite && r.IntN(2) == 0 {
-					err = syscall.ENOSPC
+	harness.Tier2(t)
+	per := harness.Count(t, "HELENUS_FAULTS", 2)
+	for seed := range harness.Seeds(t, 1) {
+		const steps = 30
+		all := runFault(t, seed, &fault{}, steps)
+		r := rand.New(rand.NewPCG(seed, 3))
+		n := 0
+		for _, op := range []vfs.Op{
+			vfs.OpSync, vfs.OpWrite, vfs.OpCreate, vfs.OpRename, vfs.OpRemove, vfs.OpSyncDir, vfs.OpRead, vfs.OpOpen, vfs.OpTruncate, vfs.OpClose,
+			vfs.OpMkdir, vfs.OpList, vfs.OpSize, vfs.OpLink, vfs.OpStat,
+		} {
+			for _, forth := range []bool{false, true} {
+				nths := r.Perm(all[op])
+				for _, nth := range nths[:min(per, len(nths))] {
+					err := errors.New("input/output error")
+					if op == vfs.OpWrite && r.IntN(2) == 0 {
+						err = syscall.ENOSPC
+					}
+					f := &fault{op: op, nth: nth + 1, forth: forth, err: err}
+					runFault(t, seed, f, steps)
+					if t.Failed() {
+						return
+					}
+					n++
 				}
-				f := &fault{op: op, nth: nth + 1, forth: forth, err: err}
-				runFault(t, seed, f, steps)
-				if t.Failed() {
-					t.Fatalf("HELENUS_SEED=%d", seed)
-				}
-				n++
 			}
 		}
+		t.Logf("%d faults in %v operations, seed %d: 0 violations", n, all, seed)
 	}
-	t.Logf("%d faults in %v operations, seed %d: 0 violations", n, all, seed)
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -95,7 +96,7 @@ func TestPowerCutAfterKill(t *testing.T) {
 	if err := e.Truncate(table.ID, nil); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, func() bool { return killed.Load() != nil })
+	harness.Await(t, "the engine is killed", func() bool { return killed.Load() != nil })
 	restarted, _ := mustOpen(t, "/d", Options{FS: killed.Load()}, table)
 	defer restarted.Close()
 	if err := restarted.manifest.Commit(nil); err != nil {
@@ -136,9 +137,9 @@ func TestTruncateFlushed(t *testing.T) {
 	if got := values(t, e, a); got != "8/8=8" {
 		t.Errorf("after a truncation %s", got)
 	}
-	waitFor(t, func() bool { return files(a) == 0 })
+	harness.Await(t, "the files of a are removed", func() bool { return files(a) == 0 })
 	e.SetSchema(snapshotOf(a))
-	waitFor(t, func() bool { return files(b) == 0 })
+	harness.Await(t, "the files of b are removed", func() bool { return files(b) == 0 })
 	mustFlush(t, e)
 	e.Close()
 	e, _ = mustOpen(t, "/d", opts, a, b)
@@ -239,7 +240,7 @@ func TestDrain(t *testing.T) {
 			}
 		})
 	}
-	waitFor(t, func() bool { return taken.Load() > 500 })
+	harness.Await(t, "500 writes are taken", func() bool { return taken.Load() > 500 })
 	if err := e.Drain(context.Background()); err != nil {
 		t.Fatal(err)
 	}

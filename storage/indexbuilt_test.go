@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/snapshot"
@@ -151,7 +152,7 @@ func TestStopDuringRebuild(t *testing.T) {
 		return errInterrupted
 	})
 	r.reopen()
-	waitFor(t, flushing.Load)
+	harness.Await(t, "the flush begins", flushing.Load)
 	errorsOf(t, r.e.Close())
 	r.hook.Store(nil)
 	r.reopen()

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -97,6 +97,7 @@ func rewriteAsFirstRelease(t *testing.T, disk vfs.FS, name string) {
 // TestColdSearches counts what a start and each kind of search read of an index file that is not in the cache. Then it
 // gives the file the form of the first release, which must be searched as it is, and be replaced once.
 func TestColdSearches(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	s, disk := newEmbeddedTable(12_000), &indexDisk{FS: vfs.NewMem()}
 	options := Options{FS: disk, MemtableSpace: 256 << 20, CacheSize: 32 << 20}
@@ -188,6 +189,7 @@ func TestColdSearches(t *testing.T) {
 // TestGraphsWithoutCodes searches vectors in clusters that are too tight for codes. Their graphs are built in memory, so
 // the part is split. Only some rows have a vector, and the cache holds a few pages.
 func TestGraphsWithoutCodes(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	s := newEmbeddedTable(12_000)
 	var centers [][]float32
@@ -274,9 +276,7 @@ func TestDeletedIndexIsClosed(t *testing.T) {
 		expect(int64(n), "after DROP INDEX or CREATE INDEX")
 	}
 	e.SetSchema(schemaAt(4))
-	for end := time.Now().Add(time.Minute); (disk.open.Load() > 0 || e.cache.Stats().HeldBytes > 0) && time.Now().Before(end); {
-		time.Sleep(time.Millisecond) // the files go in the background
-	}
+	harness.Await(t, "the files are closed in the background", func() bool { return disk.open.Load() <= 0 && e.cache.Stats().HeldBytes <= 0 })
 	if expect(0, "after DROP TABLE"); e.cache.Stats().HeldBytes != 0 {
 		t.Errorf("%d bytes of the cache stay reserved", e.cache.Stats().HeldBytes)
 	}

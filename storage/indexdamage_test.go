@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -112,6 +114,7 @@ func (s *searchedTable) damage(t *testing.T, at int64, cut bool) os.FileInfo {
 // TestDamagedIndexFile damages each block of an index file that is in use. Searches must find the same rows, and the
 // file must be built again without a call for that.
 func TestDamagedIndexFile(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	for _, how := range []string{"cut", "rot", "rot and copy", "rot and verify"} {
 		t.Run(how, func(t *testing.T) {
@@ -130,18 +133,14 @@ func TestDamagedIndexFile(t *testing.T) {
 				if got := s.answers(t); !slices.Equal(got, want) {
 					t.Fatalf("at %d: searches find %d rows, and not the %d from before", at, len(got), len(want))
 				}
-				for end := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+				harness.Await(t, fmt.Sprintf("the file with damage at %d is built again", at), func() bool {
 					now, err := os.Stat(indexFileOf(s.file()))
-					if err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime())) {
-						break
-					}
-					if how != "rot and copy" { // no search reads the directory again, and a build may hold off Verify
+					built := err == nil && (!os.SameFile(now, damaged) || now.ModTime().After(damaged.ModTime()))
+					if !built && how != "rot and copy" { // no search reads the directory again, and a build may hold off Verify
 						ix.Verify(t.Context(), s.table.ID)
 					}
-					if time.Now().After(end) {
-						t.Fatalf("at %d: the file is not built again", at)
-					}
-				}
+					return built
+				})
 				if err := ix.Await(t.Context(), s.table.ID); err != nil || !slices.Equal(s.answers(t), want) {
 					t.Fatalf("at %d: the new file gives other rows (%v)", at, err)
 				}

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/row"
@@ -108,14 +109,14 @@ func TestIndexOnDisk(t *testing.T) {
 		t.Error("the index has no files")
 	}
 	e.SetSchema(snapshotOf(plain))
-	waitFor(t, func() bool { names, _ := fs.List(dir); return len(names) == 0 })
+	harness.Await(t, "the index's folder is empty", func() bool { names, _ := fs.List(dir); return len(names) == 0 })
 	e.SetSchema(snapshotOf(table))
 	if err := e.BuildIndex(context.Background(), table.ID, x.Name); err != nil {
 		t.Fatal(err)
 	}
 	check(0, 0, 0, 1, 0)
 	e.SetSchema(snapshotOf())
-	waitFor(t, func() bool { _, err := fs.Stat(folder.Dir("/d", table)); return err != nil })
+	harness.Await(t, "the table's folder is removed", func() bool { _, err := fs.Stat(folder.Dir("/d", table)); return err != nil })
 	e.Close()
 }
 

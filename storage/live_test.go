@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -94,7 +95,7 @@ func TestExchange(t *testing.T) {
 		t.Error("the files of a table went while it was held")
 	}
 	l.Release()
-	waitFor(t, func() bool { return !there(old[0]) && !there(old[3]) })
+	harness.Await(t, "the old SSTables are removed", func() bool { return !there(old[0]) && !there(old[3]) })
 	if err := e.Relabel(def.ID, manifest.Written{Descriptor: made.Descriptor, Level: 2, RepairedAt: 77}); err != nil {
 		t.Fatal(err)
 	}

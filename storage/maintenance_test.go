@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -66,7 +67,7 @@ func TestMemoryBounded(t *testing.T) {
 	if n := most.Load(); n > 2*space {
 		t.Errorf("memtables had %d bytes, may have %d", n, space)
 	}
-	waitFor(t, func() bool { return e.Stats().CommitLogBytes <= 10<<20 })
+	harness.Await(t, "the commit log shrinks", func() bool { return e.Stats().CommitLogBytes <= 10<<20 })
 	check := func(e *Engine) {
 		t.Helper()
 		n := 0
@@ -107,7 +108,7 @@ func TestLogBounded(t *testing.T) {
 		mustApply(t, e, put(busy, int32Value(i), [][]byte{},
 			row.Cell{Column: 2, Value: make([]byte, 1000), Timestamp: 1, Local: row.NoLocal}))
 	}
-	waitFor(t, func() bool { return e.Stats().CommitLogBytes <= 512<<10 })
+	harness.Await(t, "the commit log shrinks", func() bool { return e.Stats().CommitLogBytes <= 512<<10 })
 	if s, _ := e.TableStats(idle.ID); s.LiveSSTableCount != 1 {
 		t.Errorf("%+v", s)
 	}
@@ -125,7 +126,7 @@ func TestFlushPeriod(t *testing.T) {
 			s, _ := e.TableStats(table.ID)
 			return s.LiveSSTableCount
 		}
-		waitFor(t, func() bool { return tables() == 1 })
+		harness.Await(t, "the memtable is flushed", func() bool { return tables() == 1 })
 		time.Sleep(150 * time.Millisecond)
 		if tables() != 1 {
 			t.Errorf("%d tables", tables())
@@ -175,7 +176,7 @@ func TestFlushFails(t *testing.T) {
 		t.Errorf("%d rows of %d", n, written)
 	}
 	broken.Store(false)
-	waitFor(t, func() bool { return write(1_000_000) == nil })
+	harness.Await(t, "a write is taken", func() bool { return write(1_000_000) == nil })
 	mustFlush(t, e)
 	if n := readAll(t, e, everythingOf(table)); n != written+1 {
 		t.Errorf("%d rows of %d", n, written+1)
@@ -228,18 +229,18 @@ func TestFlushFailsOfOne(t *testing.T) {
 		t.Errorf("refused after %d rows with %v", rows, refused)
 	}
 	for _, want := range []string{"A flush failed", "Writes are refused", "flush of ks.bad", "boom"} {
-		waitFor(t, func() bool { return strings.Contains(said.String(), want) }) // a write may be refused before the log says so
+		harness.Await(t, "the log gives the reason", func() bool { return strings.Contains(said.String(), want) }) // a write may be refused before the log says so
 	}
 	if n := strings.Count(said.String(), "A flush failed"); n != 1 {
 		t.Errorf("the log says %d times that the flush fails", n)
 	}
 	broken.Store(false)
-	waitFor(t, func() bool { return write(good, 0) == nil })
+	harness.Await(t, "a write is taken", func() bool { return write(good, 0) == nil })
 	mustFlush(t, e)
 	if a, b := readAll(t, e, everythingOf(bad)), readAll(t, e, everythingOf(good)); a != rows || b != 20_000 {
 		t.Errorf("%d and %d rows are there, want %d and 20000", a, b, rows)
 	}
-	waitFor(t, func() bool {
+	harness.Await(t, "the log tells of the recovery", func() bool {
 		return strings.Contains(said.String(), "Writes are accepted again") && strings.Contains(said.String(), "succeed again")
 	})
 	e.Close()
@@ -301,7 +302,7 @@ func TestDiskFull(t *testing.T) {
 		t.Errorf("%d rows of %d", n, written)
 	}
 	fs.SetCapacity(64 << 20)
-	waitFor(t, func() bool { return write(1_000_000) == nil })
+	harness.Await(t, "a write is taken", func() bool { return write(1_000_000) == nil })
 	e.Close()
 	e, _ = mustOpen(t, "/d", opts, table)
 	if n := readAll(t, e, everythingOf(table)); n != written+1 {
@@ -314,6 +315,7 @@ func TestDiskFull(t *testing.T) {
 // must not block each other: every acknowledged write must reach the disk, survive a kill, and writes must be accepted
 // again when there is space.
 func TestDiskFullOfMemtables(t *testing.T) {
+	harness.Tier2(t)
 	const capacity = 24 << 20
 	for _, mode := range []SyncMode{SyncPeriodic, SyncBatch} {
 		table, fs := blobTable("a"), vfs.NewMem()
@@ -382,7 +384,7 @@ func TestDiskFullOfMemtables(t *testing.T) {
 			}
 		}
 		fill()
-		waitFor(t, func() bool { // the memtables get flushed without help
+		harness.Await(t, "the memtables are empty", func() bool { // the memtables get flushed without help
 			v := e.tables.Get(table.ID).Current()
 			return v.Mem.Clean() && len(v.Frozen) == 0
 		})
@@ -397,7 +399,7 @@ func TestDiskFullOfMemtables(t *testing.T) {
 		check("after a kill", k)
 		k.Close()
 		fs.SetCapacity(2 * capacity)
-		waitFor(t, func() bool { return write() == nil })
+		harness.Await(t, "a write is taken", func() bool { return write() == nil })
 		fill()
 		check("with more room", e)
 		e.Close()
@@ -430,7 +432,7 @@ func TestIndexAfterRestart(t *testing.T) {
 		}
 	}
 	check(4, 11) // must hold before and after the index is built
-	waitFor(t, func() bool { return e.IndexBuilt(table.ID, x.Name) })
+	harness.Await(t, "the index is built", func() bool { return e.IndexBuilt(table.ID, x.Name) })
 	for v, want := range []int{10, 10, 10, 10, 11} {
 		check(v, want)
 	}

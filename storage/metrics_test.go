@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -72,6 +73,6 @@ func TestTombstonesPerRead(t *testing.T) {
 	if err := e.Truncate(def.ID, nil); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, func() bool { return e.Stats().Cache.HeldBytes == 0 })
+	harness.Await(t, "the cache holds nothing", func() bool { return e.Stats().Cache.HeldBytes == 0 })
 	e.Close()
 }

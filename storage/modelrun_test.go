@@ -3,6 +3,8 @@ package storage
 import (
 	"context"
 	"fmt"
+	"iter"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -405,43 +408,49 @@ func runModel(t testing.TB, seed uint64, v variant, steps int) int {
 	return w.ops
 }
 
+// eachVariant yields each variant as it is, and then with random options. Each gets a seed of its own, which follows from the given one.
+func eachVariant(all []variant, seed uint64) iter.Seq2[uint64, variant] {
+	return func(yield func(uint64, variant) bool) {
+		random := harness.Rand(seed)
+		for i, v := range slices.Concat(all, all) {
+			if i >= len(all) {
+				v = randomOptions(v, random)
+			}
+			if !yield(random.Uint64(), v) {
+				return
+			}
+		}
+	}
+}
+
 // TestModel runs random writes, reads, schema changes, truncations, flushes, compactions, restarts and power cuts on an
 // engine and on the model, with each variant and with random options. HELENUS_MODEL=10m makes it run that long (make
-// model); HELENUS_SEED runs one seed with all variants.
+// model).
 func TestModel(t *testing.T) {
-	long, steps := 2*time.Second, 150
+	long, seeds, steps := time.Duration(0), harness.ByTier(1, 3, 10), 150
 	if s := os.Getenv("HELENUS_MODEL"); s != "" {
 		var err error
 		if long, err = time.ParseDuration(s); err != nil {
 			t.Fatal(err)
 		}
-		steps = 1500
-	}
-	seeds := func() uint64 { return rand.Uint64() }
-	if s := os.Getenv("HELENUS_SEED"); s != "" {
-		var seed uint64
-		if _, err := fmt.Sscan(s, &seed); err != nil {
-			t.Fatal(err)
-		}
-		seeds = func() uint64 { return seed }
-		long = 0
+		seeds, steps = math.MaxInt, 1500
 	}
 	start := time.Now()
 	ops, runs, sets, said := 0, 0, len(variants), start
-	for i := 0; i < 2*len(variants) || time.Since(start) < long; i++ {
-		v, seed := variants[i%len(variants)], seeds()
-		if i%(2*len(variants)) >= len(variants) {
-			v = randomOptions(v, rand.New(rand.NewPCG(seed, 2)))
-			sets++
+	for seed := range harness.Seeds(t, seeds) {
+		for own, v := range eachVariant(variants, seed) {
+			if !t.Run(fmt.Sprint(own), func(t *testing.T) { ops += runModel(t, own, v, steps) }) {
+				t.Fatalf("1 difference in %d operations of %d runs; variant %q", ops, runs, v.name)
+			}
+			runs++
 		}
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { ops += runModel(t, seed, v, steps) })
-		if t.Failed() {
-			t.Fatalf("1 difference in %d operations of %d runs; variant %q, HELENUS_SEED=%d", ops, runs, v.name, seed)
-		}
-		runs++
+		sets += len(variants)
 		if time.Since(said) > 30*time.Second {
 			said = time.Now()
 			fmt.Printf("model: %d operations in %d runs, %v\n", ops, runs, time.Since(start).Round(time.Second))
+		}
+		if long > 0 && time.Since(start) > long {
+			break
 		}
 	}
 	t.Logf("%d operations in %d runs under %d sets of options, %v: 0 differences", ops, runs, sets, time.Since(start))

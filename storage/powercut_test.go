@@ -4,17 +4,17 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
-	"os"
 	"path"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/snapshot"
@@ -411,33 +411,18 @@ func runCuts(t testing.TB, seed uint64, v variant, steps, most int, where map[st
 }
 
 // TestPowerCuts cuts the power some hundred times, at random operations of writes, flushes, compactions, truncations,
-// schema changes and snapshots. HELENUS_CUTS=20000 sets the number of cuts (make powercuts); HELENUS_SEED repeats a
-// run.
+// schema changes and snapshots. HELENUS_CUTS=20000 sets the number of cuts (make powercuts).
 func TestPowerCuts(t *testing.T) {
-	want, start := 150, time.Now()
-	if s := os.Getenv("HELENUS_CUTS"); s != "" {
-		var err error
-		if want, err = strconv.Atoi(s); err != nil {
-			t.Fatal(err)
-		}
-	}
+	want, start := harness.Count(t, "HELENUS_CUTS", 150), time.Now()
 	n, where := 0, map[string]int{}
-	for i := 0; n < want; i++ {
-		v, seed := cutVariants[i%len(cutVariants)], rand.Uint64()
-		if s := os.Getenv("HELENUS_SEED"); s != "" {
-			if _, err := fmt.Sscan(s, &seed); err != nil {
-				t.Fatal(err)
-			}
-			if i == 2*len(cutVariants) {
-				break
+	for seed := range harness.Seeds(t, math.MaxInt) {
+		for own, v := range eachVariant(cutVariants, seed) {
+			if !t.Run(fmt.Sprint(own), func(t *testing.T) { n += runCuts(t, own, v, 60, min(300, 1+want/len(cutVariants)/2), where) }) {
+				t.Fatalf("a violation within %d power cuts; %s", n, v.name)
 			}
 		}
-		if i%(2*len(cutVariants)) >= len(cutVariants) {
-			v = randomOptions(v, rand.New(rand.NewPCG(seed, 2)))
-		}
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { n += runCuts(t, seed, v, 60, min(300, want-n), where) })
-		if t.Failed() {
-			t.Fatalf("a violation within %d power cuts; %s, HELENUS_SEED=%d", n, v.name, seed)
+		if n >= want {
+			break
 		}
 	}
 	t.Logf("%d power cuts, 0 violations, %v; before %v", n, time.Since(start), where)

@@ -9,6 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -135,6 +136,7 @@ func (x *largeRow) change(r *rand.Rand) {
 
 // TestSpansAgainstModel also holds that a row is seen if, and only if, any of its cells is live.
 func TestSpansAgainstModel(t *testing.T) {
+	harness.Tier2(t)
 	for seed := range uint64(6) {
 		r, x := rand.New(rand.NewPCG(seed, 1)), newLargeRow(t, 64<<10<<(seed%2*8))
 		for step := range 60 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/snapshot"
@@ -108,7 +109,7 @@ func (r *restoring) has(what, want string) {
 		if got := values(r.t, r.e, r.table); got != want {
 			r.t.Errorf("%s%s: %s, want %s", what, when, got, want)
 		}
-		waitFor(r.t, func() bool { return r.e.IndexBuilt(r.table.ID, r.table.Indexes[0].Name) })
+		harness.Await(r.t, "the index is built", func() bool { return r.e.IndexBuilt(r.table.ID, r.table.Indexes[0].Name) })
 		for row := range strings.FieldsSeq(want) {
 			v, _ := strconv.Atoi(row[strings.Index(row, "=")+1:])
 			if got := withValue(r.t, r.e, r.table, v); got != row {

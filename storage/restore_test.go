@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -76,7 +77,7 @@ func TestArchiveAndRestore(t *testing.T) {
 		}
 		return names
 	}
-	waitFor(t, func() bool { return len(archived()) >= len(kept)-2 && e.Stats().CommitLogBytes < 3*minSegment })
+	harness.Await(t, "the segments are archived", func() bool { return len(archived()) >= len(kept)-2 && e.Stats().CommitLogBytes < 3*minSegment })
 	e.Close()
 
 	to, _ := mustOpen(t, "/new", Options{FS: mem, MemtableSpace: 1 << 20}, table)
@@ -149,7 +150,7 @@ func TestArchivedLateExpiry(t *testing.T) {
 			return mem.Link(from, "/"+name)
 		}}, table)
 		mustApply(t, e, put(table, int32Value(1), [][]byte{int32Value(1)}, cell))
-		waitFor(t, func() bool { return e.archiver.CatchUp(t.Context(), true) })
+		harness.Await(t, "the archive catches up", func() bool { return e.archiver.CatchUp(t.Context(), true) })
 		if err := e.Close(); err != nil || len(names) == 0 {
 			t.Fatal(names, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -70,5 +71,5 @@ func TestStartWithUnwrittenChanges(t *testing.T) {
 	e, _ = mustOpen(t, "/d", o, table)
 	defer e.Close()
 	full.Store(false)
-	waitFor(t, func() bool { return len(capturedKeys(t, e)) == 1 })
+	harness.Await(t, "the write is captured", func() bool { return len(capturedKeys(t, e)) == 1 })
 }

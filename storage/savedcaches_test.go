@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/savedcache"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -46,7 +47,7 @@ func TestSavedCaches(t *testing.T) {
 		e, _ = mustOpen(t, "/d", opts, table)
 	}
 	reopen()
-	waitFor(t, func() bool { s := e.Stats(); return s.Cache.Keys == partitions && s.RowCache.Entries == 200 })
+	harness.Await(t, "the caches are loaded", func() bool { s := e.Stats(); return s.Cache.Keys == partitions && s.RowCache.Entries == 200 })
 	before := e.Stats().Cache
 	e.ClearRows()
 	read(0, partitions)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -104,7 +105,7 @@ func TestSnapshot(t *testing.T) {
 	if got := listed(t, e); got != "s1/a:2 s1/b:1 s2/b:1" {
 		t.Errorf("after truncate, drop and restart %q", got)
 	}
-	waitFor(t, func() bool {
+	harness.Await(t, "only the snapshots keep the SSTables", func() bool {
 		all, err := e.Snapshots().List()
 		return err == nil && all[0].TablesFreed > 0 && all[1].TablesFreed > 0
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -177,6 +178,7 @@ func (w *viewWriter) mutation() request.Mutation {
 // TestViews writes at random to a table with views, with flushes, compactions and restarts in between. After each write
 // the views must match the table's rows, including timestamps.
 func TestViews(t *testing.T) {
+	harness.Tier2(t)
 	for seed := range uint64(60) {
 		w := &viewWriter{r: rand.New(rand.NewPCG(seed, 1)), late: seed%2 == 0}
 		base, all := viewedTables(math.MaxInt32) // gc_grace_seconds prevents purging, which could reveal older data

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -97,7 +98,7 @@ func TestOlderSchema(t *testing.T) {
 						t.Errorf("%s: %v still wait", v.name, stats.Waiting)
 					}
 				}
-				waitFor(t, func() bool { return e.IndexBuilt(table.ID, table.Indexes[0].Name) })
+				harness.Await(t, "the index is built", func() bool { return e.IndexBuilt(table.ID, table.Indexes[0].Name) })
 				if all, indexed := values(t, e, table), withValue(t, e, table, 7); all != "1/1=7 1/2=7" || indexed != all {
 					t.Errorf("%s, restart %v, look %d: rows %q, by the index %q", v.name, restart, i, all, indexed)
 				}

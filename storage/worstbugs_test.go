@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -120,40 +121,40 @@ func TestDeletionIsRead(t *testing.T) {
 // TestReverseOverBlocks is CASSANDRA-14513 and -13340: slices of a partition with many index blocks and nested
 // deletions must return the same rows in both directions.
 func TestReverseOverBlocks(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	table := kvTable("a")
-	e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), ColumnIndexSize: 64, Compaction: CompactionOptions{Paused: true}}, table)
-	defer e.Close()
-	for round := range 3 {
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		table := kvTable("a")
+		e, _ := mustOpen(t, "/d", Options{FS: vfs.NewMem(), ColumnIndexSize: 64, Compaction: CompactionOptions{Paused: true}}, table)
+		defer e.Close()
+		for round := range 3 {
+			for range 300 {
+				mustApply(t, e, kv(table, 1, r.IntN(400), round, r.Int64N(100)))
+			}
+			for range 30 {
+				lo := r.IntN(400)
+				mustApply(t, e, mutate(table, 1, func(b *request.Builder) {
+					b.DeleteRange(row.Slice{
+						Start: row.Bound{Values: [][]byte{int32Value(lo)}, Inclusive: r.IntN(2) == 0},
+						End:   row.Bound{Values: [][]byte{int32Value(lo + r.IntN(100))}, Inclusive: r.IntN(2) == 0},
+					}, row.Deletion{Timestamp: r.Int64N(100), Local: 1})
+				}))
+			}
+			mustFlush(t, e, table.ID)
+		}
 		for range 300 {
-			mustApply(t, e, kv(table, 1, r.IntN(400), round, r.Int64N(100)))
-		}
-		for range 30 {
-			lo := r.IntN(400)
-			mustApply(t, e, mutate(table, 1, func(b *request.Builder) {
-				b.DeleteRange(row.Slice{
-					Start: row.Bound{Values: [][]byte{int32Value(lo)}, Inclusive: r.IntN(2) == 0},
-					End:   row.Bound{Values: [][]byte{int32Value(lo + r.IntN(100))}, Inclusive: r.IntN(2) == 0},
-				}, row.Deletion{Timestamp: r.Int64N(100), Local: 1})
-			}))
-		}
-		mustFlush(t, e, table.ID)
-	}
-	for range 300 {
-		lo, hi := r.IntN(400), r.IntN(400)
-		read := request.Read{Table: table, Keys: [][]byte{int32Value(1)}, Slices: []row.Slice{{
-			Start: row.Bound{Values: [][]byte{int32Value(min(lo, hi))}, Inclusive: true}, End: row.Bound{Values: [][]byte{int32Value(max(lo, hi) + 1)}},
-		}}}
-		forward := readAllOf(t, e, &read, nil)
-		read.Reversed = true
-		backward := readAllOf(t, e, &read, nil)
-		for i := range backward {
-			slices.Reverse(backward[i].rows)
-		}
-		if !same(forward, backward) {
-			t.Fatalf("rows %d to %d: forward\n%sbackward\n%s", lo, hi, show(table, forward), show(table, backward))
+			lo, hi := r.IntN(400), r.IntN(400)
+			read := request.Read{Table: table, Keys: [][]byte{int32Value(1)}, Slices: []row.Slice{{
+				Start: row.Bound{Values: [][]byte{int32Value(min(lo, hi))}, Inclusive: true}, End: row.Bound{Values: [][]byte{int32Value(max(lo, hi) + 1)}},
+			}}}
+			forward := readAllOf(t, e, &read, nil)
+			read.Reversed = true
+			backward := readAllOf(t, e, &read, nil)
+			for i := range backward {
+				slices.Reverse(backward[i].rows)
+			}
+			if !same(forward, backward) {
+				t.Fatalf("rows %d to %d: forward\n%sbackward\n%s", lo, hi, show(table, forward), show(table, backward))
+			}
 		}
 	}
 }
@@ -423,13 +424,14 @@ func TestTornSegment(t *testing.T) {
 // table with a missing file must not start, and data that the corrupt table had deleted must not reappear (Scylla
 // #2606).
 func TestCorruptTable(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	for _, compression := range []map[string]string{
-		{"enabled": "false"}, {"class": "LZ4Compressor", "chunk_length_in_kb": "4"}, {"class": "ZstdCompressor", "chunk_length_in_kb": "4"},
-	} {
-		testCorruptTable(t, r, compression)
+	harness.Tier2(t)
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		for _, compression := range []map[string]string{
+			{"enabled": "false"}, {"class": "LZ4Compressor", "chunk_length_in_kb": "4"}, {"class": "ZstdCompressor", "chunk_length_in_kb": "4"},
+		} {
+			testCorruptTable(t, r, compression)
+		}
 	}
 }
 

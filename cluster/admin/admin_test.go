@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // fakeNode records its calls. Methods that no test needs panic.
@@ -149,6 +150,7 @@ func TestVerbs(t *testing.T) {
 
 // TestProfile expects a compressed pprof profile.
 func TestProfile(t *testing.T) {
+	harness.Tier2(t)
 	_, answer := send(New(newFake(), Options{Log: slog.New(slog.DiscardHandler)}), nil, "profile", `{"seconds":1}`)
 	var p Profiled
 	if err := json.Unmarshal([]byte(answer), &p); err != nil || len(p.CPU) < 2 || p.CPU[0] != 0x1f || p.CPU[1] != 0x8b {
@@ -241,11 +243,9 @@ func TestServe(t *testing.T) {
 		resp.Body.Close()
 		answered <- resp.StatusCode
 	}()
-	for len(s.requests) == 0 {
-		time.Sleep(time.Millisecond)
-	}
+	harness.Await(t, "the verb is in flight", func() bool { return len(s.requests) > 0 })
 	time.AfterFunc(50*time.Millisecond, func() { close(f.block) })
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), harness.Patience)
 	defer cancel()
 	if err := s.Close(ctx); err != nil {
 		t.Error(err)

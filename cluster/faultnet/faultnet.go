@@ -11,10 +11,14 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/dialer"
 )
 
 // Network carries the connections between one node and all others. Its methods may be called from any goroutine.
 type Network struct {
+	dial dialer.Func
+
 	mu sync.Mutex // guards the rest
 	// This channel is a gate: before each read or write, a connection receives from the channel. So traffic passes while the channel is
 	// closed. Pull stops traffic by replacing the channel with a new, open one.
@@ -29,9 +33,9 @@ type Network struct {
 	turned chan struct{}
 }
 
-// New returns a Network that lets all traffic pass.
-func New() *Network {
-	c := &Network{in: make(chan struct{}), conns: map[*conn]struct{}{}, turned: make(chan struct{})}
+// New returns a Network that lets all traffic pass. It opens its connections with dial.
+func New(dial dialer.Func) *Network {
+	c := &Network{dial: dial, in: make(chan struct{}), conns: map[*conn]struct{}{}, turned: make(chan struct{})}
 	close(c.in)
 	return c
 }
@@ -102,8 +106,7 @@ func (c *Network) Dial(ctx context.Context, network, address string) (net.Conn, 
 	if !c.delay(ctx.Done()) || !c.wait(ctx.Done()) {
 		return nil, cmp.Or(context.Cause(ctx), net.ErrClosed)
 	}
-	var d net.Dialer
-	nc, err := d.DialContext(ctx, network, address)
+	nc, err := c.dial(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestNetwork checks that data sent while a cable is pulled arrives after Plug, and that Cut closes connections and
@@ -15,7 +17,7 @@ func TestNetwork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := New()
+	c := New(harness.Dialer(t))
 	l = c.Listener(l)
 	defer l.Close()
 	accepted := make(chan net.Conn, 1)
@@ -93,7 +95,7 @@ func TestNetwork(t *testing.T) {
 // TestSlow checks that what comes in through a slow cable is late, and that it arrives at once when the cable is fast again.
 func TestSlow(t *testing.T) {
 	near, far := net.Pipe()
-	c := New()
+	c := New(harness.Dialer(t))
 	slow, err := c.wrap(near)
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // issue returns a certificate for 127.0.0.1 and a SPIFFE identity. Without an issuer it signs itself.
@@ -79,23 +80,29 @@ func (s *stores) client(own ...tls.Certificate) *tls.Config {
 
 func TestRenewedKeystore(t *testing.T) {
 	t.Parallel()
-	files := newStores(t)
-	s := startSite(t, 2, files.block("client", "enabled: true")+files.block("server", "internode_encryption: all"))
-	shown := func() string {
-		c, err := tls.Dial("tcp", s.Nodes[0].Address().String(), files.client())
+	harness.Bubble(t, func(t *testing.T) {
+		files := newStores(t)
+		s := startSite(t, 2, files.block("client", "enabled: true")+files.block("server", "internode_encryption: all"))
+		shown := func() string {
+			plain, err := harness.Dial(t, s.Nodes[0].Address().String())
+			check(t, err)
+			trust := files.client()
+			trust.ServerName = s.Nodes[0].Host()
+			c := tls.Client(plain, trust)
+			check(t, c.Handshake())
+			defer c.Close()
+			return c.ConnectionState().PeerCertificates[0].Subject.CommonName
+		}
+		old, err := s.Dial(0, client.Options{TLS: files.client()})
 		check(t, err)
-		defer c.Close()
-		return c.ConnectionState().PeerCertificates[0].Subject.CommonName
-	}
-	old, err := s.dial(0, client.Options{TLS: files.client()})
-	check(t, err)
-	check(t, os.WriteFile(files.key, []byte("0 half a file"), 0o600))
-	out, _ := s.tryTool(0, "reloadssl")
-	contains(t, out, "client_encryption_options.keystore", "server_encryption_options.keystore")
-	contains(t, shown(), "first")
-	files.renew(t, "second")
-	s.tool(0, "reloadssl")
-	contains(t, shown(), "second")
-	contains(t, s.logged(), "new certificates for connections between nodes")
-	s.run(old, createKeyspace, createTable, "SELECT * FROM ks.t")
+		check(t, os.WriteFile(files.key, []byte("0 half a file"), 0o600))
+		out, _ := s.TryTool(0, "reloadssl")
+		contains(t, out, "client_encryption_options.keystore", "server_encryption_options.keystore")
+		contains(t, shown(), "first")
+		files.renew(t, "second")
+		s.Tool(0, "reloadssl")
+		contains(t, shown(), "second")
+		contains(t, s.Logged(), "new certificates for connections between nodes")
+		s.Run(old, createKeyspace, createTable, "SELECT * FROM ks.t")
+	})
 }

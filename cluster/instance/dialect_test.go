@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const dialect6 = "cql_dialect: 6.0\n"
@@ -14,47 +15,50 @@ const dialect6 = "cql_dialect: 6.0\n"
 // TestDefaultDialect checks that who tests here does not get away with more than Cassandra 5.0 allows.
 func TestDefaultDialect(t *testing.T) {
 	t.Parallel()
-	old, later := startSite(t, 1, ""), startSite(t, 1, dialect6)
-	a, b := old.login(""), later.login("")
-	old.run(a, createKeyspace, createTable)
-	later.run(b, createKeyspace, createTable)
-	for _, text := range []string{
-		"SELECT * FROM ks.t WHERE k BETWEEN 1 AND 2 ALLOW FILTERING", "SELECT * FROM ks.t WHERE v != 'a' ALLOW FILTERING",
-		"SELECT * FROM ks.t WHERE v NOT IN ('a') ALLOW FILTERING", "SELECT * FROM ks.t WHERE v LIKE 'a%' ALLOW FILTERING",
-		"SELECT length(v) FROM ks.t", "SELECT * FROM ks.t BYPASS CACHE", "SELECT * FROM ks.t BYPASS CACHE USING TIMEOUT 10s",
-		"DELETE FROM ks.t USING TIMEOUT 10s WHERE k = 1", "CREATE TABLE ks.u LIKE ks.t", "COMMENT ON TABLE ks.t IS 'x'",
-		"ALTER TABLE ks.t ALTER v CHECK NOT NULL",
-	} {
-		if _, err := a.Query(text); err == nil {
-			t.Errorf("5.0 takes %s", text)
+	harness.Bubble(t, func(t *testing.T) {
+		old, later := startSite(t, 1, ""), startSite(t, 1, dialect6)
+		a, b := old.Login(""), later.Login("")
+		old.Run(a, createKeyspace, createTable)
+		later.Run(b, createKeyspace, createTable)
+		for _, text := range []string{
+			"SELECT * FROM ks.t WHERE k BETWEEN 1 AND 2 ALLOW FILTERING", "SELECT * FROM ks.t WHERE v != 'a' ALLOW FILTERING",
+			"SELECT * FROM ks.t WHERE v NOT IN ('a') ALLOW FILTERING", "SELECT * FROM ks.t WHERE v LIKE 'a%' ALLOW FILTERING",
+			"SELECT length(v) FROM ks.t", "SELECT * FROM ks.t BYPASS CACHE", "SELECT * FROM ks.t BYPASS CACHE USING TIMEOUT 10s",
+			"DELETE FROM ks.t USING TIMEOUT 10s WHERE k = 1", "CREATE TABLE ks.u LIKE ks.t", "COMMENT ON TABLE ks.t IS 'x'",
+			"ALTER TABLE ks.t ALTER v CHECK NOT NULL",
+		} {
+			if _, err := a.Query(text); err == nil {
+				t.Errorf("5.0 takes %s", text)
+			}
+			later.Run(b, text)
 		}
-		later.run(b, text)
-	}
-	for _, text := range []string{
-		"CREATE TABLE ks.full_mode (k int PRIMARY KEY) WITH transactional_mode = 'full'", "SELECT * FROM ks.t WITH excluded_indexes = {}",
-		"BEGIN TRANSACTION SELECT * FROM ks.full_mode WHERE k = 1; COMMIT TRANSACTION",
-	} {
-		old.refused(a, text, cql.CodeSyntax, "needs cql_dialect: 6.0")
-		later.run(b, text)
-	}
+		for _, text := range []string{
+			"CREATE TABLE ks.full_mode (k int PRIMARY KEY) WITH transactional_mode = 'full'", "SELECT * FROM ks.t WITH excluded_indexes = {}",
+			"BEGIN TRANSACTION SELECT * FROM ks.full_mode WHERE k = 1; COMMIT TRANSACTION",
+		} {
+			old.refused(a, text, cql.CodeSyntax, "needs cql_dialect: 6.0")
+			later.Run(b, text)
+		}
+	})
 }
 
 // TestUsingTimeout lets statements end before the node's own timeouts: in a slow scan, and for want of a replica.
 func TestUsingTimeout(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	s := startSite(t, 2, dialect6+withFunctions+"user_defined_functions_fail_timeout: 60s\n"+
 		"read_request_timeout: 60s\nrange_request_timeout: 60s\nwrite_request_timeout: 60s\n")
-	c := s.login("")
-	s.run(c, replicated("2"), createTable,
+	c := s.Login("")
+	s.Run(c, replicated("2"), createTable,
 		"CREATE FUNCTION ks.slow (n int) CALLED ON NULL INPUT RETURNS int LANGUAGE java AS 'int x = n; for (int i = 0; i < 100000; i++) x = x * 31 + i; return x;'")
 	for k := range 1000 {
-		s.run(c, fmt.Sprintf("INSERT INTO ks.t (k) VALUES (%d)", k))
+		s.Run(c, fmt.Sprintf("INSERT INTO ks.t (k) VALUES (%d)", k))
 	}
 	late := func(text string, code cql.ErrorCode) {
 		t.Helper()
 		began := time.Now()
 		_, err := queryAt(c, cql.All, text)
-		if e, ok := errors.AsType[*cql.Error](err); !ok || e.Code != code || time.Since(began) > 20*time.Second {
+		if e, ok := errors.AsType[*cql.Error](err); !ok || e.Code != code || time.Since(began) > harness.TimeLimit(20*time.Second) {
 			t.Errorf("%s: %v after %v", text, err, time.Since(began))
 		}
 	}

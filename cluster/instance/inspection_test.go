@@ -14,22 +14,23 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // awaitUnsafe waits until exactly the named checks are unsafe, and returns their findings.
-func (s *site) awaitUnsafe(names string) (found []admin.Finding) {
-	s.t.Helper()
+func (s *testSite) awaitUnsafe(names string) (found []admin.Finding) {
+	s.T.Helper()
 	var last string
 	defer func() {
-		if s.t.Failed() {
-			s.t.Log(last)
+		if s.T.Failed() {
+			s.T.Log(last)
 		}
 	}()
-	eventually(s.t, "the unsafe checks "+names, func() bool {
+	harness.Await(s.T, "the unsafe checks "+names, func() bool {
 		var result admin.Checkup
 		var unsafe []string
-		last, _ = s.tryTool(0, "checkup -F json")
-		check(s.t, json.Unmarshal([]byte(last), &result))
+		last, _ = s.TryTool(0, "checkup -F json")
+		check(s.T, json.Unmarshal([]byte(last), &result))
 		found = nil
 		for _, c := range result.Checks {
 			if c.Verdict == admin.Unsafe {
@@ -55,53 +56,56 @@ func eachNode(change func(number int, c *config.Config)) func(*localring.Options
 }
 
 func TestCheckupOfDefaults(t *testing.T) {
-	spareport.NeedAddresses(t) // the page shows three addresses
-	s := startSite(t, 3, "", eachNode(func(number int, c *config.Config) { c.Rack = fmt.Sprint("r", number%2) }))
-	s.awaitUnsafe("logins permissions node-port roles disk")
-	out, code := s.tryTool(0, "checkup")
-	if code != 3 {
-		t.Errorf("exit code %d", code)
-	}
-	page, err := os.ReadFile("../../docs/production.md")
-	check(t, err)
-	contains(t, out, strings.SplitAfter(strings.TrimPrefix(strings.Split(string(page), "```")[1], "text"), "\n")...)
+	harness.Bubble(t, func(t *testing.T) {
+		spareport.NeedAddresses(t) // the page shows three addresses
+		s := startSite(t, 3, "", eachNode(func(number int, c *config.Config) { c.Rack = fmt.Sprint("r", number%2) }))
+		s.awaitUnsafe("logins permissions node-port roles disk")
+		out, code := s.TryTool(0, "checkup")
+		if code != 3 {
+			t.Errorf("exit code %d", code)
+		}
+		page, err := os.ReadFile("../../docs/production.md")
+		check(t, err)
+		contains(t, out, strings.SplitAfter(strings.TrimPrefix(strings.Split(string(page), "```")[1], "text"), "\n")...)
 
-	c := s.login("")
-	s.run(c, "CREATE KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}")
-	contains(t, s.awaitUnsafe("logins permissions node-port roles racks disk"), "Rack r1 of datacenter1 holds 2 of the 3 replicas of some rows of ks")
+		c := s.Login("")
+		s.Run(c, "CREATE KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}")
+		contains(t, s.awaitUnsafe("logins permissions node-port roles racks disk"), "Rack r1 of datacenter1 holds 2 of the 3 replicas of some rows of ks")
+	})
 }
 
 // TestCheckupFollowsFixes runs the commands that the findings name. The nodes are in memory, so the check disk stays unsafe.
 func TestCheckupFollowsFixes(t *testing.T) {
+	harness.Tier2(t)
 	spareport.NeedAddresses(t)
 	const secret = "0123456789abcdef0123456789abcdef"
 	file := filepath.Join(t.TempDir(), "secret")
 	check(t, os.WriteFile(file, []byte(secret), 0o600))
 	s := startSite(t, 3, withLogins+fmt.Sprintf("authorizer: CassandraAuthorizer\ninternode_secret_file: %q\nread_request_timeout: 20000ms\n", file))
-	c := s.login("cassandra")
-	s.run(c, createKeyspace)
+	c := s.Login("cassandra")
+	s.Run(c, createKeyspace)
 	for _, f := range s.awaitUnsafe("logins roles replication disk") {
 		if f.Command != "" {
-			s.run(c, f.Command)
+			s.Run(c, f.Command)
 		}
 	}
 	s.awaitUnsafe("disk")
 
-	s.tool(1, "settimeout read 21000")
-	s.tool(2, "setguardrailsconfig allow_filtering_enabled false")
+	s.Tool(1, "settimeout read 21000")
+	s.Tool(2, "setguardrailsconfig allow_filtering_enabled false")
 	contains(t, s.awaitUnsafe("disk settings"), "read_request_timeout is 20s on 127.0.0.1 and 127.0.0.3; 21s on 127.0.0.2.", "allow_filtering_enabled is true on")
-	s.tool(1, "settimeout read 20000")
-	s.tool(2, "setguardrailsconfig allow_filtering_enabled true")
-	s.tool(1, "pauseautorepair")
+	s.Tool(1, "settimeout read 20000")
+	s.Tool(2, "setguardrailsconfig allow_filtering_enabled true")
+	s.Tool(1, "pauseautorepair")
 	contains(t, s.awaitUnsafe("repairs disk"), "paused on 127.0.0.2.")
-	s.tool(1, "resumeautorepair")
+	s.Tool(1, "resumeautorepair")
 	s.awaitUnsafe("disk")
 
-	eventually(t, "the end of the moves", func() bool {
-		out, _ := s.tryTool(0, "checkup")
+	harness.Await(t, "the end of the moves", func() bool {
+		out, _ := s.TryTool(0, "checkup")
 		return strings.Contains(out, "12 ok, 1 unsafe, 0 unknown")
 	})
-	s.run(c, createTable+" WITH gc_grace_seconds = 2")
+	s.Run(c, createTable+" WITH gc_grace_seconds = 2")
 	check(t, s.Nodes[2].Kill())
 	found := s.awaitUnsafe("nodes repairs disk")
 	contains(t, found, "Node 127.0.0.3 is down.", "Ranges of ks were not repaired in time", "Not checked on 127.0.0.3.")
@@ -110,41 +114,45 @@ func TestCheckupFollowsFixes(t *testing.T) {
 	}
 
 	for verb, want := range map[string]int{"checkup": http.StatusUnauthorized, "vitals": http.StatusOK} {
-		res, err := http.Post(s.Nodes[0].ConsoleURL()+"v1/"+verb, "application/json", nil)
+		res, err := harness.HTTP(s.T).Post(s.Nodes[0].ConsoleURL()+"v1/"+verb, "application/json", nil)
 		check(t, err)
 		if res.Body.Close(); res.StatusCode != want {
 			t.Errorf("%s without a login: %s", verb, res.Status)
 		}
 	}
-	contains(t, s.tool(0, "vitals"), "silence: down", "memory_limit: ")
+	contains(t, s.Tool(0, "vitals"), "silence: down", "memory_limit: ")
 }
 
 func TestCheckupCountsRepairsByHand(t *testing.T) {
-	s := startSite(t, 2, "auto_repair: false\n")
-	s.run(s.login(""), "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}", createTable)
-	contains(t, s.awaitUnsafe("logins permissions node-port roles repairs disk"), "Set auto_repair: true")
-	s.tool(0, "repair --full")
-	s.awaitUnsafe("logins permissions node-port roles disk")
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 2, "auto_repair: false\n")
+		s.Run(s.Login(""), "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}", createTable)
+		contains(t, s.awaitUnsafe("logins permissions node-port roles repairs disk"), "Set auto_repair: true")
+		s.Tool(0, "repair --full")
+		s.awaitUnsafe("logins permissions node-port roles disk")
+	})
 }
 
 // TestSharedSettings holds that the checklist compares settings that exist, and sees when one is not at its default.
 func TestSharedSettings(t *testing.T) {
-	spareport.NeedAddresses(t)
-	for _, name := range checkup.SharedSettings() {
-		if standard := config.Spelling(name, ""); !config.Honoured(name) || config.Spelling(name, standard) != standard {
-			t.Errorf("%s, by default %q", name, standard)
+	harness.Bubble(t, func(t *testing.T) {
+		spareport.NeedAddresses(t)
+		for _, name := range checkup.SharedSettings() {
+			if standard := config.Spelling(name, ""); !config.Honoured(name) || config.Spelling(name, standard) != standard {
+				t.Errorf("%s, by default %q", name, standard)
+			}
 		}
-	}
-	s := startSite(t, 2, "", eachNode(func(number int, c *config.Config) {
-		if number == 2 {
-			check(t, c.SetByName(map[string]string{
-				"authenticator": "PasswordAuthenticator", "cql_dialect": "6.0", "max_hint_window": "180m", "max_mutation_size": "1MiB", "default_keyspace_rf": "2",
-			}, nil))
+		s := startSite(t, 2, "", eachNode(func(number int, c *config.Config) {
+			if number == 2 {
+				check(t, c.SetByName(map[string]string{
+					"authenticator": "PasswordAuthenticator", "cql_dialect": "6.0", "max_hint_window": "180m", "max_mutation_size": "1MiB", "default_keyspace_rf": "2",
+				}, nil))
+			}
+		}))
+		found := fmt.Sprint(s.awaitUnsafe("logins permissions node-port roles disk settings"))
+		contains(t, found, "authenticator is AllowAllAuthenticator on 127.0.0.1; PasswordAuthenticator on 127.0.0.2", "cql_dialect is", "max_mutation_size is", "default_keyspace_rf is")
+		if strings.Contains(found, "max_hint_window") {
+			t.Errorf("180m differs from 3h: %s", found)
 		}
-	}))
-	found := fmt.Sprint(s.awaitUnsafe("logins permissions node-port roles disk settings"))
-	contains(t, found, "authenticator is AllowAllAuthenticator on 127.0.0.1; PasswordAuthenticator on 127.0.0.2", "cql_dialect is", "max_mutation_size is", "default_keyspace_rf is")
-	if strings.Contains(found, "max_hint_window") {
-		t.Errorf("180m differs from 3h: %s", found)
-	}
+	})
 }

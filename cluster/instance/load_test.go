@@ -7,19 +7,21 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestLoads runs the loads of helenus bench against a node and a ring. A burst must leave all rows as they were.
 func TestLoads(t *testing.T) {
+	harness.Tier2(t)
 	const rows = 12_345
 	for _, nodes := range []int{1, 3} {
 		s := startSite(t, nodes, "write_request_timeout: 30s\nread_request_timeout: 30s\n")
-		c := s.login("")
-		s.run(c, "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}")
+		c := s.Login("")
+		s.Run(c, "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}")
 		o := bench.Options{Addr: s.Nodes[0].Address().String(), Rows: rows, Width: 3, Workers: 4, Duration: 300 * time.Millisecond, Consistency: cql.One}
 		run := func(o bench.Options, workload string) *bench.Report {
 			o.Workload = workload
-			r, err := bench.Run(t.Context(), o)
+			r, err := bench.Run(harness.Context(t), o)
 			if check(t, err); r.Errors > 0 || r.Operations == 0 {
 				t.Errorf("%+v", r)
 			}
@@ -31,7 +33,7 @@ func TestLoads(t *testing.T) {
 		run(text, "mixed")
 
 		burst.Workload, burst.Rate = "mixed", 5e6
-		b, err := bench.Burst(t.Context(), burst)
+		b, err := bench.Burst(harness.Context(t), burst)
 		if check(t, err); b.Answered.PerSecond == 0 {
 			t.Errorf("%d nodes: %+v", nodes, b)
 		}
@@ -40,7 +42,7 @@ func TestLoads(t *testing.T) {
 		if r := run(scan, "query"); r.Rows != rows*r.Operations {
 			t.Errorf("%d nodes: %d rows in %d scans", nodes, r.Rows, r.Operations)
 		}
-		if sum := binary.BigEndian.Uint64(s.run(c, "SELECT sum(ck) FROM bench.data").Rows[0][0]); sum != rows*(rows-1)/2 {
+		if sum := binary.BigEndian.Uint64(s.Run(c, "SELECT sum(ck) FROM bench.data").Rows[0][0]); sum != rows*(rows-1)/2 {
 			t.Errorf("%d nodes: the sum of the keys is %d", nodes, sum)
 		}
 	}

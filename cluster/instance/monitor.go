@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -59,7 +58,7 @@ func (m *monitor) start(f *Options, native *nativeTransport) error {
 	if f.MetricsAddress == "" {
 		return nil
 	}
-	l, err := net.Listen("tcp", f.MetricsAddress)
+	l, err := native.open(f.MetricsAddress)
 	if err != nil {
 		return ConfigError{fmt.Errorf("%s: %w", f.name("metrics-address"), err)}
 	}

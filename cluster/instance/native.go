@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
 	"github.com/helenusdb/helenus/storage/crypt"
@@ -45,7 +46,7 @@ type nativeTransport struct {
 	log        *slog.Logger
 	failed     chan error // receives the error of an unexpected stop
 
-	mu sync.Mutex // held while the CQL server is turned on or off; guards the next four fields
+	mu longlock.Mutex // held while the CQL server is turned on or off; guards the next four fields
 	// This listener keeps the client port bound between Launch and the first call of Start. During that time it refuses all connections.
 	// The field is nil afterwards.
 	listener     net.Listener

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func openPlain(name string) (io.ReadCloser, error) { return os.Open(name) }
@@ -24,7 +25,7 @@ func openPlain(name string) (io.ReadCloser, error) { return os.Open(name) }
 // traffic sends requests of all kinds, including some that fail.
 func traffic(t *testing.T, address string) {
 	t.Helper()
-	c, err := client.Dial(t.Context(), address, client.Options{User: "cassandra", Password: "cassandra"})
+	c, err := client.Dial(harness.Context(t), address, client.Options{User: "cassandra", Password: "cassandra"})
 	check(t, err)
 	defer c.Close()
 	for _, text := range []string{
@@ -54,8 +55,8 @@ func traffic(t *testing.T, address string) {
 		check(t, err)
 		paged.PagingState = res.PagingState
 	}
-	client.Dial(t.Context(), address, client.Options{User: "bob", Password: "wrong"})
-	bob, err := client.Dial(t.Context(), address, client.Options{User: "bob", Password: "hunter2"})
+	client.Dial(harness.Context(t), address, client.Options{User: "bob", Password: "wrong"})
+	bob, err := client.Dial(harness.Context(t), address, client.Options{User: "bob", Password: "hunter2"})
 	check(t, err)
 	defer bob.Close()
 	bob.Query("DROP TABLE ks.t")
@@ -77,100 +78,107 @@ func readFolder(t *testing.T, dir string) string {
 // TestAuditLog compares the log of traffic with the lines that FileAuditLogger of Cassandra 5.0.6 wrote for it.
 func TestAuditLog(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	s := startSite(t, 1, withLogins+fmt.Sprintf("authorizer: CassandraAuthorizer\n"+
-		"audit_logging_options: {enabled: true, audit_logs_dir: %q, logger: [{class_name: FileAuditLogger}]}\n", dir))
-	traffic(t, s.Nodes[0].Address().String())
-	s.tool(0, "disableauditlog")
-	recorded, err := os.ReadFile("testdata/audit.txt")
-	check(t, err)
-	varying := regexp.MustCompile(`(host:|source:|port:|timestamp:)[/0-9.:]+|[-0-9a-f]{36}`)
-	lines := func(log string) []string { return strings.Split(varying.ReplaceAllString(log, "$1"), "\n") }
-	got, want := lines(readFolder(t, dir)), lines(string(recorded))
-	for i := range min(len(got), len(want)) { // the last of each is empty
-		if got[i] != want[i] {
-			t.Errorf("line %d:\n got %s\nwant %s", i+1, got[i], want[i])
+	harness.Bubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := startSite(t, 1, withLogins+fmt.Sprintf("authorizer: CassandraAuthorizer\n"+
+			"audit_logging_options: {enabled: true, audit_logs_dir: %q, logger: [{class_name: FileAuditLogger}]}\n", dir))
+		traffic(t, s.Nodes[0].Address().String())
+		s.Tool(0, "disableauditlog")
+		recorded, err := os.ReadFile("testdata/audit.txt")
+		check(t, err)
+		varying := regexp.MustCompile(`(host:|source:|port:|timestamp:)[/0-9.:]+|[-0-9a-f]{36}`)
+		lines := func(log string) []string { return strings.Split(varying.ReplaceAllString(log, "$1"), "\n") }
+		got, want := lines(readFolder(t, dir)), lines(string(recorded))
+		for i := range min(len(got), len(want)) { // the last of each is empty
+			if got[i] != want[i] {
+				t.Errorf("line %d:\n got %s\nwant %s", i+1, got[i], want[i])
+			}
 		}
-	}
+	})
 }
 
 func TestAuditFilters(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	s := startSite(t, 1, withLogins+fmt.Sprintf("audit_logging_options: {audit_logs_dir: %q}\n", dir))
-	c := s.login("cassandra")
-	s.run(c, createKeyspace, createTable, createAlice)
-	s.tool(0, "enableauditlog --included-categories dml,dcl --excluded-users alice")
-	for _, wrong := range []string{"--archive-command true", "--included-categories ALL", "--logger Mine", "--max-log-size 0"} {
-		if _, code := s.tryTool(0, "enableauditlog "+wrong); code == 0 {
-			t.Errorf("%s is accepted", wrong)
+	harness.Bubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := startSite(t, 1, withLogins+fmt.Sprintf("audit_logging_options: {audit_logs_dir: %q}\n", dir))
+		c := s.Login("cassandra")
+		s.Run(c, createKeyspace, createTable, createAlice)
+		s.Tool(0, "enableauditlog --included-categories dml,dcl --excluded-users alice")
+		for _, wrong := range []string{"--archive-command true", "--included-categories ALL", "--logger Mine", "--max-log-size 0"} {
+			if _, code := s.TryTool(0, "enableauditlog "+wrong); code == 0 {
+				t.Errorf("%s is accepted", wrong)
+			}
 		}
-	}
-	contains(t, fmt.Sprintf("%s", s.run(c, "SELECT * FROM system_views.settings").Rows), "[audit_logging_options.enabled true]")
-	const batch = "BEGIN BATCH INSERT INTO ks.t (k, v) VALUES (1, '\"\n\\') APPLY BATCH"
-	s.run(s.login("alice"), batch)
-	s.run(c, "USE system", "SELECT * FROM ks.t", batch, "ALTER ROLE alice WITH PASSWORD /* new */ = $$it's$$ AND SUPERUSER = true")
-	check(t, s.Close())
-	var got []string
-	for line := range strings.Lines(readFolder(t, dir)) {
-		var e struct{ Operation string }
-		check(t, json.Unmarshal([]byte(line), &e))
-		got = append(got, e.Operation)
-	}
-	if !slices.Equal(got, []string{batch, "ALTER ROLE alice WITH PASSWORD /* new */ = '*******' AND SUPERUSER = true"}) {
-		t.Errorf("%q", got)
-	}
+		contains(t, fmt.Sprintf("%s", s.Run(c, "SELECT * FROM system_views.settings").Rows), "[audit_logging_options.enabled true]")
+		const batch = "BEGIN BATCH INSERT INTO ks.t (k, v) VALUES (1, '\"\n\\') APPLY BATCH"
+		s.Run(s.Login("alice"), batch)
+		s.Run(c, "USE system", "SELECT * FROM ks.t", batch, "ALTER ROLE alice WITH PASSWORD /* new */ = $$it's$$ AND SUPERUSER = true")
+		check(t, s.Close())
+		var got []string
+		for line := range strings.Lines(readFolder(t, dir)) {
+			var e struct{ Operation string }
+			check(t, json.Unmarshal([]byte(line), &e))
+			got = append(got, e.Operation)
+		}
+		if !slices.Equal(got, []string{batch, "ALTER ROLE alice WITH PASSWORD /* new */ = '*******' AND SUPERUSER = true"}) {
+			t.Errorf("%q", got)
+		}
+	})
 }
 
 func TestFullQueryLog(t *testing.T) {
 	t.Parallel()
-	dir, results := t.TempDir(), t.TempDir()
-	check(t, os.WriteFile(filepath.Join(dir, "queries-notes.txt"), []byte("mine"), 0o600))
-	s, a, b := startSite(t, 1, withLogins+"authorizer: CassandraAuthorizer\n"), startSite(t, 1, withLogins), startSite(t, 1, "")
-	s.tool(0, "enablefullquerylog --path "+dir)
-	traffic(t, s.Nodes[0].Address().String())
-	s.tool(0, "disablefullquerylog")
-	if strings.Contains(readFolder(t, dir), "hunter2") {
-		t.Error("the log has a password")
-	}
-	var out bytes.Buffer
-	check(t, fql.Dump([]string{dir}, openPlain, &out, &out))
-	contains(t, &out, `{"query":"INSERT INTO t (k, v) VALUES (?, ?)","values":["0x00000005","0x626f756e64"]}`, "CREATE ROLE bob")
+	harness.Bubble(t, func(t *testing.T) {
+		dir, results := t.TempDir(), t.TempDir()
+		check(t, os.WriteFile(filepath.Join(dir, "queries-notes.txt"), []byte("mine"), 0o600))
+		s, a, b := startSite(t, 1, withLogins+"authorizer: CassandraAuthorizer\n"), startSite(t, 1, withLogins), startSite(t, 1, "")
+		s.Tool(0, "enablefullquerylog --path "+dir)
+		traffic(t, s.Nodes[0].Address().String())
+		s.Tool(0, "disablefullquerylog")
+		if strings.Contains(readFolder(t, dir), "hunter2") {
+			t.Error("the log has a password")
+		}
+		var out bytes.Buffer
+		check(t, fql.Dump([]string{dir}, openPlain, &out, &out))
+		contains(t, &out, `{"query":"INSERT INTO t (k, v) VALUES (?, ?)","values":["0x00000005","0x626f756e64"]}`, "CREATE ROLE bob")
 
-	o := fql.Options{Targets: []string{"cassandra:cassandra@" + a.Nodes[0].Address().String(), b.Nodes[0].Address().String()}, DDL: true, Open: openPlain}
-	if err := fql.Replay(t.Context(), []string{dir}, o, &out); err != nil {
-		t.Fatalf("%v\n%s", err, &out)
-	}
-	rows := func(x *site) string { return fmt.Sprint(x.run(x.login("cassandra"), "SELECT * FROM ks.t").Rows) }
-	if rows(a) != rows(s) || rows(b) != rows(s) {
-		t.Errorf("original %s, replayed %s", rows(s), rows(a))
-	}
+		o := fql.Options{Targets: []string{"cassandra:cassandra@" + a.Nodes[0].Address().String(), b.Nodes[0].Address().String()}, DDL: true, Open: openPlain}
+		if err := fql.Replay(harness.Context(t), []string{dir}, o, &out); err != nil {
+			t.Fatalf("%v\n%s", err, &out)
+		}
+		rows := func(x *testSite) string { return fmt.Sprint(x.Run(x.Login("cassandra"), "SELECT * FROM ks.t").Rows) }
+		if rows(a) != rows(s) || rows(b) != rows(s) {
+			t.Errorf("original %s, replayed %s", rows(s), rows(a))
+		}
 
-	b.run(b.login(""), "UPDATE ks.t SET v = 'other' WHERE k = 4") // on the second page
-	o.DDL, o.Results = false, results
-	contains(t, fql.Replay(t.Context(), []string{dir}, o, io.Discard), "differ")
-	files, err := filepath.Glob(filepath.Join(results, "*"))
-	check(t, err)
-	out.Reset()
-	contains(t, fql.Compare(files, &out), "differ")
-	contains(t, &out, `"SELECT * FROM t"`, "4 rows", " 1 differ")
-	check(t, fql.Compare([]string{files[0], files[0]}, &out))
+		b.Run(b.Login(""), "UPDATE ks.t SET v = 'other' WHERE k = 4") // on the second page
+		o.DDL, o.Results = false, results
+		contains(t, fql.Replay(harness.Context(t), []string{dir}, o, io.Discard), "differ")
+		files, err := filepath.Glob(filepath.Join(results, "*"))
+		check(t, err)
+		out.Reset()
+		contains(t, fql.Compare(files, &out), "differ")
+		contains(t, &out, `"SELECT * FROM t"`, "4 rows", " 1 differ")
+		check(t, fql.Compare([]string{files[0], files[0]}, &out))
 
-	s.tool(0, "resetfullquerylog")
-	if left := readFolder(t, dir); left != "mine" {
-		t.Errorf("after the reset: %q", left)
-	}
+		s.Tool(0, "resetfullquerylog")
+		if left := readFolder(t, dir); left != "mine" {
+			t.Errorf("after the reset: %q", left)
+		}
+	})
 }
 
 func TestSlowQueriesAndSampledTraces(t *testing.T) {
+	harness.Tier2(t)
 	s := startSite(t, 1, "slow_query_log_timeout: 1ns\ntrace_type_query_ttl: 1h\n")
-	c := s.login("")
-	s.run(c, createKeyspace, createTable)
-	s.tool(0, "settraceprobability 1")
-	s.run(c, "SELECT count(*) FROM ks.t WHERE v = 'x' ALLOW FILTERING")
-	s.tool(0, "settraceprobability 0")
-	contains(t, s.logged(), `table=ks.t plan="full scan, filter on v, aggregate" rows=1`)
-	traces := s.run(c, ping, "SELECT parameters['query'], ttl(duration) FROM system_traces.sessions").Rows
+	c := s.Login("")
+	s.Run(c, createKeyspace, createTable)
+	s.Tool(0, "settraceprobability 1")
+	s.Run(c, "SELECT count(*) FROM ks.t WHERE v = 'x' ALLOW FILTERING")
+	s.Tool(0, "settraceprobability 0")
+	contains(t, s.Logged(), `table=ks.t plan="full scan, filter on v, aggregate" rows=1`)
+	traces := s.Run(c, ping, "SELECT parameters['query'], ttl(duration) FROM system_traces.sessions").Rows
 	if len(traces) != 1 || !bytes.Contains(traces[0][0], []byte("count(*)")) || types.Int32(traces[0][1]) > 3600 {
 		t.Errorf("%q", traces)
 	}

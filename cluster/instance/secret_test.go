@@ -14,29 +14,32 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestNoPasswordInTraces sends statements with mistakes, whose errors quote them.
 func TestNoPasswordInTraces(t *testing.T) {
 	t.Parallel()
-	s := startSite(t, 1, withLogins)
-	root := s.login("cassandra")
-	s.tool(0, "settraceprobability 1")
-	mistakes := []string{"WITH PASSWORD 'S3cret'", "WITH PASSWORD = 'S3cret' LOGIN = true", "WITH PASWORD = 'S3cret'", "WITH PASSWORD = S3cret"}
-	for _, rest := range mistakes {
-		if _, err := root.Query("CREATE ROLE boss " + rest); err == nil {
-			t.Errorf("%s is accepted", rest)
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, withLogins)
+		root := s.Login("cassandra")
+		s.Tool(0, "settraceprobability 1")
+		mistakes := []string{"WITH PASSWORD 'S3cret'", "WITH PASSWORD = 'S3cret' LOGIN = true", "WITH PASWORD = 'S3cret'", "WITH PASSWORD = S3cret"}
+		for _, rest := range mistakes {
+			if _, err := root.Query("CREATE ROLE boss " + rest); err == nil {
+				t.Errorf("%s is accepted", rest)
+			}
 		}
-	}
-	s.tool(0, "settraceprobability 0")
-	var traces string
-	eventually(t, "the traces", func() bool {
-		traces = fmt.Sprintf("%s %s", s.run(root, "SELECT * FROM system_traces.events").Rows, s.run(root, "SELECT * FROM system_traces.sessions").Rows)
-		return strings.Count(traces, "Request failed") == len(mistakes)
+		s.Tool(0, "settraceprobability 0")
+		var traces string
+		harness.Await(t, "the traces", func() bool {
+			traces = fmt.Sprintf("%s %s", s.Run(root, "SELECT * FROM system_traces.events").Rows, s.Run(root, "SELECT * FROM system_traces.sessions").Rows)
+			return strings.Count(traces, "Request failed") == len(mistakes)
+		})
+		if strings.Contains(traces, "S3cret") {
+			t.Errorf("%q", traces)
+		}
 	})
-	if strings.Contains(traces, "S3cret") {
-		t.Errorf("%q", traces)
-	}
 }
 
 // TestAdminLogins uses a token, so that this process is a stranger.
@@ -72,23 +75,25 @@ func TestAdminLogins(t *testing.T) {
 
 func TestAdminTLS(t *testing.T) {
 	t.Parallel()
-	files := newStores(t)
-	s := startSite(t, 1, files.block("admin", "enabled: true"))
-	ours, theirs := filepath.Join(t.TempDir(), "ours.pem"), filepath.Join(t.TempDir(), "theirs.pem")
-	check(t, os.WriteFile(ours, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: files.ca.Leaf.Raw}), 0o600))
-	check(t, os.WriteFile(theirs, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issue(t, "ca", nil).Leaf.Raw}), 0o600))
-	s.tool(0, "flush")
-	s.tool(0, "--tls-ca "+ours+" flush")
-	out, _ := s.tryTool(0, "--tls-ca "+theirs+" flush")
-	contains(t, out, "unknown authority")
-	for path, want := range map[string]int{"/v1/": http.StatusUpgradeRequired, "/health": http.StatusOK} {
-		answer, err := http.Get(fmt.Sprintf("http://%s:%d%s", s.Nodes[0].Host(), s.Nodes[0].AdminPort(), path))
-		check(t, err)
-		if check(t, answer.Body.Close()); answer.StatusCode != want {
-			t.Errorf("%s without TLS: %s", path, answer.Status)
+	harness.Bubble(t, func(t *testing.T) {
+		files := newStores(t)
+		s := startSite(t, 1, files.block("admin", "enabled: true"))
+		ours, theirs := filepath.Join(t.TempDir(), "ours.pem"), filepath.Join(t.TempDir(), "theirs.pem")
+		check(t, os.WriteFile(ours, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: files.ca.Leaf.Raw}), 0o600))
+		check(t, os.WriteFile(theirs, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issue(t, "ca", nil).Leaf.Raw}), 0o600))
+		s.Tool(0, "flush")
+		s.Tool(0, "--tls-ca "+ours+" flush")
+		out, _ := s.TryTool(0, "--tls-ca "+theirs+" flush")
+		contains(t, out, "unknown authority")
+		for path, want := range map[string]int{"/v1/": http.StatusUpgradeRequired, "/health": http.StatusOK} {
+			answer, err := harness.HTTP(s.T).Get(fmt.Sprintf("http://%s:%d%s", s.Nodes[0].Host(), s.Nodes[0].AdminPort(), path))
+			check(t, err)
+			if check(t, answer.Body.Close()); answer.StatusCode != want {
+				t.Errorf("%s without TLS: %s", path, answer.Status)
+			}
 		}
-	}
-	if out, code := startSite(t, 1, "").tryTool(0, "--ssl flush"); code == 0 {
-		t.Errorf("--ssl takes a node without TLS: %s", out)
-	}
+		if out, code := startSite(t, 1, "").TryTool(0, "--ssl flush"); code == 0 {
+			t.Errorf("--ssl takes a node without TLS: %s", out)
+		}
+	})
 }

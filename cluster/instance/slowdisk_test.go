@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -58,24 +59,25 @@ func (d *heldDisk) read() {
 	}
 }
 
-// hold begins to hold reads back. They go on by themselves after some seconds, which is within the timeouts of the test.
+// hold begins to hold reads back. They go on by themselves after a while, which is within the timeouts of the test.
 func (d *heldDisk) hold() (release func()) {
 	gate := make(chan struct{})
 	d.gate.Store(&gate)
 	release = sync.OnceFunc(func() { d.gate.Store(nil); close(gate) })
-	time.AfterFunc(8*time.Second, release)
+	time.AfterFunc(50*time.Second, release)
 	return release
 }
 
 // TestColdRequestsWaitSideBySide holds the disk of a single node whose reads were all quick. A hot read must overtake a cold
 // one on its connection, and the requests of each kind must all reach the disk.
 func TestColdRequestsWaitSideBySide(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	var disk heldDisk
 	s := startSite(t, 1, "read_request_timeout: 60s\nrange_request_timeout: 60s\ncounter_write_request_timeout: 60s\n", onDataRead(disk.read))
-	c := s.login("")
+	c := s.Login("")
 	c.Timeout = time.Minute
-	s.run(c, createKeyspace, "CREATE TABLE ks.t (k int PRIMARY KEY, tag int, classic int, pad blob) WITH compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 4}",
+	s.Run(c, createKeyspace, "CREATE TABLE ks.t (k int PRIMARY KEY, tag int, classic int, pad blob) WITH compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 4}",
 		"CREATE INDEX ON ks.t (tag) USING 'sai'", "CREATE INDEX ON ks.t (classic)",
 		"CREATE TABLE ks.counts (k int, pad blob, n counter, PRIMARY KEY (k, pad)) WITH compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 4}",
 		"CREATE TABLE ks.hot (k int PRIMARY KEY)", "INSERT INTO ks.hot (k) VALUES (1)")
@@ -86,10 +88,10 @@ func TestColdRequestsWaitSideBySide(t *testing.T) {
 		return fmt.Sprintf("UPDATE ks.counts SET n = n + 1 WHERE k = %d AND pad = %s", k, pad)
 	}
 	for k := range rows {
-		s.run(c, fmt.Sprintf("INSERT INTO ks.t (k, tag, classic, pad) VALUES (%d, %d, %d, %s)", k, k, k, pad), increment(k))
+		s.Run(c, fmt.Sprintf("INSERT INTO ks.t (k, tag, classic, pad) VALUES (%d, %d, %d, %s)", k, k, k, pad), increment(k))
 	}
-	s.tool(0, "flush ks t counts")
-	s.run(c, "SELECT k FROM ks.t WHERE classic = -1")
+	s.Tool(0, "flush ks t counts")
+	s.Run(c, "SELECT k FROM ks.t WHERE classic = -1")
 	next := 0
 	for _, kind := range []struct {
 		name string
@@ -129,69 +131,72 @@ func TestColdRequestsWaitSideBySide(t *testing.T) {
 // TestSearchesReadWhatTheyReturn searches by each kind of index on each kind of column, without ALLOW FILTERING. One row
 // matches, and the search must read a small part of the table.
 func TestSearchesReadWhatTheyReturn(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
-	var reads atomic.Int64
-	s := startSite(t, 1, withSASI+"file_cache_size: 1MiB\n", onDataRead(func() { reads.Add(1) }))
-	c := s.login("")
-	s.run(c, createKeyspace, `CREATE TABLE ks.t (k1 int, k2 int, c1 int, c2 text, c3 int, s int STATIC, n int, name text, l list<int>, e set<int>,
+	harness.Bubble(t, func(t *testing.T) {
+		var reads atomic.Int64
+		s := startSite(t, 1, withSASI+"file_cache_size: 1MiB\n", onDataRead(func() { reads.Add(1) }))
+		c := s.Login("")
+		s.Run(c, createKeyspace, `CREATE TABLE ks.t (k1 int, k2 int, c1 int, c2 text, c3 int, s int STATIC, n int, name text, l list<int>, e set<int>,
 		m map<int, int>, f frozen<list<int>>, v vector<float, 2>, pad blob, PRIMARY KEY ((k1, k2), c1, c2, c3))
 		WITH CLUSTERING ORDER BY (c1 DESC) AND compression = {'class': 'LZ4Compressor', 'chunk_length_in_kb': 4}`)
-	const rows = 1500
-	var inserts []string
-	for i, pad := 0, make([]byte, 2000); i < rows; i++ {
-		_, _ = rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}).Read(pad)
-		inserts = append(inserts, strings.ReplaceAll("INSERT INTO ks.t (k1, k2, c1, c2, c3, s, n, name, l, e, m, f, v, pad) VALUES "+
-			"(#, #, #, 'c#.', #, #, #, 'n#.', [#], {#}, {#: #}, [#], [#, 1], ", "#", fmt.Sprint(i))+fmt.Sprintf("0x%x)", pad))
-	}
-	sendAll(t, c, inserts, func(int) {})
-	s.tool(0, "flush ks")
-	const sai, classic, sasi = "USING 'sai'", "", "USING 'org.apache.cassandra.index.sasi.SASIIndex'"
-	all, ranges := []string{sai, classic, sasi}, []string{sai, sasi}
-	wanted := 0
-	for _, x := range []struct {
-		target string
-		kinds  []string
-		where  []string // # is the wanted row
-	}{
-		{"k1", []string{sai, classic}, []string{"k1 = #"}},
-		{"k2", []string{sai, classic}, []string{"k2 = #"}},
-		{"k2", []string{sai}, []string{"k2 >= # AND k2 <= #"}},
-		{"c1", all, []string{"c1 = #", "(c1) = (#)", "c1 = # AND token(k1, k2) > -9223372036854775807"}},
-		{"c1", ranges, []string{"c1 >= # AND c1 <= #", "(c1) >= (#) AND (c1) <= (#)"}},
-		{"c2", all, []string{"c2 = 'c#.'"}},
-		{"c2", []string{sasi}, []string{"c2 LIKE 'c#.%'"}},
-		{"c3", all, []string{"c3 = #"}},
-		{"c3", ranges, []string{"c3 >= # AND c3 <= #"}},
-		{"s", all, []string{"s = #"}},
-		{"n", all, []string{"n = #"}},
-		{"n", ranges, []string{"n >= # AND n <= #"}},
-		{"name", append(all, sai+" WITH OPTIONS = {'case_sensitive': 'false'}"), []string{"name = 'n#.'"}},
-		{"name", []string{sasi + " WITH OPTIONS = {'mode': 'CONTAINS'}"}, []string{"name LIKE '%n#.%'"}},
-		{"l", all[:2], []string{"l CONTAINS #"}},
-		{"e", all[:2], []string{"e CONTAINS #"}},
-		{"KEYS(m)", all[:2], []string{"m CONTAINS KEY #"}},
-		{"VALUES(m)", all[:2], []string{"m CONTAINS #"}},
-		{"ENTRIES(m)", all[:2], []string{"m[#] = #"}},
-		{"FULL(f)", all[:2], []string{"f = [#]"}},
-		{"v", []string{sai + " WITH OPTIONS = {'similarity_function': 'euclidean'}"}, []string{"token(k1, k2) > -9223372036854775807 ORDER BY v ANN OF [#, 1] LIMIT 1"}},
-	} {
-		for _, kind := range x.kinds {
-			create := "CREATE CUSTOM INDEX x ON ks.t (" + x.target + ") " + kind
-			if kind == classic {
-				create = strings.Replace(create, "CUSTOM ", "", 1)
-			}
-			s.run(c, create)
-			s.tool(0, "rebuild_index ks t x")
-			for _, where := range x.where {
-				wanted += 13
-				text, before := "SELECT n FROM ks.t WHERE "+strings.ReplaceAll(where, "#", fmt.Sprint(wanted)), reads.Load()
-				got := s.pagedInts(c, cql.One, 100, text)
-				// The table has 750 chunks, and the cache holds fewer than 250.
-				if n := reads.Load() - before; len(got) != 1 || got[0] != wanted || n > 8 {
-					t.Errorf("%s; %s: %v in %d reads", create, text, got, n)
-				}
-			}
-			s.run(c, "DROP INDEX ks.x")
+		const rows = 1500
+		var inserts []string
+		for i, pad := 0, make([]byte, 2000); i < rows; i++ {
+			_, _ = rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}).Read(pad)
+			inserts = append(inserts, strings.ReplaceAll("INSERT INTO ks.t (k1, k2, c1, c2, c3, s, n, name, l, e, m, f, v, pad) VALUES "+
+				"(#, #, #, 'c#.', #, #, #, 'n#.', [#], {#}, {#: #}, [#], [#, 1], ", "#", fmt.Sprint(i))+fmt.Sprintf("0x%x)", pad))
 		}
-	}
+		sendAll(t, c, inserts, func(int) {})
+		s.Tool(0, "flush ks")
+		const sai, classic, sasi = "USING 'sai'", "", "USING 'org.apache.cassandra.index.sasi.SASIIndex'"
+		all, ranges := []string{sai, classic, sasi}, []string{sai, sasi}
+		wanted := 0
+		for _, x := range []struct {
+			target string
+			kinds  []string
+			where  []string // # is the wanted row
+		}{
+			{"k1", []string{sai, classic}, []string{"k1 = #"}},
+			{"k2", []string{sai, classic}, []string{"k2 = #"}},
+			{"k2", []string{sai}, []string{"k2 >= # AND k2 <= #"}},
+			{"c1", all, []string{"c1 = #", "(c1) = (#)", "c1 = # AND token(k1, k2) > -9223372036854775807"}},
+			{"c1", ranges, []string{"c1 >= # AND c1 <= #", "(c1) >= (#) AND (c1) <= (#)"}},
+			{"c2", all, []string{"c2 = 'c#.'"}},
+			{"c2", []string{sasi}, []string{"c2 LIKE 'c#.%'"}},
+			{"c3", all, []string{"c3 = #"}},
+			{"c3", ranges, []string{"c3 >= # AND c3 <= #"}},
+			{"s", all, []string{"s = #"}},
+			{"n", all, []string{"n = #"}},
+			{"n", ranges, []string{"n >= # AND n <= #"}},
+			{"name", append(all, sai+" WITH OPTIONS = {'case_sensitive': 'false'}"), []string{"name = 'n#.'"}},
+			{"name", []string{sasi + " WITH OPTIONS = {'mode': 'CONTAINS'}"}, []string{"name LIKE '%n#.%'"}},
+			{"l", all[:2], []string{"l CONTAINS #"}},
+			{"e", all[:2], []string{"e CONTAINS #"}},
+			{"KEYS(m)", all[:2], []string{"m CONTAINS KEY #"}},
+			{"VALUES(m)", all[:2], []string{"m CONTAINS #"}},
+			{"ENTRIES(m)", all[:2], []string{"m[#] = #"}},
+			{"FULL(f)", all[:2], []string{"f = [#]"}},
+			{"v", []string{sai + " WITH OPTIONS = {'similarity_function': 'euclidean'}"}, []string{"token(k1, k2) > -9223372036854775807 ORDER BY v ANN OF [#, 1] LIMIT 1"}},
+		} {
+			for _, kind := range x.kinds {
+				create := "CREATE CUSTOM INDEX x ON ks.t (" + x.target + ") " + kind
+				if kind == classic {
+					create = strings.Replace(create, "CUSTOM ", "", 1)
+				}
+				s.Run(c, create)
+				s.Tool(0, "rebuild_index ks t x")
+				for _, where := range x.where {
+					wanted += 13
+					text, before := "SELECT n FROM ks.t WHERE "+strings.ReplaceAll(where, "#", fmt.Sprint(wanted)), reads.Load()
+					got := s.pagedInts(c, cql.One, 100, text)
+					// The table has 750 chunks, and the cache holds fewer than 250.
+					if n := reads.Load() - before; len(got) != 1 || got[0] != wanted || n > 8 {
+						t.Errorf("%s; %s: %v in %d reads", create, text, got, n)
+					}
+				}
+				s.Run(c, "DROP INDEX ks.x")
+			}
+		}
+	})
 }

@@ -20,20 +20,23 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // patient keeps a busy machine from failing transactions.
 const patient = dialect6 + "cas_contention_timeout: 20s\nwrite_request_timeout: 20s\nread_request_timeout: 20s\n"
 
 // aloneAndInRing runs a test on one node and on three, with a keyspace that all of them hold.
-func aloneAndInRing(t *testing.T, settings string, test func(s *site, c *client.Conn)) {
+func aloneAndInRing(t *testing.T, settings string, test func(s *testSite, c *client.Conn)) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
-			s := startSite(t, nodes, patient+settings)
-			c := s.login("")
-			s.run(c, strings.Replace(createKeyspace, "1", fmt.Sprint(nodes), 1))
-			test(s, c)
+			harness.Bubble(t, func(t *testing.T) {
+				s := startSite(t, nodes, patient+settings)
+				c := s.Login("")
+				s.Run(c, strings.Replace(createKeyspace, "1", fmt.Sprint(nodes), 1))
+				test(s, c)
+			})
 		})
 	}
 }
@@ -44,10 +47,11 @@ func atQuorum(c *client.Conn, format string, args ...any) ([][][]byte, error) {
 
 // TestModesAnswerAlike gives a table of each mode the same random writes, and compares random reads with random pages.
 func TestModesAnswerAlike(t *testing.T) {
-	aloneAndInRing(t, "", func(s *site, c *client.Conn) {
+	harness.Tier2(t)
+	aloneAndInRing(t, "", func(s *testSite, c *client.Conn) {
 		modes, random := []string{"off", "mixed_reads", "full"}, rand.New(rand.NewPCG(1, 2))
 		for _, mode := range modes {
-			s.run(c, fmt.Sprintf("CREATE TABLE ks.%s_ (k int, c int, s int static, v int, i int, l list<int>, PRIMARY KEY (k, c)) WITH transactional_mode = '%[1]s'", mode),
+			s.Run(c, fmt.Sprintf("CREATE TABLE ks.%s_ (k int, c int, s int static, v int, i int, l list<int>, PRIMARY KEY (k, c)) WITH transactional_mode = '%[1]s'", mode),
 				fmt.Sprintf("CREATE INDEX ON ks.%s_ (i) USING 'sai'", mode))
 		}
 		oneOf := func(texts ...string) string {
@@ -73,7 +77,7 @@ func TestModesAnswerAlike(t *testing.T) {
 				if got := fmt.Sprint(rows, err != nil); mode == "off" {
 					plain = got
 				} else if got != plain {
-					s.t.Fatalf("%s in pages of %d, with the mode %s:\n got %s, %v\nwant %s", text, size, mode, got, err, plain)
+					s.T.Fatalf("%s in pages of %d, with the mode %s:\n got %s, %v\nwant %s", text, size, mode, got, err, plain)
 				}
 			}
 		}
@@ -81,19 +85,19 @@ func TestModesAnswerAlike(t *testing.T) {
 }
 
 // underLoad runs f while two clients of each node repeat an operation. f can wait until each has done so again.
-func (s *site) underLoad(operate func(c *client.Conn, number int) error, f func(progress func())) {
+func (s *testSite) underLoad(operate func(c *client.Conn, number int) error, f func(progress func())) {
 	var clients sync.WaitGroup
 	var stop atomic.Bool
 	done := make([]atomic.Int64, 2*len(s.Nodes))
 	defer clients.Wait()
 	defer stop.Store(true)
 	for i := range done {
-		c, err := s.dial(i/2, client.Options{Version: cql.V4})
-		check(s.t, err)
+		c, err := s.Dial(i/2, client.Options{Version: cql.V4})
+		check(s.T, err)
 		clients.Go(func() {
 			for ; !stop.Load(); done[i].Add(1) {
 				if err := operate(c, i); err != nil {
-					s.t.Errorf("client %d: %v", i, err)
+					s.T.Errorf("client %d: %v", i, err)
 					stop.Store(true)
 				}
 			}
@@ -102,7 +106,7 @@ func (s *site) underLoad(operate func(c *client.Conn, number int) error, f func(
 	f(func() {
 		for i := range done {
 			before := done[i].Load()
-			eventually(s.t, "the clients", func() bool { return stop.Load() || done[i].Load() > before+2 })
+			harness.Await(s.T, "the clients", func() bool { return stop.Load() || done[i].Load() > before+2 })
 		}
 	})
 }
@@ -112,8 +116,8 @@ func intOf(rows [][][]byte) int { return int(types.Int32(rows[0][0])) }
 // TestModeChangesUnderLoad goes through all modes while clients write plainly and with conditions. No client gets an error or
 // loses a write, and no two win the same value.
 func TestModeChangesUnderLoad(t *testing.T) {
-	aloneAndInRing(t, "", func(s *site, c *client.Conn) {
-		s.run(c, "CREATE TABLE ks.t (k int PRIMARY KEY, v int)", "INSERT INTO ks.t (k, v) VALUES (-1, 0) IF NOT EXISTS")
+	aloneAndInRing(t, "", func(s *testSite, c *client.Conn) {
+		s.Run(c, "CREATE TABLE ks.t (k int PRIMARY KEY, v int)", "INSERT INTO ks.t (k, v) VALUES (-1, 0) IF NOT EXISTS")
 		var winners sync.Map
 		var last, seen [6]int
 		s.underLoad(func(c *client.Conn, i int) error {
@@ -140,8 +144,8 @@ func TestModeChangesUnderLoad(t *testing.T) {
 		}, func(progress func()) {
 			for _, mode := range []string{"full", "mixed_reads", "off", "mixed_reads", "full", "off", "full"} {
 				progress()
-				s.run(c, "ALTER TABLE ks.t WITH transactional_mode = '"+mode+"'")
-				eventually(s.t, "the mode "+mode, func() bool {
+				s.Run(c, "ALTER TABLE ks.t WITH transactional_mode = '"+mode+"'")
+				harness.Await(s.T, "the mode "+mode, func() bool {
 					_, err := atQuorum(c, "%s", begun("UPDATE ks.t SET v = 1 WHERE k = -2;"))
 					return (err == nil) == (mode != "off")
 				})
@@ -153,13 +157,13 @@ func TestModeChangesUnderLoad(t *testing.T) {
 
 // TestTransactionsBeatTimestamps overwrites rows and tombstones from before the mode, whose timestamps are years ahead.
 func TestTransactionsBeatTimestamps(t *testing.T) {
-	aloneAndInRing(t, "", func(s *site, c *client.Conn) {
+	aloneAndInRing(t, "", func(s *testSite, c *client.Conn) {
 		ahead := fmt.Sprint(" USING TIMESTAMP ", time.Now().AddDate(9, 0, 0).UnixMicro(), " ")
-		s.run(c, "CREATE TABLE ks.t (k int, c int, v int, PRIMARY KEY (k, c))", "UPDATE ks.t"+ahead+"SET v = 1 WHERE k = 1 AND c = 1",
+		s.Run(c, "CREATE TABLE ks.t (k int, c int, v int, PRIMARY KEY (k, c))", "UPDATE ks.t"+ahead+"SET v = 1 WHERE k = 1 AND c = 1",
 			"DELETE FROM ks.t"+ahead+"WHERE k = 2", "DELETE FROM ks.t"+ahead+"WHERE k = 3 AND c > 0",
 			"UPDATE ks.t USING TIMESTAMP 9223372036854775000 SET v = 1 WHERE k = 4 AND c = 1", "ALTER TABLE ks.t"+withFullMode)
 		for k := 1; k <= 3; k++ {
-			eventually(s.t, "the mode", func() bool {
+			harness.Await(s.T, "the mode", func() bool {
 				_, err := atQuorum(c, begun("UPDATE ks.t SET v = 7 WHERE k = %d AND c = 1;"), k)
 				return err == nil
 			})
@@ -169,47 +173,48 @@ func TestTransactionsBeatTimestamps(t *testing.T) {
 	})
 }
 
-func (s *site) metric(name string) int {
+func (s *testSite) metric(name string) int {
 	value, err := strconv.Atoi(regexp.MustCompile(`(?m)^` + name + `\{.*\} (\d+)`).FindStringSubmatch(s.get("/metrics"))[1])
-	check(s.t, err)
+	check(s.T, err)
 	return value
 }
 
 // TestWhatFollowsTransactions checks indexes, views, the change stream, traces and metrics.
 func TestWhatFollowsTransactions(t *testing.T) {
-	aloneAndInRing(t, "cdc_enabled: true\nmaterialized_views_enabled: true\n", func(s *site, c *client.Conn) {
-		s.run(c, "CREATE TABLE ks.t (k int PRIMARY KEY, a int, b int)"+withFullMode+" AND cdc = true", "CREATE INDEX ON ks.t (a)", "CREATE INDEX ON ks.t (b) USING 'sai'",
+	aloneAndInRing(t, "cdc_enabled: true\nmaterialized_views_enabled: true\n", func(s *testSite, c *client.Conn) {
+		s.Run(c, "CREATE TABLE ks.t (k int PRIMARY KEY, a int, b int)"+withFullMode+" AND cdc = true", "CREATE INDEX ON ks.t (a)", "CREATE INDEX ON ks.t (b) USING 'sai'",
 			"CREATE MATERIALIZED VIEW ks.by_a AS SELECT * FROM ks.t WHERE a IS NOT NULL AND k IS NOT NULL PRIMARY KEY (a, k)",
 			begun("INSERT INTO ks.t (k, a, b) VALUES (1, 1, 1); INSERT INTO ks.t (k, a, b) VALUES (2, 1, 1);"),
 			begun("UPDATE ks.t SET a += 1, b += 2 WHERE k = 1; DELETE FROM ks.t WHERE k = 2;"),
 			begun("LET x = (SELECT * FROM ks.t WHERE k = 1); IF x.a = 1 THEN UPDATE ks.t SET a = 9 WHERE k = 9; END IF"))
 		for _, want := range [][2]string{{"t WHERE a = 1", ""}, {"t WHERE b = 1", ""}, {"t WHERE a = 2", "1"}, {"t WHERE b = 3", "1"}, {"t WHERE k = 1 AND b = 3", "1"}} {
-			eventually(s.t, "the indexes", func() bool { _, err := c.Query("SELECT k FROM ks." + want[0]); return err == nil })
+			harness.Await(s.T, "the indexes", func() bool { _, err := c.Query("SELECT k FROM ks." + want[0]); return err == nil })
 			s.expectValues(c, "SELECT k FROM ks."+want[0], want[1])
 		}
-		eventually(s.t, "the view", func() bool {
+		harness.Await(s.T, "the view", func() bool {
 			rows, err := atQuorum(c, "SELECT a FROM ks.by_a")
 			return err == nil && len(rows) == 1 && intOf(rows) == 2
 		})
-		eventually(s.t, "the change stream", func() bool { return strings.Count(s.get("/cdc/changes"), `"table":"t"`) >= 4 })
+		harness.Await(s.T, "the change stream", func() bool { return strings.Count(s.get("/cdc/changes"), `"table":"t"`) >= 4 })
 		if changes := s.get("/cdc/changes"); strings.Contains(changes, `"k":9`) || strings.Contains(changes, "paxos") {
-			s.t.Error(changes)
+			s.T.Error(changes)
 		}
-		s.tool(0, "settraceprobability 1")
-		s.run(c, begun("UPDATE ks.t SET a += 1 WHERE k = 1;"))
-		s.tool(0, "settraceprobability 0")
-		eventually(s.t, "the trace", func() bool {
-			return len(s.run(c, "SELECT * FROM system_traces.events WHERE activity = 'Running a transaction' ALLOW FILTERING").Rows) > 0
+		s.Tool(0, "settraceprobability 1")
+		s.Run(c, begun("UPDATE ks.t SET a += 1 WHERE k = 1;"))
+		s.Tool(0, "settraceprobability 0")
+		harness.Await(s.T, "the trace", func() bool {
+			return len(s.Run(c, "SELECT * FROM system_traces.events WHERE activity = 'Running a transaction' ALLOW FILTERING").Rows) > 0
 		})
 		if got := s.metric("helenus_transactions_committed_total"); got < 4 {
-			s.t.Errorf("%d transactions are counted", got)
+			s.T.Errorf("%d transactions are counted", got)
 		}
 	})
 }
 
 func TestLimitsOfTransactions(t *testing.T) {
-	aloneAndInRing(t, "", func(s *site, c *client.Conn) {
-		s.run(c, createTable+withFullMode)
+	harness.Tier2(t)
+	aloneAndInRing(t, "", func(s *testSite, c *client.Conn) {
+		s.Run(c, createTable+withFullMode)
 		updates := func(count, size int) string {
 			var b strings.Builder
 			for k := range count {
@@ -220,7 +225,7 @@ func TestLimitsOfTransactions(t *testing.T) {
 		s.refused(c, updates(129, 1), cql.CodeInvalid, "at most 128 partitions")
 		s.refused(c, updates(5, 1<<20), cql.CodeInvalid, "at most 4194304 bytes")
 		s.expectValues(c, "SELECT count(*) FROM ks.t", "0")
-		s.run(c, updates(128, 28<<10))
+		s.Run(c, updates(128, 28<<10))
 		s.expectValues(c, "SELECT count(*) FROM ks.t", "128")
 	})
 }
@@ -228,76 +233,86 @@ func TestLimitsOfTransactions(t *testing.T) {
 const accounts = 12
 
 // openAccounts creates two tables of accounts, whose sum is 0.
-func (s *site) openAccounts(c *client.Conn) {
+func (s *testSite) openAccounts(c *client.Conn) {
 	for _, table := range []string{"ks.a", "ks.b"} {
-		s.run(c, "CREATE TABLE "+table+" (k int PRIMARY KEY, n int)"+withFullMode)
+		s.Run(c, "CREATE TABLE "+table+" (k int PRIMARY KEY, n int)"+withFullMode)
 		for k := range accounts {
-			s.run(c, fmt.Sprintf("INSERT INTO %s (k, n) VALUES (%d, 0)", table, k))
+			s.Run(c, fmt.Sprintf("INSERT INTO %s (k, n) VALUES (%d, 0)", table, k))
 		}
 	}
 }
 
-func transfer(c *client.Conn, _ int) error {
-	_, err := c.Query(fmt.Sprintf(begun("UPDATE ks.a SET n -= 1 WHERE k = %d; UPDATE ks.b SET n += 1 WHERE k = %d;"), rand.N(accounts), rand.N(accounts)))
-	return err
+// transfers returns an operation for underLoad, which moves an amount between two random accounts.
+func transfers() func(*client.Conn, int) error {
+	random := harness.Rand(1)
+	return func(c *client.Conn, _ int) error {
+		_, err := c.Query(fmt.Sprintf(begun("UPDATE ks.a SET n -= 1 WHERE k = %d; UPDATE ks.b SET n += 1 WHERE k = %d;"), random.IntN(accounts), random.IntN(accounts)))
+		return err
+	}
 }
 
 // sums returns the sums of the two tables, by scans, which are no transactions.
-func (s *site) sums(c *client.Conn) (a, b int) {
-	return intOf(s.run(c, "SELECT sum(n) FROM ks.a").Rows), intOf(s.run(c, "SELECT sum(n) FROM ks.b").Rows)
+func (s *testSite) sums(c *client.Conn) (a, b int) {
+	return intOf(s.Run(c, "SELECT sum(n) FROM ks.a").Rows), intOf(s.Run(c, "SELECT sum(n) FROM ks.b").Rows)
 }
 
 // TestHoldEndsTransactions takes the hold of a backup while a slow node keeps transactions under way.
 func TestHoldEndsTransactions(t *testing.T) {
 	t.Parallel()
-	s := startSite(t, 3, patient)
-	c := s.login("")
-	s.run(c, createKeyspace)
-	s.openAccounts(c)
-	tool := nodetool.NewClient(net.JoinHostPort(s.Nodes[0].Host(), strconv.Itoa(s.Nodes[0].AdminPort())), nodetool.Access{})
-	hold := func(id uint64, seconds int) error {
-		return tool.Call(t.Context(), admin.HoldTransactionsVerb.Name, admin.Hold{ID: id, Seconds: seconds}, nil)
-	}
-	s.Nodes[2].Slow(10 * time.Millisecond)
-	s.underLoad(transfer, func(progress func()) {
-		for id := range uint64(5) {
-			progress()
-			check(t, hold(id+1, 60))
-			marks := s.metric("helenus_transaction_marks")
-			if a, b := s.sums(c); a != -b || b == 0 || marks > 0 {
-				t.Errorf("the sums are %d and %d, with %d marks", a, b, marks)
-			}
-			check(t, hold(id+1, 0))
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 3, patient)
+		c := s.Login("")
+		s.Run(c, createKeyspace)
+		s.openAccounts(c)
+		tool := nodetool.NewClient(net.JoinHostPort(s.Nodes[0].Host(), strconv.Itoa(s.Nodes[0].AdminPort())), nodetool.Access{})
+		hold := func(id uint64, seconds int) error {
+			return tool.Call(harness.Context(t), admin.HoldTransactionsVerb.Name, admin.Hold{ID: id, Seconds: seconds}, nil)
 		}
+		s.Nodes[2].Slow(10 * time.Millisecond)
+		s.underLoad(transfers(), func(progress func()) {
+			for id := range uint64(5) {
+				progress()
+				check(t, hold(id+1, 60))
+				marks := s.metric("helenus_transaction_marks")
+				if a, b := s.sums(c); a != -b || b == 0 || marks > 0 {
+					t.Errorf("the sums are %d and %d, with %d marks", a, b, marks)
+				}
+				check(t, hold(id+1, 0))
+			}
+		})
+		contains(t, hold(99, 0), "went on too early")
 	})
-	contains(t, hold(99, 0), "went on too early")
 }
 
 // TestTransactionsWhileNodeGetsCompany lets a node that has decided alone become a ring, and be alone again.
 func TestTransactionsWhileNodeGetsCompany(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
-	s := startSite(t, 1, patient, func(o *localring.Options) { o.Alone = false })
-	c := s.login("")
-	s.run(c, createKeyspace)
-	s.openAccounts(c)
-	var made atomic.Int64
-	s.underLoad(func(c *client.Conn, i int) error { made.Add(1); return transfer(c, i) }, func(progress func()) {
-		progress()
-		guest, err := s.Add(t.Context())
-		check(t, err)
-		progress()
-		check(t, s.Remove(t.Context(), guest))
-		progress()
+	harness.Bubble(t, func(t *testing.T) {
+		s := startSite(t, 1, patient, func(o *localring.Options) { o.Alone = false })
+		c := s.Login("")
+		s.Run(c, createKeyspace)
+		s.openAccounts(c)
+		var made atomic.Int64
+		transfer := transfers()
+		s.underLoad(func(c *client.Conn, i int) error { made.Add(1); return transfer(c, i) }, func(progress func()) {
+			progress()
+			guest, err := s.Add(harness.Context(t))
+			check(t, err)
+			progress()
+			check(t, s.Remove(harness.Context(t), guest))
+			progress()
+		})
+		if a, b := s.sums(c); a != -b || b != int(made.Load()) {
+			t.Errorf("the sums are %d and %d after %d transfers", a, b, made.Load())
+		}
 	})
-	if a, b := s.sums(c); a != -b || b != int(made.Load()) {
-		t.Errorf("the sums are %d and %d after %d transfers", a, b, made.Load())
-	}
 }
 
 // TestTransactionsMeetTruncateAndDrop removes one of the two tables that transactions write. The other keeps exactly what was acknowledged.
 func TestTransactionsMeetTruncateAndDrop(t *testing.T) {
-	aloneAndInRing(t, "", func(s *site, c *client.Conn) {
-		s.run(c, "CREATE TABLE ks.a (k int PRIMARY KEY)"+withFullMode, "CREATE TABLE ks.b LIKE ks.a")
+	aloneAndInRing(t, "", func(s *testSite, c *client.Conn) {
+		s.Run(c, "CREATE TABLE ks.a (k int PRIMARY KEY)"+withFullMode, "CREATE TABLE ks.b LIKE ks.a")
 		var next atomic.Int64
 		var acked sync.Map
 		keys := func() (all map[int]bool) {
@@ -317,43 +332,45 @@ func TestTransactionsMeetTruncateAndDrop(t *testing.T) {
 			for range 3 {
 				progress()
 				before := keys()
-				s.run(c, "TRUNCATE ks.a")
+				s.Run(c, "TRUNCATE ks.a")
 				progress()
-				for _, r := range s.run(c, "SELECT k FROM ks.a").Rows {
+				for _, r := range s.Run(c, "SELECT k FROM ks.a").Rows {
 					if k := int(types.Int32(r[0])); before[k] {
-						s.t.Errorf("row %d has outlived TRUNCATE", k)
+						s.T.Errorf("row %d has outlived TRUNCATE", k)
 					}
 				}
 			}
-			s.run(c, "DROP TABLE ks.a")
+			s.Run(c, "DROP TABLE ks.a")
 			progress()
 		})
 		s.expectValues(c, "SELECT count(*) FROM ks.b", fmt.Sprint(len(keys())))
-		s.run(c, begun("DELETE FROM ks.b WHERE k = 1;"))
+		s.Run(c, begun("DELETE FROM ks.b WHERE k = 1;"))
 	})
 }
 
 // TestPageOfTransactions runs the statements of the page. A comment after a statement is its answer.
 func TestPageOfTransactions(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/transactions.md")
-	check(t, err)
-	s := startSite(t, 1, dialect6)
-	c, compared := s.login(""), 0
-	for _, block := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllSubmatch(page, -1) {
-		for _, m := range regexp.MustCompile(`(?m)^(BEGIN(?s:.*?)COMMIT TRANSACTION;|[A-Z].*;)\n(?:-- (.*))?`).FindAllStringSubmatch(string(block[1]), -1) {
-			if s.expectValues(c, m[1], m[2]); m[2] != "" {
-				compared++
+	harness.Bubble(t, func(t *testing.T) {
+		page, err := os.ReadFile("../../docs/transactions.md")
+		check(t, err)
+		s := startSite(t, 1, dialect6)
+		c, compared := s.Login(""), 0
+		for _, block := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllSubmatch(page, -1) {
+			for _, m := range regexp.MustCompile(`(?m)^(BEGIN(?s:.*?)COMMIT TRANSACTION;|[A-Z].*;)\n(?:-- (.*))?`).FindAllStringSubmatch(string(block[1]), -1) {
+				if s.expectValues(c, m[1], m[2]); m[2] != "" {
+					compared++
+				}
 			}
 		}
-	}
-	if compared != strings.Count(string(page), "\n-- ") {
-		t.Errorf("only %d answers were compared", compared)
-	}
-	// The transaction of the program in Python counts once, however often it is sent.
-	values := strings.NewReplacer(":id", "00000000-0000-4000-8000-000000000001", ":payer", "'ada'", ":payee", "'bob'", ":amount", "5")
-	repeated := values.Replace(string(regexp.MustCompile(`(?s)prepare\("""(.*?)"""`).FindSubmatch(page)[1]))
-	for _, want := range []string{"null 70 30", "5 65 35", "5 65 35"} {
-		s.expectValues(c, repeated, want)
-	}
+		if compared != strings.Count(string(page), "\n-- ") {
+			t.Errorf("only %d answers were compared", compared)
+		}
+		// The transaction of the program in Python counts once, however often it is sent.
+		values := strings.NewReplacer(":id", "00000000-0000-4000-8000-000000000001", ":payer", "'ada'", ":payee", "'bob'", ":amount", "5")
+		repeated := values.Replace(string(regexp.MustCompile(`(?s)prepare\("""(.*?)"""`).FindSubmatch(page)[1]))
+		for _, want := range []string{"null 70 30", "5 65 35", "5 65 35"} {
+			s.expectValues(c, repeated, want)
+		}
+	})
 }

@@ -11,11 +11,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // pagedRows returns the rows of all pages, with long values cut.
-func (s *site) pagedRows(c *client.Conn, level cql.Consistency, size int32, text string) []string {
-	s.t.Helper()
+func (s *testSite) pagedRows(c *client.Conn, level cql.Consistency, size int32, text string) []string {
+	s.T.Helper()
 	return pages(s, c, level, size, text, func(r [][]byte) string { return fmt.Sprintf("%.8x", r) })
 }
 
@@ -88,62 +89,65 @@ func drawRead(random *rand.Rand) string {
 // with pages of any size must give the rows of a single node that has got every write, in the same order. After read repairs
 // they must do so at ONE too.
 func TestWideRing(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
-	const nodes = 6
-	dir := t.TempDir()
-	s, alone := startSite(t, nodes, "hinted_handoff_enabled: false\nauto_repair: false", func(o *localring.Options) { o.Dir = dir }), startSite(t, 1, "")
-	judge, first := alone.login(""), s.login("")
-	alone.run(judge, createKeyspace)
-	s.run(first, replicated("3"))
-	create := func(at *site, c *client.Conn, table, repair string) {
-		at.run(c, "CREATE TABLE "+table+" (k int, c int, a int, b int, f int, s int STATIC, tags set<int>, large text, PRIMARY KEY (k, c)) WITH read_repair = '"+repair+"'",
-			"CREATE INDEX ON "+table+" (a) USING 'sai'", "CREATE INDEX ON "+table+" (b)")
-	}
-	create(alone, judge, "ks.t", "NONE")
-	create(s, first, "ks.unmended", "NONE")
-	create(s, first, "ks.mended", "BLOCKING")
-	random, stamp := rand.New(rand.NewPCG(4, 9)), 0
-	write := func(node, count int, level cql.Consistency) {
-		c, err := s.dial(node, client.Options{})
-		check(t, err)
-		for range count {
-			stamp++
-			text := drawChange(random, stamp)
-			alone.run(judge, on(text, "ks.t"))
-			s.runAt(c, level, on(text, "ks.unmended"))
-			s.runAt(c, level, on(text, "ks.mended"))
+	harness.Bubble(t, func(t *testing.T) {
+		const nodes = 6
+		dir := t.TempDir()
+		s, alone := startSite(t, nodes, "hinted_handoff_enabled: false\nauto_repair: false", func(o *localring.Options) { o.Dir = dir }), startSite(t, 1, "")
+		judge, first := alone.Login(""), s.Login("")
+		alone.Run(judge, createKeyspace)
+		s.Run(first, replicated("3"))
+		create := func(at *testSite, c *client.Conn, table, repair string) {
+			at.Run(c, "CREATE TABLE "+table+" (k int, c int, a int, b int, f int, s int STATIC, tags set<int>, large text, PRIMARY KEY (k, c)) WITH read_repair = '"+repair+"'",
+				"CREATE INDEX ON "+table+" (a) USING 'sai'", "CREATE INDEX ON "+table+" (b)")
 		}
-	}
-	write(0, 1200, cql.All)
-	s.tool(0, "flush ks")
-	for _, absent := range []int{1, 2, 4} {
-		check(t, s.Nodes[absent].Kill())
-		write(0, 150, cql.Quorum)
-		check(t, s.Start(t.Context()))
-	}
-	conns := make([]*client.Conn, nodes)
-	for i := range conns {
-		var err error
-		conns[i], err = s.dial(i, client.Options{})
-		check(t, err)
-	}
-	compare := func(text, table string, level cql.Consistency) {
-		size := []int32{2, 7, 40, 5000}[random.IntN(4)]
-		if strings.Contains(text, "count") {
-			size *= 20
+		create(alone, judge, "ks.t", "NONE")
+		create(s, first, "ks.unmended", "NONE")
+		create(s, first, "ks.mended", "BLOCKING")
+		random, stamp := rand.New(rand.NewPCG(4, 9)), 0
+		write := func(node, count int, level cql.Consistency) {
+			c, err := s.Dial(node, client.Options{})
+			check(t, err)
+			for range count {
+				stamp++
+				text := drawChange(random, stamp)
+				alone.Run(judge, on(text, "ks.t"))
+				s.runAt(c, level, on(text, "ks.unmended"))
+				s.runAt(c, level, on(text, "ks.mended"))
+			}
 		}
-		want, got := alone.pagedRows(judge, cql.One, size, on(text, "ks.t")), s.pagedRows(conns[random.IntN(nodes)], level, size, on(text, table))
-		if !slices.Equal(got, want) {
-			t.Fatalf("%s at %v in pages of %d:\n%q\nwant\n%q", on(text, table), level, size, got, want)
+		write(0, 1200, cql.All)
+		s.Tool(0, "flush ks")
+		for _, absent := range []int{1, 2, 4} {
+			check(t, s.Nodes[absent].Kill())
+			write(0, 150, cql.Quorum)
+			check(t, s.Start(t.Context()))
 		}
-	}
-	for i := range 300 {
-		compare(drawRead(random), []string{"ks.unmended", "ks.unmended", "ks.mended"}[i%3], cql.Quorum)
-	}
-	compare("SELECT * FROM #", "ks.mended", cql.All)
-	for range 100 {
-		compare(drawRead(random), "ks.mended", cql.One)
-	}
+		conns := make([]*client.Conn, nodes)
+		for i := range conns {
+			var err error
+			conns[i], err = s.Dial(i, client.Options{})
+			check(t, err)
+		}
+		compare := func(text, table string, level cql.Consistency) {
+			size := []int32{2, 7, 40, 5000}[random.IntN(4)]
+			if strings.Contains(text, "count") {
+				size *= 20
+			}
+			want, got := alone.pagedRows(judge, cql.One, size, on(text, "ks.t")), s.pagedRows(conns[random.IntN(nodes)], level, size, on(text, table))
+			if !slices.Equal(got, want) {
+				t.Fatalf("%s at %v in pages of %d:\n%q\nwant\n%q", on(text, table), level, size, got, want)
+			}
+		}
+		for i := range 300 {
+			compare(drawRead(random), []string{"ks.unmended", "ks.unmended", "ks.mended"}[i%3], cql.Quorum)
+		}
+		compare("SELECT * FROM #", "ks.mended", cql.All)
+		for range 100 {
+			compare(drawRead(random), "ks.mended", cql.One)
+		}
+	})
 }
 
 func on(text, table string) string { return strings.Replace(text, "#", table, 1) }
@@ -152,22 +156,24 @@ func on(text, table string) string { return strings.Replace(text, "#", table, 1)
 // that, so the read must go on behind this row although it never sees it.
 func TestBlockEndsAtHiddenRow(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	s := startSite(t, 2, "hinted_handoff_enabled: false\nauto_repair: false", func(o *localring.Options) { o.Dir = dir })
-	c, err := s.dial(0, client.Options{Timeout: 20 * time.Second})
-	check(t, err)
-	s.run(c, replicated("2"), "CREATE TABLE ks.t (k int, c int, v int, PRIMARY KEY (k, c)) WITH read_repair = 'NONE'", "CREATE INDEX ON ks.t (v) USING 'sai'")
-	for i := range 14 {
-		s.runAt(c, cql.All, fmt.Sprintf("INSERT INTO ks.t (k, c, v) VALUES (%d, %d, 0)", i/7, i%7))
-	}
-	check(t, s.Nodes[1].Kill())
-	s.run(c, "DELETE FROM ks.t WHERE k = 0 AND c < 3", "DELETE FROM ks.t WHERE k = 0 AND c > 3", "DELETE FROM ks.t WHERE k = 1")
-	check(t, s.Start(t.Context()))
-	for _, tail := range []string{"", "PER PARTITION LIMIT 2", "WHERE k = 0", "WHERE k = 0 ORDER BY c DESC", "WHERE k IN (0, 1) LIMIT 2", "WHERE v = 0"} {
-		for _, size := range []int32{1, 2, 100} {
-			if got := s.pagedInts(c, cql.All, size, "SELECT c FROM ks.t "+tail); !slices.Equal(got, []int{3}) {
-				t.Errorf("%q in pages of %d: %v", tail, size, got)
+	harness.Bubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := startSite(t, 2, "hinted_handoff_enabled: false\nauto_repair: false", func(o *localring.Options) { o.Dir = dir })
+		c, err := s.Dial(0, client.Options{Timeout: 20 * time.Second})
+		check(t, err)
+		s.Run(c, replicated("2"), "CREATE TABLE ks.t (k int, c int, v int, PRIMARY KEY (k, c)) WITH read_repair = 'NONE'", "CREATE INDEX ON ks.t (v) USING 'sai'")
+		for i := range 14 {
+			s.runAt(c, cql.All, fmt.Sprintf("INSERT INTO ks.t (k, c, v) VALUES (%d, %d, 0)", i/7, i%7))
+		}
+		check(t, s.Nodes[1].Kill())
+		s.Run(c, "DELETE FROM ks.t WHERE k = 0 AND c < 3", "DELETE FROM ks.t WHERE k = 0 AND c > 3", "DELETE FROM ks.t WHERE k = 1")
+		check(t, s.Start(t.Context()))
+		for _, tail := range []string{"", "PER PARTITION LIMIT 2", "WHERE k = 0", "WHERE k = 0 ORDER BY c DESC", "WHERE k IN (0, 1) LIMIT 2", "WHERE v = 0"} {
+			for _, size := range []int32{1, 2, 100} {
+				if got := s.pagedInts(c, cql.All, size, "SELECT c FROM ks.t "+tail); !slices.Equal(got, []int{3}) {
+					t.Errorf("%q in pages of %d: %v", tail, size, got)
+				}
 			}
 		}
-	}
+	})
 }

@@ -8,13 +8,14 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/internal/dialer"
+	"github.com/helenusdb/helenus/internal/longlock"
 )
 
 // Node is one node of a Ring. It keeps its data and ports while it is down.
@@ -24,9 +25,10 @@ type Node struct {
 	options instance.Options
 	budget  instance.Budget
 	ports   ports
+	dial    dialer.Func
 	log     *slog.Logger
 
-	mu  sync.Mutex         // guards the rest
+	mu  longlock.Mutex     // guards the rest
 	run *instance.Instance // nil while the node is down
 	// The network "peers" carries the node's connections with other nodes, and "clients" carries its connections with clients. Each start
 	// creates both networks anew.
@@ -75,7 +77,7 @@ func (x *Node) Start(ctx context.Context) error {
 	if x.run != nil {
 		return nil
 	}
-	x.peers, x.clients = faultnet.New(), faultnet.New()
+	x.peers, x.clients = faultnet.New(x.dial), faultnet.New(x.dial)
 	x.options.Dial, x.options.Listen = x.peers.Dial, x.listen
 	x.dead = new(atomic.Bool)
 	run, err := instance.Launch(ctx, x.cfg, &x.options, &x.budget, slog.New(mortal{x.log.Handler(), x.dead}))
@@ -92,10 +94,13 @@ func (x *Node) Start(ctx context.Context) error {
 // listen opens one of the node's ports.
 func (x *Node) listen(address string) (net.Listener, error) {
 	for kind, p := range x.ports {
-		if p == nil || p.l.Addr().String() != address {
+		if p == nil || p.address.String() != address {
 			continue
 		}
-		l := p.listen()
+		l, err := p.listen()
+		if err != nil {
+			return nil, err
+		}
 		switch kind {
 		case native:
 			l = x.clients.Listener(l)

@@ -36,17 +36,30 @@ func (a *ports) close() {
 // port is a TCP port that stays bound while its node is down, so that no other process can take it. Meanwhile it resets all incoming
 // connections.
 type port struct {
+	address *net.TCPAddr
+	// network is nil for a port of the machine. On another network nobody competes for the port, so it is bound only while the node
+	// listens, and the fields below are nil.
+	network Network
+
 	l   *net.TCPListener
 	end func() // stops resetting connections; nil while a node listens
 }
 
-// takePort binds a port of this machine. If the port number is 0, it binds any free port.
-func takePort(host string, number int) (*port, error) {
-	l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(number)))
+// takePort reserves a port. If the port number is 0, it reserves any free port.
+func (r *Ring) takePort(host string, number int) (*port, error) {
+	address := net.JoinHostPort(host, strconv.Itoa(number))
+	if network := r.opts.Network; network != nil {
+		l, err := network.Listen(address)
+		if err != nil {
+			return nil, err
+		}
+		return &port{address: l.Addr().(*net.TCPAddr), network: network}, l.Close()
+	}
+	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	p := &port{l: l.(*net.TCPListener)}
+	p := &port{address: l.Addr().(*net.TCPAddr), l: l.(*net.TCPListener)}
 	p.end = instance.TurnAway(p.l)
 	return p, nil
 }
@@ -56,10 +69,10 @@ func (p *port) number() int {
 	if p == nil {
 		return 0
 	}
-	return p.l.Addr().(*net.TCPAddr).Port
+	return p.address.Port
 }
 
-func (p *port) host() string { return p.l.Addr().(*net.TCPAddr).IP.String() }
+func (p *port) host() string { return p.address.IP.String() }
 
 // IsMissing reports whether this machine lacks the loopback address "host". macOS has only 127.0.0.1, unless root adds more.
 func IsMissing(host string) bool {
@@ -72,14 +85,19 @@ func IsMissing(host string) bool {
 
 // listen stops resetting connections, and returns a listener that accepts them until it is closed. A port can have only one such listener
 // at a time.
-func (p *port) listen() net.Listener {
+func (p *port) listen() (net.Listener, error) {
+	if p.network != nil {
+		return p.network.Listen(p.address.String())
+	}
 	p.end()
 	p.end = nil
-	return &guest{port: p}
+	return &guest{port: p}, nil
 }
 
 func (p *port) close() {
-	_ = p.l.Close() // it fails only when it is closed already
+	if p.l != nil {
+		_ = p.l.Close() // it fails only when it is closed already
+	}
 	if p.end != nil {
 		p.end()
 	}
@@ -125,23 +143,23 @@ func (g *guest) Addr() net.Addr { return g.port.l.Addr() }
 
 // takePorts binds the same port number on all hosts. It counts up from "number" until it finds a port that is free on all of them. If
 // "exact" is true, only that one number is tried. The number 0 means any free port.
-func takePorts(hosts []string, number int, exact bool) ([]*port, error) {
+func (r *Ring) takePorts(hosts []string, number int, exact bool) ([]*port, error) {
 	const tries = 1000
 	for i := range tries {
 		try := number
 		if number != 0 {
 			try += i
 		}
-		if ports, err := takeAt(hosts, try); err == nil || exact || instance.IsForeignAddress(err) {
+		if ports, err := r.takeAt(hosts, try); err == nil || exact || instance.IsForeignAddress(err) {
 			return ports, err
 		}
 	}
 	return nil, fmt.Errorf("no port from %d on is free at %v", number, hosts)
 }
 
-func takeAt(hosts []string, number int) (ports []*port, err error) {
+func (r *Ring) takeAt(hosts []string, number int) (ports []*port, err error) {
 	for _, h := range hosts {
-		p, err := takePort(h, number)
+		p, err := r.takePort(h, number)
 		if err != nil {
 			for _, p := range ports {
 				p.close()

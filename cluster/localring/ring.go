@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -45,7 +46,15 @@ type Options struct {
 	// Hook is called for the file operations of nodes that keep their data in memory. An error from Hook makes the operation fail. Hook
 	// may be nil.
 	Hook func(node int, op vfs.Op, name string) error
-	Log  *slog.Logger
+	// Network replaces the network of the machine, unless it is nil.
+	Network Network
+	Log     *slog.Logger
+}
+
+// Network is a network that a ring does not share with other programs, and that has all loopback addresses. Tests give one in memory.
+type Network interface {
+	Listen(address string) (net.Listener, error)
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Ring is an in-process cluster. Its methods are not safe for concurrent use, but the methods of its nodes are.
@@ -69,7 +78,7 @@ func New(o Options) (*Ring, error) {
 	for i := range hosts {
 		hosts[i] = Host(i + 1)
 	}
-	if r.shared = slices.ContainsFunc(hosts, IsMissing); r.shared {
+	if r.shared = slices.ContainsFunc(hosts, r.lacks); r.shared {
 		hosts = hosts[:1]
 	}
 	ports := make([]ports, len(hosts))
@@ -77,7 +86,7 @@ func New(o Options) (*Ring, error) {
 		if kind == internode && o.Alone || kind == operator && first == 0 {
 			continue
 		}
-		taken, err := takePorts(hosts, first, kind == internode && o.Dir != "")
+		taken, err := r.takePorts(hosts, first, kind == internode && o.Dir != "")
 		if err != nil {
 			closeAll(ports)
 			return nil, err
@@ -106,7 +115,7 @@ func New(o Options) (*Ring, error) {
 // takeFor binds the ports for any node except the first. A node with its own address gets the same port numbers as the first node. A node
 // at the shared address gets the next free numbers. The caller must close the ports, even after an error.
 func (r *Ring) takeFor(node int) (taken ports, err error) {
-	shared := r.shared || IsMissing(Host(node))
+	shared := r.shared || r.lacks(Host(node))
 	for kind, wanted := range []int{native: r.opts.Native, internode: r.opts.Internode, operator: r.opts.Admin} {
 		host, number, exact := Host(node), r.ports[kind], true
 		if number == 0 {
@@ -118,7 +127,7 @@ func (r *Ring) takeFor(node int) (taken ports, err error) {
 				number = 0
 			}
 		}
-		one, err := takePorts([]string{host}, number, exact)
+		one, err := r.takePorts([]string{host}, number, exact)
 		if err != nil {
 			return taken, err
 		}
@@ -126,6 +135,9 @@ func (r *Ring) takeFor(node int) (taken ports, err error) {
 	}
 	return taken, nil
 }
+
+// lacks reports whether the ring's network lacks a loopback address.
+func (r *Ring) lacks(host string) bool { return r.opts.Network == nil && IsMissing(host) }
 
 func closeAll(all []ports) {
 	for i := range all {
@@ -149,10 +161,13 @@ func (r *Ring) grow(p ports) error {
 		cfg.Seeds = []string{net.JoinHostPort(seed.ListenAddress, strconv.Itoa(seed.StoragePort))}
 	}
 	x := &Node{
-		Number: number, cfg: cfg, ports: p, log: r.opts.Log,
+		Number: number, cfg: cfg, ports: p, log: r.opts.Log, dial: dialer.Dial,
 		options: instance.Options{
 			Version: r.opts.Version, NewCluster: true, Memory: r.opts.Dir == "", AdminAddress: host, AdminPort: p[operator].number(), AdminGiven: true, NoAdmin: r.ports[operator] == 0,
 		},
+	}
+	if r.opts.Network != nil {
+		x.dial = r.opts.Network.Dial
 	}
 	if !r.opts.Alone {
 		x.log = x.log.With(slog.Int("node", number))

@@ -2,6 +2,8 @@ package localring
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"runtime"
 	"runtime/pprof"
@@ -11,13 +13,15 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestCancelled cancels the start of a ring, and of a joining node, at many moments. Nothing may keep running.
 func TestCancelled(t *testing.T) {
+	harness.Tier2(t)
 	before := runtime.NumGoroutine()
 	started := false
-	for wait := time.Duration(0); !started; wait += 8 * time.Millisecond {
+	for wait := time.Duration(0); !started; wait += max(8*time.Millisecond, wait/16) {
 		r := newRing(t, 3)
 		ctx, cancel := context.WithTimeout(t.Context(), wait)
 		started = r.Start(ctx) == nil
@@ -46,15 +50,14 @@ func TestCancelled(t *testing.T) {
 	if err := r.Kill(); err != nil {
 		t.Error(err)
 	}
-	for end := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			var text strings.Builder
-			if err := pprof.Lookup("goroutine").WriteTo(&text, 1); err != nil {
-				t.Error(err)
-			}
-			t.Fatalf("%d goroutines became %d:\n%s", before, runtime.NumGoroutine(), text.String())
+	harness.AwaitSuccess(t, func() error {
+		if runtime.NumGoroutine() <= before {
+			return nil
 		}
-	}
+		var text strings.Builder
+		err := pprof.Lookup("goroutine").WriteTo(&text, 1)
+		return errors.Join(err, fmt.Errorf("%d goroutines became %d:\n%s", before, runtime.NumGoroutine(), &text))
+	})
 }
 
 func newRing(t *testing.T, nodes int) *Ring {

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // intruder connects with a valid handshake. Like a real node, it retries when it is crowded out.
@@ -37,7 +39,7 @@ func intruder(t *testing.T, to *Messenger, addr string) net.Conn {
 func wantClosed(t *testing.T, what string, c net.Conn) {
 	t.Helper()
 	defer c.Close()
-	_ = c.SetReadDeadline(time.Now().Add(10 * time.Second))
+	_ = c.SetReadDeadline(time.Now().Add(harness.TimeLimit(10 * time.Second)))
 	if b, err := io.ReadAll(c); len(b) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("%s: %d bytes, %v", what, len(b), err)
 	}
@@ -69,19 +71,20 @@ func TestStrangers(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = nc.(*net.TCPConn).CloseWrite()
-		_ = nc.SetReadDeadline(time.Now().Add(5 * time.Second))
+		_ = nc.SetReadDeadline(time.Now().Add(harness.TimeLimit(5 * time.Second)))
 		got, _ := io.ReadAll(nc)
 		nc.Close()
 		if c.want.Version == 0 && len(got) > 0 || c.want.Version == 1 && (len(got) < 7 || verdict(got[6]) != wrongVersion) {
 			t.Errorf("%s: answered by %x", c.name, got)
 		}
-		eventually(t, func() bool { return b.Refusals() == c.want })
+		harness.Await(t, "the refusals are counted", func() bool { return b.Refusals() == c.want })
 	}
 }
 
 // TestAbuse runs a good peer while others send garbage, leave messages unfinished and open many connections; some know
 // the cluster id. The peer's calls must all succeed, memory must stay small, and nothing may leak.
 func TestAbuse(t *testing.T) {
+	harness.Tier2(t)
 	a, b := node(t, nil, nil), node(t, nil, nil)
 	b.stall = 300 * time.Millisecond
 	if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
@@ -150,10 +153,10 @@ func TestAbuse(t *testing.T) {
 	close(stop)
 	work.Wait()
 	t.Logf("%d calls, the slowest took %v; %d MiB in use", calls.Load(), time.Duration(worst.Load()), m.HeapAlloc>>20)
-	if m.HeapAlloc > 200<<20 || time.Duration(worst.Load()) > 2*time.Second {
+	if m.HeapAlloc > 200<<20 || time.Duration(worst.Load()) > harness.TimeLimit(2*time.Second) {
 		t.Error("the good peer, or the memory, suffered")
 	}
-	eventually(t, func() bool { return runtime.NumGoroutine() <= goroutines+2 && b.receive.used.Load() == 0 })
+	harness.Await(t, "goroutines and memory are released", func() bool { return runtime.NumGoroutine() <= goroutines+2 && b.receive.used.Load() == 0 })
 }
 
 // caller is a connection from an address.

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/certs"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // authority signs certificates.
@@ -117,8 +118,8 @@ func TestEncryption(t *testing.T) {
 			t.Errorf("%s: %v, %v", c.name, err, why)
 		}
 	}
-	eventually(t, func() bool { return b.Refusals() == Refusals{Insecure: 8} })
-	raw, err := net.Dial("tcp", b.opts.Address.String())
+	harness.Await(t, "the refusals are counted", func() bool { return b.Refusals() == Refusals{Insecure: 8} })
+	raw, err := harness.Dial(t, b.opts.Address.String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +136,7 @@ func TestEncryption(t *testing.T) {
 }
 
 func mustDial(t *testing.T, to netip.AddrPort) net.Conn {
-	c, err := net.Dial("tcp", to.String())
+	c, err := harness.Dial(t, to.String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,12 +218,12 @@ func TestReload(t *testing.T) {
 	if err := b.ReloadCertificates(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() bool { return !works() })
+	harness.Await(t, "calls fail", func() bool { return !works() })
 	write("trust.pem", old.pem+next.pem)
 	if err := b.ReloadCertificates(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, works)
+	harness.Await(t, "calls succeed", works)
 	l, err := a.dial(b.opts.Address, Urgent)
 	if err != nil {
 		t.Fatal(err)

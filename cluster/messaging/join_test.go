@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestJoinDuringHandshake checks that a connection does not stay a stranger's when one of its ends joins the cluster
@@ -27,7 +29,7 @@ func TestJoinDuringHandshake(t *testing.T) {
 		if calls {
 			from, to = to, from
 		}
-		eventually(t, func() bool {
+		harness.Await(t, "the call succeeds", func() bool {
 			_, err := ask(from, to.opts.Address, Message{Verb: Write})
 			return err == nil
 		})

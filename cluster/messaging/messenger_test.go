@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // setup holds a messenger's options and identity.
@@ -21,13 +21,24 @@ type setup struct {
 	identity
 }
 
+// listen opens any free port.
+func listen(t testing.TB) net.Listener {
+	t.Helper()
+	l, err := harness.Listen(t, "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
 // node starts a messenger on an address of this machine that answers Write with what it was sent. prepare may change its options.
 func node(t testing.TB, prepare func(*setup), handle func(*Messenger)) *Messenger {
 	t.Helper()
-	l := spareport.Listen(t)
+	l := listen(t)
 	o := setup{identity: identity{cluster: [16]byte{1}}}
 	o.Address, o.Log = l.Addr().(*net.TCPAddr).AddrPort(), slog.New(slog.NewTextHandler(t.Output(), nil))
 	o.host[0], o.host[1] = byte(o.Address.Port()>>8), byte(o.Address.Port())
+	o.Dial = harness.Dialer(t)
 	if prepare != nil {
 		prepare(&o)
 	}
@@ -53,7 +64,7 @@ func node(t testing.TB, prepare func(*setup), handle func(*Messenger)) *Messenge
 // ask calls and waits for the end.
 func ask(m *Messenger, to netip.AddrPort, msg Message) (reply []byte, err error) {
 	if msg.Timeout == 0 {
-		msg.Timeout = 5 * time.Second
+		msg.Timeout = time.Minute
 	}
 	done := make(chan struct{})
 	m.Call(to, msg, func(b []byte, e error) {
@@ -66,39 +77,41 @@ func ask(m *Messenger, to netip.AddrPort, msg Message) (reply []byte, err error)
 
 // TestAnswers checks that requests of all sizes are answered over each lane, by the node itself too, and carry what they should.
 func TestAnswers(t *testing.T) {
-	for _, compress := range []Scope{ScopeNone, ScopeAll} {
-		var seen atomic.Pointer[Request]
-		a := node(t, func(o *setup) { o.Compression = compress }, func(m *Messenger) {
-			m.Epoch(func() uint64 { return 77 })
-		})
-		b := node(t, func(o *setup) { o.Compression = compress }, func(m *Messenger) {
-			m.Handle(Read, func(r *Request, reply func([]byte, error)) {
-				seen.Store(r)
-				reply(nil, &Failure{Reason: 3, Text: "no such table"})
+	harness.Bubble(t, func(t *testing.T) {
+		for _, compress := range []Scope{ScopeNone, ScopeAll} {
+			var seen atomic.Pointer[Request]
+			a := node(t, func(o *setup) { o.Compression = compress }, func(m *Messenger) {
+				m.Epoch(func() uint64 { return 77 })
 			})
-		})
-		for _, size := range []int{0, 1, 100, largeMessage, largeMessage + 1, maxPayload, 1 << 20, 5<<20 + 3} {
-			body := bytes.Repeat([]byte("0123456789abcdef"), size/16+1)[:size]
-			for _, to := range []*Messenger{a, b} {
-				got, err := ask(a, to.opts.Address, Message{Verb: Write, Body: body})
-				if err != nil || !bytes.Equal(got, body) {
-					t.Fatalf("%d bytes: %d, %v", size, len(got), err)
+			b := node(t, func(o *setup) { o.Compression = compress }, func(m *Messenger) {
+				m.Handle(Read, func(r *Request, reply func([]byte, error)) {
+					seen.Store(r)
+					reply(nil, &Failure{Reason: 3, Text: "no such table"})
+				})
+			})
+			for _, size := range []int{0, 1, 100, largeMessage, largeMessage + 1, maxPayload, 1 << 20, 5<<20 + 3} {
+				body := bytes.Repeat([]byte("0123456789abcdef"), size/16+1)[:size]
+				for _, to := range []*Messenger{a, b} {
+					got, err := ask(a, to.opts.Address, Message{Verb: Write, Body: body})
+					if err != nil || !bytes.Equal(got, body) {
+						t.Fatalf("%d bytes: %d, %v", size, len(got), err)
+					}
 				}
 			}
+			_, err := ask(a, b.opts.Address, Message{Verb: Read, Body: []byte("q"), Trace: [16]byte{9}})
+			if f := (*Failure)(nil); !errors.As(err, &f) || f.Reason != 3 || f.Text != "no such table" {
+				t.Errorf("%v", err)
+			}
+			r := seen.Load()
+			left := time.Until(r.Deadline)
+			if r.From != a.opts.Address || r.Epoch != 77 || r.Trace != [16]byte{9} || left > time.Minute || left < time.Minute-time.Second {
+				t.Errorf("%+v", r)
+			}
+			if _, err := ask(a, b.opts.Address, Message{Verb: Truncate}); err == nil {
+				t.Error("a verb without handler was answered")
+			}
 		}
-		_, err := ask(a, b.opts.Address, Message{Verb: Read, Body: []byte("q"), Trace: [16]byte{9}})
-		if f := (*Failure)(nil); !errors.As(err, &f) || f.Reason != 3 || f.Text != "no such table" {
-			t.Errorf("%v", err)
-		}
-		r := seen.Load()
-		left := time.Until(r.Deadline)
-		if r.From != a.opts.Address || r.Epoch != 77 || r.Trace != [16]byte{9} || left > 5*time.Second || left < 4*time.Second {
-			t.Errorf("%+v", r)
-		}
-		if _, err := ask(a, b.opts.Address, Message{Verb: Truncate}); err == nil {
-			t.Error("a verb without handler was answered")
-		}
-	}
+	})
 }
 
 // TestFlushLog checks that questions and answers wait for Options.Settle.

@@ -7,14 +7,17 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestPeerDoesNotRead checks that the queue for a stalled peer is bounded, that further calls fail at once, and that
 // other peers are unaffected.
 func TestPeerDoesNotRead(t *testing.T) {
+	harness.Tier2(t)
 	a := node(t, func(o *setup) { o.Limits = Limits{Send: 1 << 20, SendPeer: 2 << 20, SendAll: 3 << 20} }, nil)
 	good := node(t, nil, nil)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := harness.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,59 +65,61 @@ func TestPeerDoesNotRead(t *testing.T) {
 // TestSlowHandler checks that unanswered requests stay within their capacity, that the rest wait at the sender and are
 // served later, and that other peers are unaffected.
 func TestSlowHandler(t *testing.T) {
-	var mu sync.Mutex
-	var open []func([]byte, error)
-	most := int64(0)
-	b := node(t, func(o *setup) { o.Limits = Limits{Receive: 100 << 10, ReceivePeer: 200 << 10, ReceiveAll: 300 << 10} }, func(m *Messenger) {
-		m.Handle(Read, func(_ *Request, reply func([]byte, error)) {
+	harness.Bubble(t, func(t *testing.T) {
+		var mu sync.Mutex
+		var open []func([]byte, error)
+		most := int64(0)
+		b := node(t, func(o *setup) { o.Limits = Limits{Receive: 100 << 10, ReceivePeer: 200 << 10, ReceiveAll: 300 << 10} }, func(m *Messenger) {
+			m.Handle(Read, func(_ *Request, reply func([]byte, error)) {
+				mu.Lock()
+				defer mu.Unlock()
+				open = append(open, reply)
+			})
+		})
+		a, other := node(t, nil, nil), node(t, nil, nil)
+		var all sync.WaitGroup
+		for range 500 {
+			all.Go(func() {
+				if _, err := ask(a, b.opts.Address, Message{Verb: Read, Body: make([]byte, 5<<10), Timeout: 10 * time.Second}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		stats := func() InboundStats {
+			for _, p := range b.Peers() {
+				if p.Peer == a.opts.Address {
+					return p.Inbound[Small]
+				}
+			}
+			return InboundStats{}
+		}
+		harness.Await(t, "the reserve is in use", func() bool { return stats().UsingReserveBytes > 190<<10 })
+		if _, err := ask(other, b.opts.Address, Message{Verb: Write, Body: make([]byte, 60<<10)}); err != nil {
+			t.Error(err)
+		}
+		ended := make(chan struct{})
+		go func() {
+			all.Wait()
+			close(ended)
+		}()
+		for {
+			select {
+			case <-ended:
+				if s := stats(); most > 300<<10 || s.ThrottledCount == 0 || s.ThrottledNanos == 0 {
+					t.Errorf("%d bytes at most; %+v", most, s)
+				}
+				return
+			case <-time.After(time.Millisecond):
+			}
+			most = max(most, stats().UsingBytes)
 			mu.Lock()
-			defer mu.Unlock()
-			open = append(open, reply)
-		})
+			for _, reply := range open {
+				reply(nil, nil)
+			}
+			open = nil
+			mu.Unlock()
+		}
 	})
-	a, other := node(t, nil, nil), node(t, nil, nil)
-	var all sync.WaitGroup
-	for range 500 {
-		all.Go(func() {
-			if _, err := ask(a, b.opts.Address, Message{Verb: Read, Body: make([]byte, 5<<10), Timeout: 10 * time.Second}); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	stats := func() InboundStats {
-		for _, p := range b.Peers() {
-			if p.Peer == a.opts.Address {
-				return p.Inbound[Small]
-			}
-		}
-		return InboundStats{}
-	}
-	eventually(t, func() bool { return stats().UsingReserveBytes > 190<<10 })
-	if _, err := ask(other, b.opts.Address, Message{Verb: Write, Body: make([]byte, 60<<10)}); err != nil {
-		t.Error(err)
-	}
-	ended := make(chan struct{})
-	go func() {
-		all.Wait()
-		close(ended)
-	}()
-	for {
-		select {
-		case <-ended:
-			if s := stats(); most > 300<<10 || s.ThrottledCount == 0 || s.ThrottledNanos == 0 {
-				t.Errorf("%d bytes at most; %+v", most, s)
-			}
-			return
-		case <-time.After(time.Millisecond):
-		}
-		most = max(most, stats().UsingBytes)
-		mu.Lock()
-		for _, reply := range open {
-			reply(nil, nil)
-		}
-		open = nil
-		mu.Unlock()
-	}
 }
 
 // TestRepliesNotRead checks that unread replies are bounded, and released when the peer disconnects.
@@ -134,47 +139,49 @@ func TestRepliesNotRead(t *testing.T) {
 			}
 		}
 	}()
-	eventually(t, func() bool {
+	harness.Await(t, "the answers pile up", func() bool {
 		for range min(len(open), 40) {
 			(<-open)(make([]byte, 10<<10), nil)
 		}
 		return b.send.used.Load() > 250<<10
 	})
 	c.Close()
-	eventually(t, func() bool { return b.send.used.Load() == 0 && len(b.connections()) == 0 })
+	harness.Await(t, "the memory is released", func() bool { return b.send.used.Load() == 0 && len(b.connections()) == 0 })
 }
 
 // TestPausedReceiver checks that requests which expired in socket buffers are dropped. A receiver that loses its processor
 // in the middle of a read cannot tell that the data was waiting, and serves it. So one pause of many must drop them all.
 func TestPausedReceiver(t *testing.T) {
-	const requests, timeout = 10, 100 * time.Millisecond
-	var served atomic.Int64
-	paused, resume := make(chan struct{}), make(chan struct{})
-	b := node(t, nil, func(m *Messenger) {
-		m.Handle(Read, func(*Request, func([]byte, error)) { served.Add(1) })
-		m.Handle(Hint, func(*Request, func([]byte, error)) { paused <- struct{}{}; <-resume }) // block to imitate a paused machine; real handlers must not
-	})
-	a := node(t, nil, nil)
-	// flushLog returns the number of dropped requests, once the receiver has read all that were sent.
-	flushLog := func() int64 {
-		if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
-			t.Fatal(err)
+	harness.Bubble(t, func(t *testing.T) {
+		const requests, timeout = 10, 100 * time.Millisecond
+		var served atomic.Int64
+		paused, resume := make(chan struct{}), make(chan struct{})
+		b := node(t, nil, func(m *Messenger) {
+			m.Handle(Read, func(*Request, func([]byte, error)) { served.Add(1) })
+			m.Handle(Hint, func(*Request, func([]byte, error)) { paused <- struct{}{}; <-resume }) // block to imitate a paused machine; real handlers must not
+		})
+		a := node(t, nil, nil)
+		// flushLog returns the number of dropped requests, once the receiver has read all that were sent.
+		flushLog := func() int64 {
+			if _, err := ask(a, b.opts.Address, Message{Verb: Write}); err != nil {
+				t.Fatal(err)
+			}
+			return b.Peers()[0].Inbound[Small].Expired.Count
 		}
-		return b.Peers()[0].Inbound[Small].Expired.Count
-	}
-	eventually(t, func() bool {
-		dropped := flushLog()
-		served.Store(0)
-		a.Call(b.opts.Address, Message{Verb: Hint, Timeout: time.Minute}, nil)
-		<-paused
-		var calls sync.WaitGroup
-		for range requests {
-			calls.Add(1)
-			a.Call(b.opts.Address, Message{Verb: Read, Timeout: timeout}, func([]byte, error) { calls.Done() })
-		}
-		calls.Wait()
-		time.Sleep(timeout) // the receiver's estimate of their age may be low
-		resume <- struct{}{}
-		return flushLog()-dropped == requests && served.Load() == 0
+		harness.Await(t, "a pause drops all requests", func() bool {
+			dropped := flushLog()
+			served.Store(0)
+			a.Call(b.opts.Address, Message{Verb: Hint, Timeout: time.Minute}, nil)
+			<-paused
+			var calls sync.WaitGroup
+			for range requests {
+				calls.Add(1)
+				a.Call(b.opts.Address, Message{Verb: Read, Timeout: timeout}, func([]byte, error) { calls.Done() })
+			}
+			calls.Wait()
+			time.Sleep(timeout) // the receiver's estimate of their age may be low
+			resume <- struct{}{}
+			return flushLog()-dropped == requests && served.Load() == 0
+		})
 	})
 }

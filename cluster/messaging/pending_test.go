@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestPending compares pending with a map: a value stays until it is taken or expires, and ids are unique.
@@ -111,7 +113,7 @@ func TestTurnstile(t *testing.T) {
 			ended.Add(1)
 		}()
 	}
-	eventually(t, func() bool { return ended.Load() == 200 })
+	harness.Await(t, "all calls end", func() bool { return ended.Load() == 200 })
 	if s.waiting.Load() != 0 || len(s.queue) != 0 || room.used.Load() != 0 {
 		t.Errorf("%d wait, %d are in use", s.waiting.Load(), room.used.Load())
 	}

@@ -17,9 +17,8 @@ import (
 // must be right. At all times, nodes at the same epoch must have the same state. Every other seed uses small limits,
 // large changes and a slow network.
 func TestFaults(t *testing.T) {
-	first, count := simulator.Seeds(20)
 	changes := 0
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 20) {
 		trace, n := faults(t, seed)
 		changes += n
 		if seed%10 == 1 {
@@ -27,11 +26,8 @@ func TestFaults(t *testing.T) {
 				t.Fatalf("seed %d: trace %x, then %x", seed, trace, again)
 			}
 		}
-		if t.Failed() {
-			t.Fatalf("SIMULATOR_SEED=%d", seed)
-		}
 	}
-	t.Logf("%d seeds, %d acknowledged changes", count, changes)
+	t.Logf("%d acknowledged changes", changes)
 }
 
 // faults runs one seed and returns its trace and how many changes were acknowledged.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // large returns a command, based on n's schema, that creates a keyspace and a table with a comment of size bytes.
@@ -25,6 +26,7 @@ func large(n *node, name string, size int) *Command {
 // log. The log must resume when the majority returns. The cases include a restart from disk and an entry larger than a
 // Raft message.
 func TestLargeChanges(t *testing.T) {
+	harness.Tier2(t)
 	for _, c := range []struct {
 		seed    uint64 // odd ones have small limits
 		restart bool

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/seeds"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // largeRing is a simulated cluster as the Helm chart makes it: each node is a seed, and is given by name. Beside its log, each node runs
@@ -95,6 +96,7 @@ func (r *largeRing) bound(phase string, limit traffic, run func()) {
 // TestLargeRing takes a ring through idle time, an absence, a rolling restart, a join and a schema change. The variable SIMULATOR_NODES
 // gives the size of the ring. The limits on each node's messages and look-ups are the same for all sizes.
 func TestLargeRing(t *testing.T) {
+	harness.Tier2(t)
 	size, err := strconv.Atoi(cmp.Or(os.Getenv("SIMULATOR_NODES"), "40"))
 	if err != nil {
 		t.Fatal(err)

@@ -13,16 +13,12 @@ import (
 // become members and agree on the schema. Dead nodes must lose their votes, so that another node can die. They must be
 // able to return, at the same address or a new one.
 func TestMembers(t *testing.T) {
-	first, count := simulator.Seeds(50)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 50) {
 		trace := members(t, seed)
 		if seed%10 == 1 {
 			if again := members(t, seed); again != trace {
 				t.Fatalf("seed %d: trace %x, then %x", seed, trace, again)
 			}
-		}
-		if t.Failed() {
-			t.Fatalf("SIMULATOR_SEED=%d", seed)
 		}
 	}
 }

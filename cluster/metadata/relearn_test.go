@@ -35,8 +35,7 @@ func (r *testRing) allHave(names ...string) bool {
 // TestOlderCopy puts back copies of any age, on leaders, followers, learners and the only voter of two nodes. Each must
 // notice, and no change may be lost. Ordinary crashes must never look like an older copy.
 func TestOlderCopy(t *testing.T) {
-	first, count := simulator.Seeds(40)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := formed(t, seed, 2+int(seed%6))
 			w, random := r.world, r.world.Rand()

@@ -69,8 +69,7 @@ func (r *testRing) located() bool {
 // TestAddresses gives any number of nodes new addresses or each other's, and starts any number of them, often no
 // majority. They must find each other within seconds. When the rest have started, the log must have all addresses.
 func TestAddresses(t *testing.T) {
-	first, count := simulator.Seeds(40)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := formed(t, seed, 2+int(seed%6))
 			random := r.world.Rand()

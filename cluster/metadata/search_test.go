@@ -127,8 +127,7 @@ func TestRival(t *testing.T) {
 // With ordered starts each waits until the one before is ready, and names do not resolve before their node runs. There
 // must be one cluster.
 func TestStartOrders(t *testing.T) {
-	first, count := simulator.Seeds(60)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := newRing(t, seed, 2+int(seed%4))
 			random, ordered := r.world.Rand(), seed%3 == 0

@@ -15,8 +15,7 @@ import (
 // older copy of its folder. Ten seconds after the faults all nodes must have every acknowledged change, and keep it
 // through a power cut.
 func TestFailingDisks(t *testing.T) {
-	first, count := simulator.Seeds(10)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 10) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := newRing(t, seed, 2+int(seed%4))
 			w, random, failing := r.world, r.world.Rand(), false

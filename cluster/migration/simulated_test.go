@@ -111,9 +111,8 @@ func (m *move) stop() {
 // TestSimulatedMigrations moves tables under load, with crashes, cuts, lost messages, changes of the ring, wrong clocks, and an origin that
 // others write to and truncate. Whenever the other side begins to answer, it must give the same answers.
 func TestSimulatedMigrations(t *testing.T) {
-	first, n := simulator.Seeds(12)
 	turns := 0
-	for seed := first; seed < first+n && !t.Failed(); seed++ {
+	for seed := range simulator.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newMove(t, seed)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // parse reads transactions such as "0-9 x=12 y+3". That one runs from 0 to 9, reads [1 2] of x and appends 3 to y. The word ? makes
@@ -130,6 +132,7 @@ func TestSerialHistories(t *testing.T) {
 }
 
 func TestLongHistory(t *testing.T) {
+	harness.Tier2(t)
 	history := serialHistory(rand.New(rand.NewPCG(1, 0)), 100_000, 10, 500)
 	if err := Check(history); err != nil {
 		t.Fatal(err)

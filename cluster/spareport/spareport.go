@@ -5,10 +5,9 @@
 package spareport
 
 import (
-	"math/rand/v2"
 	"net"
 	"strconv"
-	"sync/atomic"
+	"sync"
 	"testing"
 )
 
@@ -16,25 +15,44 @@ import (
 // assigns by itself, which begin at 32768 on Linux and at 49152 elsewhere.
 const first, count = 20000, 12000
 
-// Each process starts at a random offset and tries the ports in sequence, so it never picks a port that it has just released.
-var (
-	origin = rand.Uint32N(count)
-	tried  atomic.Uint32
-)
+// blockSize is the number of ports that a process claims at a time.
+const blockSize = 100
+
+// A process claims a block of ports by listening on the block's first port until the process ends. So no other test program picks a port
+// that this one has released.
+var claimed struct {
+	sync.Mutex
+	blocks []net.Listener
+	// next is the offset of the next port to give out. If it begins a block, that block is not claimed yet.
+	next int
+}
+
+func listenAt(port int) (net.Listener, error) {
+	return net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
+}
 
 // Listen listens on a port of 127.0.0.1 that the system never assigns automatically.
 func Listen(t testing.TB) net.Listener {
 	t.Helper()
-	for left := 100; ; left-- {
-		port := first + int((origin+tried.Add(1))%count)
-		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
-		if err == nil {
+	claimed.Lock()
+	defer claimed.Unlock()
+	var l net.Listener
+	var err error
+	for range count {
+		offset := claimed.next % count
+		l, err = listenAt(first + offset)
+		claimed.next++
+		switch beginsBlock := offset%blockSize == 0; {
+		case beginsBlock && err != nil:
+			claimed.next += blockSize - 1
+		case beginsBlock:
+			claimed.blocks = append(claimed.blocks, l)
+		case err == nil:
 			return l
 		}
-		if left == 0 {
-			t.Fatal(err)
-		}
 	}
+	t.Fatal(err)
+	return nil
 }
 
 // Number returns the number of a free port that the system never assigns automatically.

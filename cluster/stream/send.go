@@ -6,9 +6,9 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
@@ -31,7 +31,7 @@ type sending struct {
 	ctx  context.Context //nolint:containedctx // it ends with the session
 	stop context.CancelFunc
 	// This lock guards the field "tables". It is read-locked while a file is being sent, and write-locked while that field is changed.
-	files sync.RWMutex
+	files longlock.Mutex
 	// The slice "tables" has an element for each wanted table: the table's files, or nil if the table was dropped. The slice itself is
 	// non-nil exactly while the session counts towards the limit maxSending.
 	tables []*transfer.Outgoing

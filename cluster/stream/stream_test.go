@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"math"
@@ -24,6 +25,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -210,10 +212,13 @@ func TestSlowReceiver(t *testing.T) {
 		if op != vfs.OpSync || !strings.HasSuffix(name, "Data.db") || !pulling.Swap(false) {
 			return nil
 		}
-		for end := time.Now().Add(time.Minute); p.sender.Sessions()[0].FilesDone < 3; time.Sleep(time.Millisecond) {
-			if time.Now().After(end) {
-				return errors.New("the other files do not arrive")
+		if err := harness.Poll(func() error {
+			if done := p.sender.Sessions()[0].FilesDone; done < 3 {
+				return fmt.Errorf("only %d other files arrive", done)
 			}
+			return nil
+		}); err != nil {
+			return err
 		}
 		return nil
 	}}
@@ -271,6 +276,7 @@ func TestNoRoom(t *testing.T) {
 
 // TestThrottles checks that each throttle slows its kind of SSTable down. Those of the other kind would stop it.
 func TestThrottles(t *testing.T) {
+	harness.Tier2(t)
 	for which := range throttles {
 		s := Settings{NoEntire: which < EntireOutbound}
 		s.Throughput[which], s.Throughput[(which+2)%throttles] = 3<<20, 1

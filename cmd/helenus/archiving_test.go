@@ -7,10 +7,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestPointInTime truncates a table, then restores it to a point in time from archived commit log segments.
 func TestPointInTime(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
@@ -41,13 +45,10 @@ func TestPointInTime(t *testing.T) {
 	r.query("TRUNCATE b.t")
 	n.stop(t)
 	n, _ = run() // the last segment is complete when there is another one
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		if kept, err := os.ReadDir(backup); err != nil || time.Since(began) > 10*time.Second {
-			t.Fatalf("%d segments were archived, %v\n%s", len(kept), err, n.out.String())
-		} else if len(kept) >= 2 {
-			break
-		}
-	}
+	harness.Await(t, "two segments are archived", func() bool {
+		kept, _ := os.ReadDir(backup)
+		return len(kept) >= 2
+	})
 	n.stop(t)
 	write("commitlog_archiving.properties", archive+"restore_command=/bin/cp -f %from %to\nrestore_directories="+backup+
 		"\nrestore_point_in_time=2024:05:06 07:08:09\n")

@@ -6,14 +6,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestBackup restores a truncated and a dropped table from manual snapshots, automatic snapshots and incremental
 // backups.
 func TestBackup(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	port := spareport.Number(t)
 	data := filepath.Join(t.TempDir(), "data")
 	cmd := command(t, "start", "--port", "0", "--admin-port", port, "--data-dir", data)
@@ -94,6 +96,8 @@ func TestBackup(t *testing.T) {
 // once with the node stopped, and once followed by nodetool refresh. The materialized view and the index of the table
 // have the rows too.
 func TestRestoreByHand(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data, port := filepath.Join(t.TempDir(), "data"), spareport.Number(t)
 	var r *rawClient
 	open := func() *node {
@@ -139,13 +143,13 @@ func TestRestoreByHand(t *testing.T) {
 	check := func(when string) {
 		t.Helper()
 		for q, want := range map[string]int{"SELECT k FROM b.t": 20, "SELECT k FROM b.t WHERE v = 'v2'": 5, "SELECT k FROM b.by_v WHERE v = 'v2'": 5} {
-			got := 0
-			for began := time.Now(); got != want && time.Since(began) < 10*time.Second; time.Sleep(10 * time.Millisecond) { // views are filled in the background
-				got = len(r.rows(q))
-			}
-			if got != want {
-				t.Errorf("%s, %s: %d rows, want %d", when, q, got, want)
-			}
+			// Views are filled in the background.
+			harness.AwaitSuccess(t, func() error {
+				if got := len(r.rows(q)); got != want {
+					return fmt.Errorf("%s: %d rows, want %d", q, got, want)
+				}
+				return nil
+			})
 		}
 	}
 	r.query("TRUNCATE b.t")

@@ -17,10 +17,13 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestCCMHome starts a node as ccm does. The real ccm runs in make suites.
 func TestCCMHome(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	home := filepath.Join(t.TempDir(), "it's here")
 	for range 2 {
 		if code, out, errs := call(t, "ccm-home", home); code != 0 {

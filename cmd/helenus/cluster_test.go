@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // threeNodes returns the command that `make cluster` runs, on free ports.
@@ -36,6 +38,7 @@ func threeNodes(t *testing.T) (cmd *exec.Cmd, port string, out *bytes.Buffer) {
 
 // TestThreeNodes checks that the processes of make cluster label their logs, and end together.
 func TestThreeNodes(t *testing.T) {
+	harness.Tier2(t)
 	cmd, port, out := threeNodes(t)
 	addresses := []string{"127.0.0.1:" + port, "127.0.0.2:" + port, "127.0.0.3:" + port}
 	if first, _ := strconv.Atoi(port); !spareport.HasAddresses() {
@@ -44,22 +47,16 @@ func TestThreeNodes(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
+	late := time.AfterFunc(harness.Patience, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
 	defer late.Stop()
-	for began := time.Now(); time.Since(began) < 40*time.Second; time.Sleep(50 * time.Millisecond) {
-		ready := 0
-		for _, address := range addresses {
-			if c, err := net.Dial("tcp", address); err == nil {
-				_ = c.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
-				if _, err = c.Read(make([]byte, 1)); err != nil && !strings.Contains(err.Error(), "reset") && !strings.Contains(err.Error(), "EOF") {
-					ready++
-				}
-				_ = c.Close()
+	for _, address := range addresses {
+		harness.AwaitSuccess(t, func() error {
+			c, err := client.Dial(t.Context(), address, client.Options{})
+			if err == nil {
+				c.Close()
 			}
-		}
-		if ready == 3 {
-			break
-		}
+			return err
+		})
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM)
 	if err := cmd.Wait(); err != nil {
@@ -77,6 +74,7 @@ func TestThreeNodes(t *testing.T) {
 
 // TestThreeNodesTakenPort checks that make cluster fails when one node has no port.
 func TestThreeNodesTakenPort(t *testing.T) {
+	harness.Tier2(t)
 	spareport.NeedAddresses(t)
 	cmd, port, out := threeNodes(t)
 	l, err := net.Listen("tcp", "127.0.0.2:"+port)
@@ -87,7 +85,7 @@ func TestThreeNodesTakenPort(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
+	late := time.AfterFunc(harness.Patience, func() { _ = cmd.Process.Signal(syscall.SIGTERM) })
 	defer late.Stop()
 	if err := cmd.Wait(); err == nil || !strings.Contains(out.String(), "node 2  helenus: 127.0.0.2:"+port+" is in use") ||
 		!strings.Contains(out.String(), "node 2 has ended with 1") {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // demoTalk is a demo that a test talks to.
@@ -35,7 +37,7 @@ func (d *demoTalk) say(command, want string) string {
 			d.t.Fatal(err)
 		}
 	}
-	for end := time.After(20 * time.Second); ; {
+	for end := time.After(harness.Patience); ; {
 		select {
 		case line, ok := <-d.lines:
 			if !ok {
@@ -53,15 +55,12 @@ func (d *demoTalk) say(command, want string) string {
 // awaitStatus repeats the command status until the line of a node contains want.
 func (d *demoTalk) awaitStatus(node, want string) {
 	d.t.Helper()
-	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
-		line := d.say("status", node)
-		if strings.Contains(line, want) {
-			return
+	harness.AwaitSuccess(d.t, func() error {
+		if line := d.say("status", node); !strings.Contains(line, want) {
+			return fmt.Errorf("%q is not in %q", want, line)
 		}
-		if time.Since(began) > time.Minute {
-			d.t.Fatalf("%q is not in %q", want, line)
-		}
-	}
+		return nil
+	})
 }
 
 // startDemo runs a demo until the test ends. The demo must end with its input.
@@ -92,23 +91,25 @@ func startDemo(t *testing.T, nodes int) *demoTalk {
 // awaitConsole repeats a call of the console until its answer satisfies a condition.
 func awaitConsole[T any](t *testing.T, url, call string, holds func(T) bool) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+	waited := harness.AwaitSuccess(t, func() error {
 		var answer T
 		res, err := http.Post(url+"console/"+call, "application/json", strings.NewReader("{}"))
 		if err == nil {
 			err = errors.Join(json.NewDecoder(res.Body).Decode(&answer), res.Body.Close())
 		}
-		if err == nil && holds(answer) {
-			return
+		if err == nil && !holds(answer) {
+			err = fmt.Errorf("%s: %+v", call, answer)
 		}
-		if time.Since(began) > time.Minute/2 { // the nodes gossip their loads each minute anyway
-			t.Fatalf("%s: %+v, %v", call, answer, err)
-		}
+		return err
+	})
+	if waited > harness.TimeLimit(time.Minute/2) { // the nodes gossip their loads each minute anyway
+		t.Errorf("%s is right only after %v", call, waited)
 	}
 }
 
 // TestDemoAsInReadme takes the steps of the README beside a load, and looks at the console after them.
 func TestDemoAsInReadme(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("HELENUS_READ_REQUEST_TIMEOUT", "20s")
 	t.Setenv("HELENUS_WRITE_REQUEST_TIMEOUT", "20s")
 	d := startDemo(t, 3)
@@ -151,6 +152,7 @@ func TestDemoAsInReadme(t *testing.T) {
 }
 
 func TestDemoTakesSettings(t *testing.T) {
+	harness.Tier2(t)
 	for name, value := range map[string]string{
 		"HELENUS_MATERIALIZED_VIEWS_ENABLED": "true", "HELENUS_SUPERUSER_PASSWORD": "sesame", "HELENUS_SUPERUSER_NAME": "boss",
 		"HELENUS_RPC_ADDRESS": "127.0.0.77", "HELENUS_PORT": "1", "HELENUS_NONSENSE": "1", "CASSANDRA_NUM_TOKENS": "4",
@@ -175,6 +177,7 @@ func TestDemoTakesSettings(t *testing.T) {
 
 // TestDemo kills, revives and cuts off nodes, and looks at it with a client.
 func TestDemo(t *testing.T) {
+	harness.Tier2(t)
 	d := startDemo(t, 3)
 	address := func(line string) string { return strings.Fields(line)[3] }
 	first, second := address(d.say("", "node 1")), address(d.say("", "node 2"))
@@ -207,11 +210,7 @@ func TestDemo(t *testing.T) {
 		t.Error("a dead node serves clients")
 	}
 	d.say("revive 2", "Node 2 is back")
-	for begun := time.Now(); write(second, cql.All) != nil; time.Sleep(10 * time.Millisecond) {
-		if time.Since(begun) > 10*time.Second {
-			t.Fatal("the ring does not become whole again")
-		}
-	}
+	harness.AwaitSuccess(t, func() error { return write(second, cql.All) })
 	d.say("partition 1", "Node 1 is cut off")
 	d.awaitStatus("node 1", "up, cut off, reaches no other")
 	if err := write(first, cql.One); err != nil {

@@ -6,13 +6,14 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestTwoDirectories adds a directory to a node, uses the tools on both, and takes it away again.
 func TestTwoDirectories(t *testing.T) {
+	harness.Tier2(t)
 	one, two, store, file := t.TempDir(), t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "cassandra.yaml")
 	os.WriteFile(file, fmt.Appendf(nil, "data_file_directories: [%q, %q]\nautocompaction_on_startup_enabled: false", one, two), 0o600)
 	o := operate(t, one)
@@ -66,6 +67,7 @@ func TestTwoDirectories(t *testing.T) {
 
 // TestDamagePolicies reads a damaged SSTable.
 func TestDamagePolicies(t *testing.T) {
+	harness.Tier2(t)
 	for policy, want := range map[string]string{"stop": "running\n", "stop_paranoid": "not running\n", "die": ""} {
 		t.Setenv("HELENUS_DISK_FAILURE_POLICY", policy)
 		o := operate(t, t.TempDir())
@@ -81,13 +83,12 @@ func TestDamagePolicies(t *testing.T) {
 			t.Errorf("%s: the read succeeds", policy)
 		}
 		c.Close()
-		for began := time.Now(); ; {
-			if _, out, _ := call(t, "nodetool", "-p", o.port, "statusbinary"); out == want {
-				break
-			} else if time.Since(began) > time.Minute {
-				t.Fatalf("%s: %q", policy, out)
+		harness.AwaitSuccess(t, func() error {
+			if _, out, _ := call(t, "nodetool", "-p", o.port, "statusbinary"); out != want {
+				return fmt.Errorf("%s: %q", policy, out)
 			}
-		}
+			return nil
+		})
 		if policy == "die" && (o.cmd.Wait() == nil || o.cmd.ProcessState.ExitCode() != 1) {
 			t.Error(o.cmd.ProcessState)
 		}

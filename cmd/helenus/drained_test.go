@@ -2,12 +2,14 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // drained holds the folders of a drained Cassandra 5.0.6. Of the system keyspaces only system_schema is kept, and the
@@ -28,6 +30,8 @@ var drainedReads = []string{
 // TestImportDrained imports a drained Cassandra by the command that README names, and compares every row. An import that has failed half-way goes on
 // when it is called again.
 func TestImportDrained(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	if judge := os.Getenv("HELENUS_JUDGE"); judge != "" {
 		r, rows := dialRaw(t, judge), map[string][]string{}
 		for _, q := range drainedReads {
@@ -84,18 +88,16 @@ func TestImportDrained(t *testing.T) {
 		if code != 0 || !strings.Contains(out, "22 tables") {
 			t.Fatalf("%s: exit %d, %s%s", extra, code, out, errs)
 		}
-		n := start(t, command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data))
+		n := start(t, onFixedDate(command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data)))
 		r := dialRaw(t, n.addr)
 		for _, q := range drainedReads {
-			var got []string
-			for began := time.Now(); time.Since(began) < 10*time.Second; time.Sleep(10 * time.Millisecond) { // the view is filled in the background
-				if got = r.rows(q); slices.Equal(got, want[q]) {
-					break
+			// The view is filled in the background.
+			harness.AwaitSuccess(t, func() error {
+				if got := r.rows(q); !slices.Equal(got, want[q]) {
+					return fmt.Errorf("%s%s:\n got %q\nwant %q", q, extra, got, want[q])
 				}
-			}
-			if !slices.Equal(got, want[q]) {
-				t.Errorf("%s%s:\n got %q\nwant %q", q, extra, got, want[q])
-			}
+				return nil
+			})
 		}
 		n.stop(t)
 		sstables, err := filepath.Glob(filepath.Join(data, "shop", "plain-*", "*-Data.db"))
@@ -107,11 +109,13 @@ func TestImportDrained(t *testing.T) {
 
 // TestImportAfterTruncate repeats an import after a node has run. Truncated rows must stay away, and a dropped table comes back.
 func TestImportAfterTruncate(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	node, data := t.TempDir(), t.TempDir()
 	unpack(t, drained+".tar.gz", node)
 	args := []string{"import", "--data-dir", data, filepath.Join(node, "data")}
 	succeed(t, args...)
-	n := start(t, command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data))
+	n := start(t, onFixedDate(command(t, "start", "--port", "0", "--admin-port", "0", "--data-dir", data)))
 	r := dialRaw(t, n.addr)
 	r.query("TRUNCATE shop.plain")
 	r.query("DROP TABLE shop.lcs")
@@ -123,6 +127,8 @@ func TestImportAfterTruncate(t *testing.T) {
 
 // TestImportTwice imports a leveled table with enough SSTables for a compaction. Later calls must take none of them again.
 func TestImportTwice(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	node, data := t.TempDir(), t.TempDir()
 	unpack(t, drained+".tar.gz", node)
 	files, err := filepath.Glob(filepath.Join(node, "data", "shop", "lcs-*", "nb-1-big-*"))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // machine is a node with a folder for each kind of file, as ccm and Cassandra's packages lay them out.
@@ -82,6 +83,8 @@ var firstRow = []string{
 
 // TestEmptiedFolders empties folders as guides to restores and ccm's clear do.
 func TestEmptiedFolders(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	const query, lost = "SELECT c FROM ks.t", "commit log was emptied"
 	m := newMachine(t)
 	m.up(firstRow...)
@@ -120,6 +123,7 @@ func TestEmptiedFolders(t *testing.T) {
 
 // TestClutter has files of git and of desktops in every folder, before the first start and later.
 func TestClutter(t *testing.T) {
+	harness.Tier2(t)
 	m := newMachine(t)
 	litter := func() {
 		must(t, filepath.WalkDir(m.root, func(name string, d fs.DirEntry, err error) error {
@@ -149,6 +153,8 @@ func TestClutter(t *testing.T) {
 // TestOlderMetadata puts back a metadata log that lacks a table and a column. The node must change nothing until it is
 // told to go on, and even then keep the table.
 func TestOlderMetadata(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	m := newMachine(t)
 	m.up(firstRow...)
 	name := m.path("data/metadata.log")

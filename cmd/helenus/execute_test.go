@@ -7,15 +7,13 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // inProcess starts a node in this process and returns its address.
@@ -34,14 +32,9 @@ func inProcess(tb testing.TB, memory bool) string {
 			tb.Error(err)
 		}
 	})
-	for range 5000 {
-		if b, err := os.ReadFile(f.readyFile); err == nil {
-			return strings.TrimSpace(string(b))
-		}
-		time.Sleep(time.Millisecond)
-	}
-	tb.Fatal("not ready")
-	return ""
+	var address string
+	harness.AwaitSuccess(tb, func() error { return readAddress(f.readyFile, &address) })
+	return address
 }
 
 // rawClient speaks v4 and allocates nothing once it is set up, so that what is counted is the server's.
@@ -148,7 +141,7 @@ const (
 // TestExecuteAllocations bounds the server's allocations per EXECUTE: none for an insert, apart from growing buffers,
 // and 12 for a read.
 func TestExecuteAllocations(t *testing.T) {
-	if raceDetector {
+	if harness.Race {
 		t.Skip("pools drop what they hold under the race detector")
 	}
 	r := benchNode(t, false)

@@ -15,10 +15,13 @@ import (
 const module = "github.com/helenusdb/helenus"
 
 // floors lists, for each package, what it may import of ours (ARCHITECTURE.md shows the picture). Everyone may import
-// cql/backoff, cql/invariant, cql/lists, cql/percore, cql/persistent, cql/ram, cql/tuning and cql/wake. A package without a row here fails the
-// test: give it its floor before its code.
+// cql/backoff, cql/invariant, cql/lists, cql/percore, cql/persistent, cql/ram, cql/tuning, cql/wake, internal/dialer and
+// internal/longlock. A package without a row here fails the test: give it its floor before its code.
 var floors = map[string]string{
 	".": "cluster/admin cluster/instance cluster/instance/config storage/vfs cluster/instance/keysource",
+
+	"internal/harness/site": "cluster/admin cluster/instance cluster/instance/config cluster/localring cluster/spareport cmd/helenus/nodetool " +
+		"cql/client internal/harness",
 
 	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
 
@@ -98,7 +101,7 @@ var floors = map[string]string{
 	"cluster/stream":             "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
 	"cluster/metadata":           "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
 	"cluster/internal/loop":      "cluster/messaging",
-	"cluster/internal/simulator": "cluster/messaging storage/vfs",
+	"cluster/internal/simulator": "internal/harness cluster/messaging storage/vfs",
 	"cluster/internal/seeds":     "",
 	"cluster/linear":             "",
 	"cluster/serial":             "",
@@ -210,6 +213,11 @@ var floors = map[string]string{
 	"cql/invariant":        "",
 	"cql/textfile":         "",
 	"cql":                  "",
+
+	"internal/harness":  "internal/memnet",
+	"internal/memnet":   "",
+	"internal/dialer":   "",
+	"internal/longlock": "",
 }
 
 // TestFloors checks that packages import only downward. It walks the tree in this process: a test that asked the go command
@@ -254,7 +262,7 @@ func TestFloors(t *testing.T) {
 				return err
 			}
 			ours, ok := strings.CutPrefix(name, module+"/")
-			if ok && !slices.Contains(strings.Fields(allowed+" cql/backoff cql/invariant cql/lists cql/wake cql/percore cql/persistent cql/ram cql/tuning"), ours) {
+			if ok && !slices.Contains(strings.Fields(allowed+" cql/backoff cql/invariant cql/lists cql/wake cql/percore cql/persistent cql/ram cql/tuning internal/dialer internal/longlock"), ours) {
 				t.Errorf("%s imports %s, which is not on a floor below %s", rel, ours, pkg)
 			}
 		}
@@ -290,10 +298,14 @@ func TestFloorsInArchitecture(t *testing.T) {
 	}
 }
 
-// TestNoCircleOfTopFolders checks that each top folder imports only the top folders below it, and that no package imports cmd.
+// TestNoCircleOfTopFolders checks that each top folder imports only the top folders below it. Only the harness for assembled
+// nodes, which tests alone import, stands above cmd.
 func TestNoCircleOfTopFolders(t *testing.T) {
-	order := []string{"cmd", ".", "helenustest", "cluster", "planner", "parser", "storage", "cql"}
+	order := []string{"internal/harness/site", "cmd", ".", "helenustest", "cluster", "planner", "parser", "storage", "cql", "internal"}
 	floorOf := func(pkg string) int {
+		if at := slices.Index(order, pkg); at >= 0 {
+			return at
+		}
 		top, _, _ := strings.Cut(pkg, "/")
 		return slices.Index(order, top)
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // tree returns a line for each file and folder below one: name, mode, time of the last change, and a digest of the content.
@@ -61,6 +63,8 @@ func put(t *testing.T, root string, names ...string) {
 // TestStrangersFolders runs start, import, demo and the metadata tools on foreign folders. Each must say what the folder is
 // and leave every byte unchanged.
 func TestStrangersFolders(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	const leftAlone = "left alone"
 	source := t.TempDir()
 	unpack(t, east, source)
@@ -122,6 +126,8 @@ func TestStrangersFolders(t *testing.T) {
 
 // TestOwnFolderOtherwise checks that the folders of another cluster and of a newer version are refused and unchanged.
 func TestOwnFolderOtherwise(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	root := t.TempDir()
 	data, log := filepath.Join(root, "data"), filepath.Join(root, "log")
 	run := func(name string) *node {
@@ -172,6 +178,8 @@ func TestOwnFolderOtherwise(t *testing.T) {
 
 // TestImportMakesNothing checks that an import of what is not there leaves no folder behind.
 func TestImportMakesNothing(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "q")
 	if code, out, errs := call(t, "import", "/nothere", "--data-dir", data); code == 0 || !strings.Contains(errs, "/nothere does not exist") {
 		t.Errorf("exit %d, %s%s", code, out, errs)

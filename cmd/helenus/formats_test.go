@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -98,6 +99,7 @@ func readsOf(v format.Version) []string {
 // TestFormats opens the folder of each version that there is, compares every row, and does so again after a restart, which has put all on disk.
 // HELENUS_RECORD=PROGRAM writes the folder of the newest version with that program instead.
 func TestFormats(t *testing.T) {
+	harness.Tier2(t)
 	allowAllSchema(t)
 	if binary := os.Getenv("HELENUS_RECORD"); binary != "" {
 		t.Run("record", func(t *testing.T) { recordFormat(t, binary) })
@@ -120,7 +122,7 @@ func TestFormats(t *testing.T) {
 			if v >= format.V9 {
 				cmd.Env = append(cmd.Environ(), formatKey(t))
 			}
-			n := start(t, cmd)
+			n := start(t, onFixedDate(cmd))
 			r := dialRaw(t, n.addr)
 			for _, q := range readsOf(v) {
 				if got := r.rows(q); len(want[q]) == 0 || !slices.Equal(got, want[q]) {

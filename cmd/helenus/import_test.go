@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/offline"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -96,6 +97,8 @@ func dataDirectory(t *testing.T, format string) string {
 // TestImportGolden imports a Cassandra's data directory, starts a node on it, and compares every row of every table with what
 // Cassandra's driver read.
 func TestImportGolden(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	for _, format := range []string{"nb", "da"} {
 		dir := dataDirectory(t, format)
 		data := filepath.Join(t.TempDir(), "helenus")

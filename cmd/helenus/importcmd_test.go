@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // east holds a drained Cassandra 5.0.6 from the data center "east". It has one row in app.t, a materialized view, and
@@ -16,6 +17,8 @@ const east = "testdata/east.tar.gz"
 
 // TestImportAdvice imports a node whose data center and roles need the operator's attention, and follows the advice.
 func TestImportAdvice(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	source, data := t.TempDir(), t.TempDir()
 	unpack(t, east, source)
 	args := []string{"import", "--data-dir", data, filepath.Join(source, "data")}
@@ -34,11 +37,7 @@ func TestImportAdvice(t *testing.T) {
 	if got := r.rows("SELECT k FROM app.t"); !slices.Equal(got, []string{"00000001"}) {
 		t.Errorf("after %s: %q", alter, got)
 	}
-	for began := time.Now(); len(r.rows("SELECT k FROM app.by_v")) != 1; time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > 20*time.Second {
-			t.Fatal("the materialized view stays empty")
-		}
-	}
+	harness.Await(t, "the materialized view is filled", func() bool { return len(r.rows("SELECT k FROM app.by_v")) == 1 })
 	if got := r.rows("SELECT role FROM system_auth.roles"); len(got) != 3 {
 		t.Errorf("roles: %q", got)
 	}
@@ -47,6 +46,8 @@ func TestImportAdvice(t *testing.T) {
 
 // TestImportReadOnly imports from folders that the user can only read.
 func TestImportReadOnly(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	source, data := t.TempDir(), t.TempDir()
 	unpack(t, east, source)
 	chmod := func(root string, mode fs.FileMode) {

@@ -5,11 +5,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestImportAccountsForFiles gives the import folders as years of upgrades leave them. It must take each SSTable, say why
 // not, or fail.
 func TestImportAccountsForFiles(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	move := func(from, to string) {
 		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 			t.Fatal(err)

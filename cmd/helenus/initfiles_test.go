@@ -8,11 +8,14 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestInitFiles checks that a new node runs each statement once, even after a failed start, and that an existing node
 // runs none.
 func TestInitFiles(t *testing.T) {
+	harness.Tier2(t)
 	data, files := filepath.Join(t.TempDir(), "data"), t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(files, name), []byte(text), 0o600); err != nil {
@@ -49,6 +52,8 @@ func TestInitFiles(t *testing.T) {
 // TestInitFilesOfAllKinds has the commands of cqlsh, a compressed file and shell scripts. Each start fails further on,
 // and a counter shows that nothing runs twice.
 func TestInitFilesOfAllKinds(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("there is no /bin/sh")
 	}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // randomChange returns a statement for the table of TestLoad.
@@ -36,6 +38,8 @@ func randomChange(random *rand.Rand, at int) string {
 // TestLoad loads a random history twice into a second table. Older writes then show whether the tombstones are equal too.
 // LOAD_INTO names another server for that table, such as a Cassandra with an empty keyspace ks.
 func TestLoad(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	o := operate(t, t.TempDir())
 	o.query("CREATE TYPE ks.u (x int, y int)")
 	address := cmp.Or(os.Getenv("LOAD_INTO"), o.addr)
@@ -77,6 +81,7 @@ func TestLoad(t *testing.T) {
 
 // TestLoadGolden loads SSTables of Cassandra twice, and compares the rows with what its driver read.
 func TestLoadGolden(t *testing.T) {
+	harness.Tier2(t)
 	dir, schemaOnly, data := dataDirectory(t, "da"), dataDirectory(t, "da"), filepath.Join(t.TempDir(), "data")
 	os.RemoveAll(filepath.Join(schemaOnly, "golden"))
 	imported := succeed(t, "import", "--data-dir", data, "--skip-unsupported", schemaOnly)

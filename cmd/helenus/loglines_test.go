@@ -1,31 +1,33 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestLogLines takes two nodes through the events for which tools wait in system.log.
 func TestLogLines(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	var logs, clients, admins, peers [2]string
 	await := func(i int, patterns ...string) (last []string) {
 		t.Helper()
 		for _, pattern := range patterns {
-			for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+			harness.AwaitSuccess(t, func() error {
 				text, _ := os.ReadFile(filepath.Join(logs[i], "system.log"))
-				if last = regexp.MustCompile(pattern).FindStringSubmatch(string(text)); last != nil {
-					break
-				} else if time.Since(began) > time.Minute {
-					t.Fatalf("node %d does not say %q:\n%s", i, pattern, text)
+				if last = regexp.MustCompile(pattern).FindStringSubmatch(string(text)); last == nil {
+					return fmt.Errorf("node %d does not say %q:\n%s", i, pattern, text)
 				}
-			}
+				return nil
+			})
 		}
 		return last
 	}
@@ -68,6 +70,8 @@ func TestLogLines(t *testing.T) {
 // TestTokensOfAnEarlierStart checks that a node which has chosen its tokens starts with those that Testcontainers and
 // its imitators put into JVM_OPTS.
 func TestTokensOfAnEarlierStart(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data := t.TempDir()
 	for _, options := range []string{"", "-Dcassandra.initial_token=0"} {
 		cmd := command(t, "cassandra", "-f", "--data-dir", data, "--port=0", "--admin-port=0")

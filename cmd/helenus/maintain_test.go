@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // operated is a node on disk with a client and nodetool.
@@ -69,6 +70,8 @@ func flipBit(t *testing.T, name string) {
 
 // TestMaintenance checks what the smaller verbs of nodetool do to a node's files.
 func TestMaintenance(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	file, probes := filepath.Join(t.TempDir(), "cassandra.yaml"), "127.0.0.1:"+spareport.Number(t)
 	os.WriteFile(file, []byte("seed_provider: 127.0.0.1"), 0o600)
 	o := operate(t, t.TempDir(), "--config", file, "--internode-port", spareport.Number(t), "--metrics-address", probes)
@@ -96,11 +99,7 @@ func TestMaintenance(t *testing.T) {
 
 	live := func() []string { return strings.Fields(o.tool("getsstables ks t 1:1")) }
 	o.tool("setcompactionthreshold ks t 2 4")
-	for began := time.Now(); len(live()) != 1; {
-		if time.Since(began) > time.Minute {
-			t.Fatal("two SSTables are not compacted")
-		}
-	}
+	harness.Await(t, "two SSTables are compacted", func() bool { return len(live()) == 1 })
 	rewrites := func(line string, want bool) {
 		t.Helper()
 		before := live()
@@ -133,6 +132,7 @@ func TestMaintenance(t *testing.T) {
 
 // TestVerifyOptions verifies a damaged SSTable that was repaired.
 func TestVerifyOptions(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("HELENUS_DISK_FAILURE_POLICY", "stop_paranoid")
 	o := operate(t, t.TempDir())
 	o.query("CREATE TABLE ks.t (k int PRIMARY KEY)")
@@ -146,8 +146,6 @@ func TestVerifyOptions(t *testing.T) {
 	fails(t, "Invalid SSTable", append(verify, "-r")...)
 	mustMatch(t, o.tool("statusbinary")+o.tool("tablestats ks"), "(?s)^running.*Bytes repaired: 0B")
 	fails(t, "Invalid SSTable", append(verify, "-d")...)
-	for began := time.Now(); o.tool("statusbinary") == "running\n" && time.Since(began) < time.Minute; {
-		time.Sleep(20 * time.Millisecond)
-	}
+	harness.Await(t, "the node stops serving clients", func() bool { return o.tool("statusbinary") != "running\n" })
 	mustMatch(t, o.tool("info"), `(?s)Native Transport active: false.*Exceptions +: 2`) // one for each verify
 }

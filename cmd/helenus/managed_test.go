@@ -3,9 +3,12 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func TestManagedRefusesRejoin(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("USE_MGMT_API", "true")
 	t.Setenv("MGMT_API_LISTEN_TCP_PORT", "0")
 	t.Setenv("CASSANDRA_CONF", t.TempDir())

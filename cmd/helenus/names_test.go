@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // named prepares to run the program through a link with another name, in the test's own folders.
@@ -25,6 +27,8 @@ func named(t *testing.T, name string, args ...string) (cmdArgs []string, env []s
 
 // TestNames checks what the program does under the names of Cassandra's programs.
 func TestNames(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	for _, v := range []struct {
 		name, args string
 		code       int
@@ -53,6 +57,8 @@ func TestNames(t *testing.T) {
 
 // TestCassandra checks that a node is started by Cassandra's flags, with the file and the folder that Cassandra has.
 func TestCassandra(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	cmd := command(t)
 	home, pid := t.TempDir(), filepath.Join(t.TempDir(), "pid")
 	args, env := named(t, "cassandra", "-f", "-R", "-p", pid, "-Dcassandra.storagedir="+home, "-Dcassandra.native_transport_port=0",
@@ -69,7 +75,7 @@ func TestCassandra(t *testing.T) {
 	cmd.Args, cmd.Env = args, append(cmd.Env, append(env, "NOTIFY_SOCKET="+supervisor.LocalAddr().String())...)
 	n := start(t, cmd)
 	told := make([]byte, 100)
-	if err := supervisor.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
+	if err := supervisor.SetReadDeadline(time.Now().Add(harness.Patience)); err != nil {
 		t.Fatal(err)
 	}
 	if l, _, err := supervisor.ReadFrom(told); err != nil || string(told[:l]) != "READY=1" {

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // fails runs the command and expects an error with a text.
@@ -37,6 +38,8 @@ func mustMatch(t *testing.T, text, pattern string) {
 
 // TestOfflineTools changes the SSTables of a killed node, which must then start with all its rows.
 func TestOfflineTools(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data := t.TempDir()
 	o := operate(t, data)
 	tool := func(line string) []string { return append(strings.Fields("sstable "+line+" ks t"), "--data-dir", data) }
@@ -84,6 +87,8 @@ func TestOfflineTools(t *testing.T) {
 
 // TestPartitions compares with the output of sstablepartitions of Cassandra 5.0.6.
 func TestPartitions(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	want, err := os.ReadFile("testdata/partitions.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -106,6 +111,8 @@ func TestPartitions(t *testing.T) {
 
 // TestTokens places replicas on the printed tokens. The nodes of a rack must get equal shares.
 func TestTokens(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	for _, racks := range []string{"8", "4,4", "2,3,3", "2,2,2,2"} {
 		var nodes []*ring.Node
 		out := succeed(t, "tokens", "-n", "8", "-t", "4", "--racks", racks)
@@ -133,6 +140,7 @@ func TestTokens(t *testing.T) {
 }
 
 func TestHashPassword(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("SECRET", "pässword")
 	hash := strings.TrimSpace(succeed(t, "hash-password", "-e", "SECRET", "-r", "5"))
 	if err := errors.Join(auth.CheckHash(hash), bcrypt.CompareHashAndPassword([]byte(hash), []byte("pässword"))); err != nil || hash[:7] != "$2a$05$" {

@@ -5,10 +5,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestTakersAccountForFiles gives load, import and refresh a sound SSTable beside one that they cannot take.
 func TestTakersAccountForFiles(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	o := operate(t, t.TempDir())
 	o.query("CREATE TABLE ks.t (k int PRIMARY KEY)")
 	o.query("INSERT INTO ks.t (k) VALUES (1)")

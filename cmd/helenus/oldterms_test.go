@@ -5,13 +5,16 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestOldTermsAreBuiltAgain opens a folder of the first release, whose 'ascii' removed the marks of Hindi and whose SASI
 // split Thai into letters. Each table has the flushed rows (1, 'कल'), (2, 'कुल'), (3, 'Məktəb'), (4, 'มาก') and (5, 'กาม'),
 // and one index on v.
 func TestOldTermsAreBuiltAgain(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "node")
 	unpack(t, "testdata/old-terms.tar.gz", data)
 	indexFile := func(table string) os.FileInfo {
@@ -40,11 +43,10 @@ func TestOldTermsAreBuiltAgain(t *testing.T) {
 	}
 	search("at the start")
 	for _, table := range changed {
-		for end := time.Now().Add(time.Minute); indexFile(table) == nil || indexFile(table).Size() == before[table].Size(); time.Sleep(10 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("the index of %s is not built again", table)
-			}
-		}
+		harness.Await(t, "the index of "+table+" is built again", func() bool {
+			file := indexFile(table)
+			return file != nil && file.Size() != before[table].Size()
+		})
 	}
 	search("after the builds")
 	o.stop(t)

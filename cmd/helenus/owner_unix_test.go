@@ -8,10 +8,14 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestToolsKeepOwner runs the offline tools as root in the folder of another user.
 func TestToolsKeepOwner(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give a folder to another user")
 	}

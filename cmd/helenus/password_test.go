@@ -3,10 +3,14 @@ package main
 import (
 	"net"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestFirstPassword checks that superuser_password replaces the default password, and no password that was set since.
 func TestFirstPassword(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data := t.TempDir()
 	for _, v := range []struct{ variable, works, fails, statement string }{
 		{"HELENUS_AUTHENTICATOR=PasswordAuthenticator", "cassandra", "first", "SHOW HOST"},

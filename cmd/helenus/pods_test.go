@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // These tests have what a node does for Kubernetes, without Kubernetes. make kubernetes has the rest.
@@ -34,19 +34,17 @@ func mount(t *testing.T, dir string, mode os.FileMode, files map[string]string) 
 // until runs a command until it prints a text.
 func until(t *testing.T, want string, args ...string) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		_, out, errs := call(t, args...)
-		if strings.Contains(out, want) {
-			return
+	harness.AwaitSuccess(t, func() error {
+		if _, out, errs := call(t, args...); !strings.Contains(out, want) {
+			return fmt.Errorf("%q does not print %q:\n%s%s", args, want, out, errs)
 		}
-		if time.Since(began) > time.Minute {
-			t.Fatalf("%q does not print %q:\n%s%s", args, want, out, errs)
-		}
-	}
+		return nil
+	})
 }
 
 // TestMountedSecrets gives a node each kind of secret with Kubernetes' default mode, and with the mode for fsGroup.
 func TestMountedSecrets(t *testing.T) {
+	harness.Tier2(t)
 	pem, err := os.ReadFile("../../cql/certs/testdata/app.pem")
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +73,8 @@ func TestMountedSecrets(t *testing.T) {
 
 // TestInitFilesInSubfolders has mounts as in Bitnami's chart. A folder of files for SOURCE must not run by itself.
 func TestInitFilesInSubfolders(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	dir := t.TempDir()
 	mount(t, dir+"/configmap", 0o644, map[string]string{"1.cql": "CREATE KEYSPACE a WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"})
 	mount(t, dir+"/secret", 0o644, map[string]string{"1.cql": "CREATE TABLE a.t (k int PRIMARY KEY);"})
@@ -94,6 +94,7 @@ func TestInitFilesInSubfolders(t *testing.T) {
 
 // TestStatefulSetByHand loses a folder, shrinks, and grows onto the old folder. system_auth must follow the ring.
 func TestStatefulSetByHand(t *testing.T) {
+	harness.Tier3(t)
 	spareport.NeedAddresses(t)
 	t.Parallel()
 	dir, peer, admin, native := t.TempDir(), spareport.Number(t), spareport.Number(t), spareport.Number(t)
@@ -134,6 +135,7 @@ func TestStatefulSetByHand(t *testing.T) {
 
 // TestManaged starts a node by the operator's calls, which the image's curl makes. The API must be off unless it is asked for.
 func TestManaged(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	port, native := spareport.Number(t), spareport.Number(t)
 	ask := func(method, path string) int {
@@ -161,11 +163,7 @@ func TestManaged(t *testing.T) {
 		{"POST", "lifecycle/start"}, {"GET", "probes/readiness"},
 		{"POST", "ops/auth/role?username=ann&password=first&can_login=true"}, {"POST", "ops/auth/role?username=ann&password=s3cret&can_login=true&is_superuser=true"},
 	} {
-		for began := time.Now(); ask(c[0], c[1]) != 0; time.Sleep(50 * time.Millisecond) {
-			if time.Since(began) > time.Minute {
-				t.Fatalf("%s fails", c)
-			}
-		}
+		harness.Await(t, "the call "+c[1]+" succeeds", func() bool { return ask(c[0], c[1]) == 0 })
 	}
 	until(t, "(1 rows)", "cqlsh", "127.0.0.1", native, "-u", "ann", "-p", "s3cret", "-e", "SELECT role FROM system_auth.roles")
 	if codes := [3]int{ask("POST", "ops/node/drain"), ask("GET", "probes/liveness"), ask("GET", "probes/readiness")}; codes != [3]int{0, 0, curlRefused} {

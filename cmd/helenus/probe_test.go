@@ -6,6 +6,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // stumblingListener fails its first Accept, as a process with too many open files does.
@@ -34,7 +36,7 @@ func TestProbesOutliveFailedAccept(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(20 * time.Second))
+	c.SetDeadline(time.Now().Add(harness.Patience))
 	if answer, err := io.ReadAll(c); string(answer) != "ready" {
 		t.Errorf("got %q, %v", answer, err)
 	}

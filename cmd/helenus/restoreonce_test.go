@@ -3,11 +3,15 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestScheduledBackups does what the chart's jobs do: it keeps two backups, restores once, and recovers from the
 // newest backup after the restored cluster has written to the same store.
 func TestScheduledBackups(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	store := t.TempDir()
 	run := func(o *operated, verb string, flags ...string) string {
 		t.Helper()

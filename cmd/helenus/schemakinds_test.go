@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // allowAllSchema turns on the kinds of schema that need a setting.
@@ -19,6 +21,7 @@ func allowAllSchema(t *testing.T) {
 // TestSchemaKindsMove takes functions, compact tables, masks, constraints and comments through a compaction, a backup and
 // sstable load.
 func TestSchemaKindsMove(t *testing.T) {
+	harness.Tier2(t)
 	allowAllSchema(t)
 	from := operate(t, t.TempDir())
 	for text := range strings.Lines(`CREATE FUNCTION ks.hide (s text, n int) CALLED ON NULL INPUT RETURNS text LANGUAGE java AS 'return s.substring(n);'

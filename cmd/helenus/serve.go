@@ -17,6 +17,9 @@ import (
 	"github.com/helenusdb/helenus/cql"
 )
 
+// wallClock is nil, which stands for the machine's clock. The tests of recorded folders set it, so that their rows never expire.
+var wallClock func() time.Time
+
 // serve runs a node until ctx ends.
 func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Logger) error {
 	began := time.Now()
@@ -48,6 +51,7 @@ func serve(ctx context.Context, cfg *config.Config, f *startFlags, log *slog.Log
 	if err != nil {
 		return err
 	}
+	f.Wall = wallClock
 	if err := takeFaults(&f.Options); err != nil {
 		return err
 	}

@@ -15,10 +15,12 @@ import (
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestSmallNode writes enough to a 128 MiB node to fill its memtables repeatedly. HELENUS_SMALL sets a longer duration, such as 60s.
 func TestSmallNode(t *testing.T) {
+	harness.Tier3(t)
 	long := 1500 * time.Millisecond
 	if s := os.Getenv("HELENUS_SMALL"); s != "" {
 		var err error
@@ -40,6 +42,7 @@ func TestSmallNode(t *testing.T) {
 
 // TestSmallNodeWithFeeds gives a 128 MiB node feeds that nobody pulls, and one whose rows become ten thousand times as large all at once.
 func TestSmallNodeWithFeeds(t *testing.T) {
+	harness.Tier3(t)
 	admin := spareport.Number(t)
 	n := startSmall(t, admin)
 	if err := n.bear(bench.Options{Workload: "fill", Rows: 1}); err != nil {
@@ -74,7 +77,7 @@ func (c *lineCount) Write(b []byte) (int, error) {
 }
 
 func startSmall(t *testing.T, adminPort string) *node {
-	if raceDetector {
+	if harness.Race {
 		t.Skip("the race detector takes more memory than the node")
 	}
 	return start(t, command(t, "start", "--port", "0", "--admin-port", adminPort, "--memory-limit", "128MiB"))

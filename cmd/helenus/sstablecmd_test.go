@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // exampleTables are tables that Cassandra wrote, with what its tools print of them.
@@ -13,6 +15,8 @@ const exampleTables = "../../storage/sstable/testdata"
 
 // TestSSTableTools calls the tools as a user would and compares with Cassandra's.
 func TestSSTableTools(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	root, err := filepath.Abs(exampleTables)
 	if err != nil {
 		t.Fatal(err)
@@ -52,6 +56,8 @@ func TestSSTableTools(t *testing.T) {
 
 // TestSSTableVerifyDamage flips a bit: the table is named, the code is 1, and another table is still looked at.
 func TestSSTableVerifyDamage(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	dir := t.TempDir()
 	names, err := filepath.Glob(filepath.Join(exampleTables, "nb/plain/nb-1-big-*"))
 	if err != nil || len(names) == 0 {
@@ -81,6 +87,8 @@ func TestSSTableVerifyDamage(t *testing.T) {
 
 // TestSSTableCalls checks the messages for invalid calls.
 func TestSSTableCalls(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	for _, v := range []struct {
 		args string
 		code int

@@ -16,11 +16,15 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestMain lets the test binary be the command: the tests start it as a user would.
 func TestMain(m *testing.M) {
 	if os.Getenv("BE_HELENUS") != "" {
+		if behind, err := time.ParseDuration(os.Getenv(clockVariable)); err == nil {
+			wallClock = func() time.Time { return time.Now().Round(0).Add(-behind) }
+		}
 		os.Exit(calledAs(filepath.Base(os.Args[0]), os.Args[1:]))
 	}
 	os.Exit(m.Run())
@@ -35,6 +39,17 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// clockVariable tells a node by how much its wall clock is behind the machine's.
+const clockVariable = "TEST_CLOCK_BEHIND"
+
+var sinceToday = time.Since(harness.Today)
+
+// onFixedDate gives a node a clock that showed harness.Today when the tests began. Recorded rows with a TTL are alive on that date.
+func onFixedDate(cmd *exec.Cmd) *exec.Cmd {
+	cmd.Env = append(cmd.Env, clockVariable+"="+sinceToday.String())
+	return cmd
+}
+
 // call runs the command to its end.
 func call(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
@@ -44,7 +59,7 @@ func call(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() }) // it should have ended by itself
+	late := time.AfterFunc(harness.Patience, func() { _ = cmd.Process.Kill() }) // it should have ended by itself
 	defer late.Stop()
 	err := cmd.Wait()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
@@ -55,6 +70,8 @@ func call(t *testing.T, args ...string) (code int, stdout, stderr string) {
 
 // TestCalls checks the exit codes and messages of calls that start no node.
 func TestCalls(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	for _, v := range []struct {
 		args string
 		code int
@@ -90,6 +107,7 @@ func TestCalls(t *testing.T) {
 
 // TestNoFalseSecurity checks that a node refuses to start if it cannot provide the configured security.
 func TestNoFalseSecurity(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("HELENUS_AUTHORIZER", "CassandraAuthorizer")
 	if code, out, errs := call(t, "start", "--memory", "--port", "0"); code != exitConfig || !strings.Contains(errs, "enable authentication") {
 		t.Errorf("an authorizer without logins: exit code %d\n%s%s", code, out, errs)
@@ -116,16 +134,20 @@ func start(t *testing.T, cmd *exec.Cmd) *node {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); time.Since(began) < 20*time.Second; time.Sleep(2 * time.Millisecond) {
-		if b, err := os.ReadFile(ready); err == nil {
-			n.addr = strings.TrimSpace(string(b))
-			return n
-		}
+	if harness.Poll(func() error { return readAddress(ready, &n.addr) }) == nil {
+		return n
 	}
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
 	t.Fatalf("not ready:\n%s", n.out.String())
 	return nil
+}
+
+// readAddress reads the file that a node writes when it is ready.
+func readAddress(ready string, address *string) error {
+	b, err := os.ReadFile(ready)
+	*address = strings.TrimSpace(string(b))
+	return err
 }
 
 // stop sends SIGTERM and checks for a clean exit.
@@ -163,6 +185,8 @@ func options(t *testing.T, addr string) byte {
 
 // TestStart checks the life of a node: a free port, the ready file, the lines that Cassandra's users look for, SIGTERM.
 func TestStart(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	cmd := command(t, "start", "--port", "0", "--cluster-name", "Mine")
 	n := start(t, cmd)
 	if op := options(t, n.addr); op != 6 {
@@ -186,6 +210,8 @@ func TestStart(t *testing.T) {
 
 // TestStarting checks that clients of a node that is not ready yet are turned away, and do not wait for it.
 func TestStarting(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	free := func() string {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -203,25 +229,22 @@ func TestStarting(t *testing.T) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}()
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		c, err := net.Dial("tcp", "127.0.0.1:"+port)
-		if err != nil && time.Since(began) < 20*time.Second {
-			continue // the process is starting
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
-		if _, err = c.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("a client of a node that is not ready: %v", err)
-		}
-		return
+	var c net.Conn
+	harness.AwaitSuccess(t, func() (err error) {
+		c, err = net.Dial("tcp", "127.0.0.1:"+port)
+		return err
+	})
+	defer c.Close()
+	_ = c.SetReadDeadline(time.Now().Add(harness.TimeLimit(5 * time.Second)))
+	if _, err := c.Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("a client of a node that is not ready: %v", err)
 	}
 }
 
 // TestConfigLayers checks that flags win over the environment, and the environment over the file.
 func TestConfigLayers(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	cmd := command(t, "start", "--config", "cassandra.yaml", "--port", "0", "--dc", "flagdc")
 	yaml := "cluster_name: FromFile\nnative_transport_port: 1\nendpoint_snitch: GossipingPropertyFileSnitch\nrole_managr: x\ncdc_on_repair_enabled: false\n" +
 		"data_file_directories: [data]\nrpc_address: localhost\n"
@@ -249,6 +272,8 @@ func TestConfigLayers(t *testing.T) {
 
 // TestMemoryLeavesNothing checks that --memory writes no file.
 func TestMemoryLeavesNothing(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	cmd := command(t, "start", "--memory", "--port", "0")
 	start(t, cmd).stop(t)
 	if files, err := os.ReadDir(cmd.Dir); err != nil || len(files) > 0 {
@@ -258,6 +283,8 @@ func TestMemoryLeavesNothing(t *testing.T) {
 
 // TestNodetool starts a node and calls its verbs as an operator would.
 func TestNodetool(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	port := spareport.Number(t)
 	n := start(t, command(t, "start", "--port", "0", "--admin-port", port))
 	defer n.stop(t)
@@ -338,6 +365,8 @@ func TestNodetool(t *testing.T) {
 
 // TestSettingsInForce checks that system_views.settings shows what the node works with, however that was set.
 func TestSettingsInForce(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	port := spareport.Number(t)
 	cmd := command(t, "start", "--memory", "--port", "0", "--admin-port", port)
 	cmd.Env = append(cmd.Env, "HELENUS_MATERIALIZED_VIEWS_ENABLED=yes", "HELENUS_WRITE_REQUEST_TIMEOUT=3s", "HELENUS_NUM_TOKENS=4")

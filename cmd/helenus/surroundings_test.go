@@ -8,10 +8,13 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestSpellingsOfDataFolder starts one node under many names of its folders. Each start flushes, and finds the rows of all before.
 func TestSpellingsOfDataFolder(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	root := filepath.Join(t.TempDir(), "with blank")
 	must(t, os.MkdirAll(filepath.Join(root, "sub"), 0o700))
 	must(t, os.Symlink(root, filepath.Join(root, "link")))
@@ -36,6 +39,8 @@ func TestSpellingsOfDataFolder(t *testing.T) {
 
 // TestOwnFilesInOtherSpellings gives verbs the node's own folders by other names. An import must not delete live files.
 func TestOwnFilesInOtherSpellings(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	data, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
 	must(t, os.Symlink(data, link))
 	o := operate(t, data)
@@ -64,6 +69,8 @@ func TestOwnFilesInOtherSpellings(t *testing.T) {
 
 // TestOneFolderTwice refuses two data directories that are one.
 func TestOneFolderTwice(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	root := t.TempDir()
 	must(t, os.Symlink(root, filepath.Join(root, "link")))
 	file := filepath.Join(root, "cassandra.yaml")
@@ -73,6 +80,8 @@ func TestOneFolderTwice(t *testing.T) {
 
 // TestOutputForMonitors checks what scripts read from a node that has done nothing yet.
 func TestOutputForMonitors(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	o := operate(t, t.TempDir())
 	mustMatch(t, o.tool("status"), `UN +127\.0\.0\.1 +[0-9.]+ KiB`)
 	mustMatch(t, o.tool("tpstats"), `(?s)\nMUTATION_REQ +0 .*\nREAD_REQ +0 `)
@@ -80,6 +89,7 @@ func TestOutputForMonitors(t *testing.T) {
 
 // TestStemmingWithoutLocale checks that a start names a SASI index which no longer stems.
 func TestStemmingWithoutLocale(t *testing.T) {
+	harness.Tier2(t)
 	t.Setenv("HELENUS_SASI_INDEXES_ENABLED", "true")
 	o := operate(t, t.TempDir())
 	o.query("CREATE TABLE ks.t (k int PRIMARY KEY, a text, b text)")
@@ -96,6 +106,7 @@ func TestStemmingWithoutLocale(t *testing.T) {
 
 // TestBitnamiFileVariables checks the variables that Bitnami's image writes into files beside cassandra.yaml.
 func TestBitnamiFileVariables(t *testing.T) {
+	harness.Tier2(t)
 	cfg, log := settled(t, nil, "TEST_IN_IMAGE=1", "CASSANDRA_CFG_COMMITLOG_ARCHIVE_COMMAND=/bin/cp %path /archive/%name",
 		"CASSANDRA_CFG_COMMITLOG_PRECISION=SECONDS", "CASSANDRA_CFG_COMMITLOG_RESTORE_POINT_IN_TIME=1970:01:01 00:01:00",
 		"CASSANDRA_CFG_YAML_BATCHLOG_ENDPOINT_STRATEGY=RANDOM_REMOTE", "CASSANDRA_CFG_ENV_JVM_OPTS=$JVM_OPTS -Dcassandra.write_survey=true")

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // internals are words of Go and its libraries that tell a user nothing.
@@ -33,6 +35,8 @@ func wantAdvice(t *testing.T, what, errs, want string) {
 
 // TestWrongFlags passes an invalid value to every flag that can have one.
 func TestWrongFlags(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	seen := 0
 	for _, cmd := range []*cobra.Command{startCommand(), demoCommand(), importCommand(), workloadCommand("write")} {
 		line := []string{cmd.Name()}
@@ -58,6 +62,8 @@ func TestWrongFlags(t *testing.T) {
 
 // TestWrongCalls checks the messages for invalid start options.
 func TestWrongCalls(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	for _, v := range []struct{ args, want string }{
 		{"start --colour", "unknown flag: --colour"},
 		{"start --num-tokens 4", "num_tokens is set in the file of --config, or as HELENUS_NUM_TOKENS"},
@@ -77,6 +83,7 @@ func TestWrongCalls(t *testing.T) {
 
 // TestWrongVariables checks that errors name the invalid environment variable.
 func TestWrongVariables(t *testing.T) {
+	harness.Tier2(t)
 	for variable, want := range map[string]string{
 		"HELENUS_PORT=many":                      `HELENUS_PORT: expected a whole number, not "many"`,
 		"HELENUS_MEMORY=perhaps":                 `HELENUS_MEMORY: expected true or false, not "perhaps"`,
@@ -109,6 +116,8 @@ func TestWrongVariables(t *testing.T) {
 
 // TestTakenPorts checks that the error for a busy port names the flag that changes it.
 func TestTakenPorts(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -128,6 +137,8 @@ func TestTakenPorts(t *testing.T) {
 
 // TestForeignFolder checks that an unwritable folder is not reported as being in use.
 func TestForeignFolder(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	dir := t.TempDir()
 	lock := filepath.Join(dir, "data", "lock")
 	if err := os.MkdirAll(filepath.Dir(lock), 0o755); err != nil {
@@ -172,6 +183,8 @@ func asNobody(t *testing.T, cmd *exec.Cmd, dir string) {
 
 // TestClosedTerminal checks that SIGHUP ends a node as SIGTERM does, unless nohup started it.
 func TestClosedTerminal(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	// If the tests run under nohup, the node would inherit that. A handler is not inherited.
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // putBack replaces the folder of each table by the SSTables that a folder of snapshots has, but for the tables whose names
@@ -31,6 +33,8 @@ func (m *machine) putBack(saved, except string) {
 
 // TestWholeNodeFromSnapshot restores a node as backup tools do: from the SSTables of a snapshot, and nothing else.
 func TestWholeNodeFromSnapshot(t *testing.T) {
+	harness.Tier2(t)
+	t.Parallel()
 	const identity = "SELECT host_id, tokens FROM system.local"
 	m, saved := newMachine(t), t.TempDir()
 	m.up(append(firstRow, "CREATE INDEX ON ks.t (v)", "CREATE TABLE ks.gone (k int PRIMARY KEY)", "INSERT INTO ks.gone (k) VALUES (4)",
@@ -87,6 +91,7 @@ func TestWholeNodeFromSnapshot(t *testing.T) {
 
 // TestLastWritesAreArchived restores a lost disk from a snapshot and from the archive of a log that never filled a segment.
 func TestLastWritesAreArchived(t *testing.T) {
+	harness.Tier2(t)
 	m, saved, archive := newMachine(t), t.TempDir(), t.TempDir()
 	configure := func(text string) {
 		must(t, os.WriteFile(m.path("commitlog_archiving.properties"), []byte(text), 0o600))

@@ -18,6 +18,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/dialer"
 )
 
 const (
@@ -61,8 +62,7 @@ type conn struct {
 
 // dial connects and does the handshake of v4 without compression.
 func dial(ctx context.Context, addr string, streams int) (*conn, error) {
-	var d net.Dialer
-	nc, err := d.DialContext(ctx, "tcp", addr)
+	nc, err := dialer.Dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/dialer"
 )
 
 // Options say how to connect.
@@ -54,16 +55,31 @@ const (
 
 // Dial connects to host:port, and logs in if the server asks for it.
 func Dial(ctx context.Context, address string, o Options) (*Conn, error) {
-	d := net.Dialer{Timeout: cmp.Or(o.Timeout, time.Minute)}
-	dial := d.DialContext
-	if o.TLS != nil {
-		dial = (&tls.Dialer{NetDialer: &d, Config: o.TLS}).DialContext
-	}
-	nc, err := dial(ctx, "tcp", address)
+	nc, err := connect(ctx, address, o)
 	if err != nil {
 		return nil, err
 	}
 	return Start(ctx, nc, o)
+}
+
+// connect opens a connection and makes the TLS handshake, both within the timeout.
+func connect(ctx context.Context, address string, o Options) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(o.Timeout, time.Minute))
+	defer cancel()
+	plain, err := dialer.Dial(ctx, "tcp", address)
+	if err != nil || o.TLS == nil {
+		return plain, err
+	}
+	config := o.TLS.Clone()
+	if config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(address) // the dialer has accepted the address
+	}
+	secure := tls.Client(plain, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		_ = plain.Close() // the handshake's error says more
+		return nil, err
+	}
+	return secure, nil
 }
 
 // Start performs the handshake on the open connection nc, and logs in if the server asks for it. It closes nc if it fails.

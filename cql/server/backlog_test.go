@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // sluggish echoes queries, every other one from another goroutine, and counts them. It stalls now and then.
@@ -82,7 +83,7 @@ func TestBacklog(t *testing.T) {
 					t.Errorf("%d of a few requests were refused after a stall", refused)
 				}
 				_ = c.net.Close()
-				eventually(t, func() bool { st := s.Stats(); return st.Bytes == 0 && st.LargeBytes == 0 })
+				harness.Await(t, "the memory is released", func() bool { st := s.Stats(); return st.Bytes == 0 && st.LargeBytes == 0 })
 			})
 		}
 	}

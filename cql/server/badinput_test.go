@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // These tests send every kind of malformed frame, handshake and message body. Error codes and texts are Cassandra's,
@@ -68,7 +69,7 @@ func TestOldVersion(t *testing.T) {
 	for _, in := range [][]byte{{1}, {2}, {2, 0, 1, 5, 0, 0, 0, 0}, {1, 0, 1, 1, 0, 0, 0, 0}} {
 		c := dial(t, addr, cql.V5)
 		c.raw(in)
-		_ = c.net.SetReadDeadline(time.Now().Add(5 * time.Second))
+		_ = c.net.SetReadDeadline(time.Now().Add(harness.TimeLimit(5 * time.Second)))
 		got, err := io.ReadAll(c.net)
 		if err != nil {
 			t.Fatal(err)
@@ -498,6 +499,7 @@ func TestStreamTwice(t *testing.T) {
 
 // TestNeverReads checks that a client that sends requests but never reads is first blocked and then disconnected.
 func TestNeverReads(t *testing.T) {
+	harness.Tier2(t)
 	s, addr := start(t, Options{Limits: Limits{WriteTimeout: 300 * time.Millisecond}})
 	for _, v := range []cql.Version{cql.V4, cql.V5} {
 		c := connect(t, addr, v, wire.NoCompression)
@@ -518,19 +520,7 @@ func TestNeverReads(t *testing.T) {
 			t.Errorf("%d bytes in flight", s.Stats().Bytes)
 		}
 	}
-	eventually(t, func() bool { return s.Stats().Connections == 0 })
-}
-
-// eventually waits until ok returns true.
-func eventually(t *testing.T, ok func() bool) {
-	t.Helper()
-	for range 500 {
-		if ok() {
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Fatal("it does not come true")
+	harness.Await(t, "all connections end", func() bool { return s.Stats().Connections == 0 })
 }
 
 // TestReset resets the connection after each byte of an exchange. Nothing may remain.
@@ -548,7 +538,7 @@ func TestReset(t *testing.T) {
 		startup := bodied(v, wire.OpStartup, 0, 1, wire.AppendStartup(nil, map[string]string{"CQL_VERSION": "3.0.0"}))
 		all := append(bytes.Clone(startup), rest...)
 		for at := range len(all) + 1 {
-			nc, err := net.Dial("tcp", addr)
+			nc, err := harness.Dial(t, addr)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -559,7 +549,7 @@ func TestReset(t *testing.T) {
 			_ = nc.Close()
 		}
 	}
-	eventually(t, func() bool { st := s.Stats(); return st.Connections == 0 && st.Handshakes == 0 && st.Bytes == 0 })
+	harness.Await(t, "all connections end", func() bool { st := s.Stats(); return st.Connections == 0 && st.Handshakes == 0 && st.Bytes == 0 })
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.addresses) != 0 || len(s.places) != 0 || s.handshaking.Len() != 0 {
@@ -610,7 +600,7 @@ func TestRegister(t *testing.T) {
 		}
 		c.wantAlive() // one event, not several
 		_ = c.net.Close()
-		eventually(t, func() bool { return s.Stats().Connections == 0 })
+		harness.Await(t, "all connections end", func() bool { return s.Stats().Connections == 0 })
 	}
 }
 
@@ -673,13 +663,13 @@ func TestGarbage(t *testing.T) {
 		for range next(4) {
 			all[next(len(all))] ^= 1 << next(8)
 		}
-		nc, err := net.Dial("tcp", addr)
+		nc, err := harness.Dial(t, addr)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, _ = nc.Write(all[:1+next(len(all))])
 		_ = nc.(*net.TCPConn).CloseWrite()
-		_ = nc.SetReadDeadline(time.Now().Add(10 * time.Second))
+		_ = nc.SetReadDeadline(time.Now().Add(harness.TimeLimit(10 * time.Second)))
 		if _, err := io.ReadAll(nc); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("round %d: no end", round)
 		}
@@ -689,7 +679,7 @@ func TestGarbage(t *testing.T) {
 		}
 	}
 	good.wantAlive()
-	eventually(t, func() bool { st := s.Stats(); return st.Connections == 1 && st.Bytes == 0 })
+	harness.Await(t, "one idle connection is left", func() bool { st := s.Stats(); return st.Connections == 1 && st.Bytes == 0 })
 }
 
 // TestOldest checks that a server with older versions disabled says so, and supports the remaining ones.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // patient is a Watch without an effective timeout.
@@ -99,7 +100,7 @@ func answer(r *Request, q *wire.Query) {
 // start starts a server with h and returns it with its address. The end of the test stops both.
 func start(t testing.TB, o Options) (*Server, string) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := harness.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +137,7 @@ type client struct {
 
 func dial(t testing.TB, addr string, v cql.Version) *client {
 	t.Helper()
-	nc, err := net.Dial("tcp", addr)
+	nc, err := harness.Dial(t, addr)
 	if err != nil {
 		t.Fatal(err)
 	}

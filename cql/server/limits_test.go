@@ -15,6 +15,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestPanic checks that a panic of the handler causes a server error on its stream and one log message, and that a
@@ -149,45 +150,47 @@ func TestSlowConsumer(t *testing.T) {
 		t.Errorf("the good client got %d events", n)
 	}
 	good.wantAlive()
-	eventually(t, func() bool { return s.Stats().Connections == 1 })
+	harness.Await(t, "one connection is left", func() bool { return s.Stats().Connections == 1 })
 }
 
 // TestInFlightLimit checks that at the limit the socket is not read until a request was answered.
 func TestInFlightLimit(t *testing.T) {
-	for _, limits := range []Limits{{MaxConnRequests: 10}, {MaxConnBytes: 10 * len(queryBody(cql.V4, "wait"))},
-		{MaxBytes: 10 * requestCost}} {
-		h := &echo{release: make(chan struct{})}
-		s, addr := start(t, Options{Handler: h, Limits: limits})
-		c := connect(t, addr, cql.V4, wire.NoCompression)
-		const n = 1000
-		for i := range n {
-			c.add(int16(i), wire.OpQuery, 0, queryBody(cql.V4, "wait"))
-		}
-		c.flush()
-		eventually(t, func() bool { return s.Stats().Flying >= 5 })
-		time.Sleep(50 * time.Millisecond) // lets a server without a limit go on; a slow machine cannot fail the test
-		if served := s.Clients()[0].Requests; served > 12 {
-			t.Errorf("%+v: %d requests were accepted", limits, served)
-		}
-		warned := 0
-		go func() {
+	harness.Bubble(t, func(t *testing.T) {
+		for _, limits := range []Limits{{MaxConnRequests: 10}, {MaxConnBytes: 10 * len(queryBody(cql.V4, "wait"))},
+			{MaxBytes: 10 * requestCost}} {
+			h := &echo{release: make(chan struct{})}
+			s, addr := start(t, Options{Handler: h, Limits: limits})
+			c := connect(t, addr, cql.V4, wire.NoCompression)
+			const n = 1000
+			for i := range n {
+				c.add(int16(i), wire.OpQuery, 0, queryBody(cql.V4, "wait"))
+			}
+			c.flush()
+			harness.Await(t, "five requests are in flight", func() bool { return s.Stats().Flying >= 5 })
+			time.Sleep(50 * time.Millisecond) // lets a server without a limit go on; a slow machine cannot fail the test
+			if served := s.Clients()[0].Requests; served > 12 {
+				t.Errorf("%+v: %d requests were accepted", limits, served)
+			}
+			warned := 0
+			go func() {
+				for range n {
+					h.release <- struct{}{}
+				}
+			}()
 			for range n {
-				h.release <- struct{}{}
+				e := c.read()
+				if p, _, err := wire.DecodePrefix(&e); err != nil || e.Opcode != wire.OpResult {
+					t.Fatal(e.Opcode, err)
+				} else if len(p.Warnings) > 0 {
+					warned++
+				}
 			}
-		}()
-		for range n {
-			e := c.read()
-			if p, _, err := wire.DecodePrefix(&e); err != nil || e.Opcode != wire.OpResult {
-				t.Fatal(e.Opcode, err)
-			} else if len(p.Warnings) > 0 {
-				warned++
+			if (warned > 0) != (limits.MaxBytes > 0) {
+				t.Errorf("%+v: %d answers warn", limits, warned)
 			}
+			harness.Await(t, "the memory is released", func() bool { return s.Stats().Bytes == 0 })
 		}
-		if (warned > 0) != (limits.MaxBytes > 0) {
-			t.Errorf("%+v: %d answers warn", limits, warned)
-		}
-		eventually(t, func() bool { return s.Stats().Bytes == 0 })
-	}
+	})
 }
 
 // TestUnreadAnswers checks the limit of unread answers that other goroutines create.
@@ -217,7 +220,7 @@ func TestUnreadAnswers(t *testing.T) {
 	if err := <-sent; err != nil {
 		t.Error(err)
 	}
-	eventually(t, func() bool { return s.Stats().Bytes == 0 })
+	harness.Await(t, "the memory is released", func() bool { return s.Stats().Bytes == 0 })
 }
 
 // TestThrowOnOverload checks that a client with THROW_ON_OVERLOAD gets an error instead of waiting.
@@ -245,7 +248,7 @@ func TestThrowOnOverload(t *testing.T) {
 			t.Error(e.Opcode)
 		}
 	}
-	eventually(t, func() bool { c.query(7, "void"); return c.read().Opcode == wire.OpResult })
+	harness.Await(t, "a request is served", func() bool { c.query(7, "void"); return c.read().Opcode == wire.OpResult })
 }
 
 // TestMaxConnections checks that connections beyond the limits are reset.
@@ -256,8 +259,8 @@ func TestMaxConnections(t *testing.T) {
 		for range 3 {
 			list = append(list, connect(t, addr, cql.V4, wire.NoCompression))
 		}
-		if nc, err := net.Dial("tcp", addr); err == nil {
-			_ = nc.SetReadDeadline(time.Now().Add(5 * time.Second))
+		if nc, err := harness.Dial(t, addr); err == nil {
+			_ = nc.SetReadDeadline(time.Now().Add(harness.TimeLimit(5 * time.Second)))
 			if n, err := nc.Read(make([]byte, 1)); err == nil {
 				t.Errorf("%d bytes over the limit", n)
 			}
@@ -267,7 +270,7 @@ func TestMaxConnections(t *testing.T) {
 			t.Errorf("%+v", st)
 		}
 		_ = list[0].net.Close()
-		eventually(t, func() bool { return s.Stats().Connections == 2 })
+		harness.Await(t, "the connection ends", func() bool { return s.Stats().Connections == 2 })
 		connect(t, addr, cql.V4, wire.NoCompression).wantAlive()
 	}
 }
@@ -275,36 +278,38 @@ func TestMaxConnections(t *testing.T) {
 // TestHandshakeLimits checks that silent connections are closed after a timeout, that the oldest is closed if there are
 // too many, and that one address cannot use all handshake slots.
 func TestHandshakeLimits(t *testing.T) {
-	s, addr := start(t, Options{Limits: Limits{HandshakeTimeout: 300 * time.Millisecond}})
-	c := dial(t, addr, cql.V4)
-	c.wantClosed()
-	eventually(t, func() bool { return s.Stats().Connections == 0 })
+	harness.Bubble(t, func(t *testing.T) {
+		s, addr := start(t, Options{Limits: Limits{HandshakeTimeout: 300 * time.Millisecond}})
+		c := dial(t, addr, cql.V4)
+		c.wantClosed()
+		harness.Await(t, "all connections end", func() bool { return s.Stats().Connections == 0 })
 
-	s, addr = start(t, Options{Limits: Limits{MaxHandshakes: 5}})
-	var silent []*client
-	for i := range 6 {
-		silent = append(silent, dial(t, addr, cql.V4))
-		eventually(t, func() bool { return s.Stats().Handshakes >= min(i+1, 5) })
-	}
-	silent[0].wantClosed()
-	silent[5].startup(wire.NoCompression, nil)
-	if e := silent[5].read(); e.Opcode != wire.OpReady {
-		t.Error(e.Opcode)
-	}
+		s, addr = start(t, Options{Limits: Limits{MaxHandshakes: 5}})
+		var silent []*client
+		for i := range 6 {
+			silent = append(silent, dial(t, addr, cql.V4))
+			harness.Await(t, "the handshake begins", func() bool { return s.Stats().Handshakes >= min(i+1, 5) })
+		}
+		silent[0].wantClosed()
+		silent[5].startup(wire.NoCompression, nil)
+		if e := silent[5].read(); e.Opcode != wire.OpReady {
+			t.Error(e.Opcode)
+		}
 
-	s, addr = start(t, Options{Limits: Limits{MaxHandshakesPerAddress: 2}})
-	silent = []*client{dial(t, addr, cql.V4), dial(t, addr, cql.V4)}
-	eventually(t, func() bool { return s.Stats().Handshakes == 2 })
-	c = dial(t, addr, cql.V4)
-	c.startup(wire.NoCompression, nil)
-	_ = c.net.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
-	if n, err := c.net.Read(make([]byte, 100)); err == nil {
-		t.Errorf("%d bytes of an answer without a place", n)
-	}
-	_ = silent[0].net.Close()
-	if e := c.read(); e.Opcode != wire.OpReady {
-		t.Error(e.Opcode)
-	}
+		s, addr = start(t, Options{Limits: Limits{MaxHandshakesPerAddress: 2}})
+		silent = []*client{dial(t, addr, cql.V4), dial(t, addr, cql.V4)}
+		harness.Await(t, "two handshakes begin", func() bool { return s.Stats().Handshakes == 2 })
+		c = dial(t, addr, cql.V4)
+		c.startup(wire.NoCompression, nil)
+		_ = c.net.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
+		if n, err := c.net.Read(make([]byte, 100)); err == nil {
+			t.Errorf("%d bytes of an answer without a place", n)
+		}
+		_ = silent[0].net.Close()
+		if e := c.read(); e.Opcode != wire.OpReady {
+			t.Error(e.Opcode)
+		}
+	})
 }
 
 // TestBehindStartup checks that messages sent directly after STARTUP, without waiting for the answer, are read in the
@@ -335,7 +340,7 @@ func TestReadyIsCompressed(t *testing.T) {
 		c := dial(t, addr, cql.V4)
 		c.startup(comp, nil)
 		got := make([]byte, len(want))
-		_ = c.net.SetReadDeadline(time.Now().Add(5 * time.Second))
+		_ = c.net.SetReadDeadline(time.Now().Add(harness.TimeLimit(5 * time.Second)))
 		if _, err := c.net.Read(got); err != nil || string(got) != want {
 			t.Errorf("%s: %x %v", comp, got, err)
 		}
@@ -345,59 +350,61 @@ func TestReadyIsCompressed(t *testing.T) {
 // TestShutdown checks that received requests are still answered, that the connections then end, and that no new ones
 // are accepted.
 func TestShutdown(t *testing.T) {
-	h := &echo{release: make(chan struct{}), closed: make(chan *Conn, 10)}
-	s, addr := start(t, Options{Handler: h})
-	idle := connect(t, addr, cql.V5, wire.NoCompression)
-	busy := connect(t, addr, cql.V4, wire.NoCompression)
-	for i := range 5 {
-		busy.query(int16(i), "wait")
-	}
-	eventually(t, func() bool {
-		n := uint64(0)
-		for _, c := range s.Clients() {
-			n += c.Requests
+	harness.Bubble(t, func(t *testing.T) {
+		h := &echo{release: make(chan struct{}), closed: make(chan *Conn, 10)}
+		s, addr := start(t, Options{Handler: h})
+		idle := connect(t, addr, cql.V5, wire.NoCompression)
+		busy := connect(t, addr, cql.V4, wire.NoCompression)
+		for i := range 5 {
+			busy.query(int16(i), "wait")
 		}
-		return n == 5
-	})
-	done := make(chan error, 1)
-	go func() { done <- shutdown(t, s, 10*time.Second) }()
-	idle.wantClosed()
-	_ = idle.net.Close()
-	if _, err := net.Dial("tcp", addr); err == nil {
-		t.Error("a client got in")
-	}
-	select {
-	case err := <-done:
-		t.Fatalf("Shutdown did not wait: %v", err)
-	case <-time.After(50 * time.Millisecond):
-	}
-	close(h.release)
-	for range 5 {
-		if e := busy.read(); string(e.Body[4:]) != "wait" {
-			t.Errorf("%q", e.Body)
+		harness.Await(t, "the requests arrive", func() bool {
+			n := uint64(0)
+			for _, c := range s.Clients() {
+				n += c.Requests
+			}
+			return n == 5
+		})
+		done := make(chan error, 1)
+		go func() { done <- shutdown(t, s, 10*time.Second) }()
+		idle.wantClosed()
+		_ = idle.net.Close()
+		if _, err := harness.Dial(t, addr); err == nil {
+			t.Error("a client got in")
 		}
-	}
-	busy.wantClosed()
-	_ = busy.net.Close()
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
-	if len(h.closed) != 2 {
-		t.Errorf("%d clients were reported as closed, not 2", len(h.closed))
-	}
+		select {
+		case err := <-done:
+			t.Fatalf("Shutdown did not wait: %v", err)
+		case <-time.After(50 * time.Millisecond):
+		}
+		close(h.release)
+		for range 5 {
+			if e := busy.read(); string(e.Body[4:]) != "wait" {
+				t.Errorf("%q", e.Body)
+			}
+		}
+		busy.wantClosed()
+		_ = busy.net.Close()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+		if len(h.closed) != 2 {
+			t.Errorf("%d clients were reported as closed, not 2", len(h.closed))
+		}
 
-	h = &echo{release: make(chan struct{})} // only released by the end of its context
-	s, addr = start(t, Options{Handler: h})
-	c := connect(t, addr, cql.V4, wire.NoCompression)
-	c.query(1, "wait")
-	eventually(t, func() bool { return s.Clients()[0].Requests == 1 })
-	if err := shutdown(t, s, 100*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Shutdown: %v", err)
-	}
-	c.wantClosed()
-	if err := s.Close(); err != nil {
-		t.Error(err)
-	}
+		h = &echo{release: make(chan struct{})} // only released by the end of its context
+		s, addr = start(t, Options{Handler: h})
+		c := connect(t, addr, cql.V4, wire.NoCompression)
+		c.query(1, "wait")
+		harness.Await(t, "the requests arrive", func() bool { return s.Clients()[0].Requests == 1 })
+		if err := shutdown(t, s, 100*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Shutdown: %v", err)
+		}
+		c.wantClosed()
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestHalfClosed checks that a client that closes its sending direction still gets its answers.
@@ -476,6 +483,7 @@ func (h *big) Serve(r *Request) {
 
 // TestIdleConnections checks that an idle connection uses little memory, even if it was busy before.
 func TestIdleConnections(t *testing.T) {
+	harness.Tier2(t)
 	s, addr := start(t, Options{})
 	memory := func() uint64 {
 		runtime.GC()
@@ -491,7 +499,7 @@ func TestIdleConnections(t *testing.T) {
 	first := bodied(cql.V4, wire.OpStartup, 0, 1, wire.AppendStartup(nil, map[string]string{"CQL_VERSION": "3.0.0"}))
 	busy := bytes.Repeat(bodied(cql.V4, wire.OpQuery, 0, 1, queryBody(cql.V4, "void")), 100)
 	for range n {
-		nc, err := net.Dial("tcp", addr)
+		nc, err := harness.Dial(t, addr)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -517,7 +525,7 @@ func TestIdleConnections(t *testing.T) {
 			got += k
 		}
 	}
-	eventually(t, func() bool {
+	harness.Await(t, "the connections settle", func() bool {
 		for _, c := range s.all() {
 			if c.parked.Load() != 0 {
 				return false

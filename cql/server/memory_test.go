@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // partOf returns the first bytes of a message of size bytes, in segments that are small but decompress to their full
@@ -31,29 +32,32 @@ func partOf(size, part int) (b []byte) {
 // TestLargeMemory checks that the memory for incoming and decompressed large messages is limited for all connections
 // together, that connections with incomplete ones are closed, and that small requests are served in the meantime.
 func TestLargeMemory(t *testing.T) {
-	const limit = 16 << 20
-	s, addr := start(t, Options{Limits: Limits{MaxLargeBytes: limit, FrameTimeout: 800 * time.Millisecond}})
-	good := connect(t, addr, cql.V4, wire.NoCompression)
-	var wg sync.WaitGroup
-	for range 40 {
-		c := connect(t, addr, cql.V5, wire.LZ4)
-		c.raw(partOf(8<<20, 7<<20))
-		wg.Go(c.wantClosed)
-	}
-	for range 50 {
-		if n := s.Stats().LargeBytes; n > limit+32<<20 {
-			t.Fatalf("%d MiB are held", n>>20)
+	harness.Bubble(t, func(t *testing.T) {
+		const limit = 16 << 20
+		s, addr := start(t, Options{Limits: Limits{MaxLargeBytes: limit, FrameTimeout: 800 * time.Millisecond}})
+		good := connect(t, addr, cql.V4, wire.NoCompression)
+		var wg sync.WaitGroup
+		for range 40 {
+			c := connect(t, addr, cql.V5, wire.LZ4)
+			c.raw(partOf(8<<20, 7<<20))
+			wg.Go(c.wantClosed)
 		}
-		good.wantAlive()
-		time.Sleep(10 * time.Millisecond)
-	}
-	wg.Wait()
-	eventually(t, func() bool { return s.Stats().LargeBytes == 0 })
+		for range 50 {
+			if n := s.Stats().LargeBytes; n > limit+32<<20 {
+				t.Fatalf("%d MiB are held", n>>20)
+			}
+			good.wantAlive()
+			time.Sleep(10 * time.Millisecond)
+		}
+		wg.Wait()
+		harness.Await(t, "the memory is released", func() bool { return s.Stats().LargeBytes == 0 })
+	})
 }
 
 // TestLargeProgress checks that many clients that send large messages at the same time wait for each other and are all
 // served.
 func TestLargeProgress(t *testing.T) {
+	harness.Tier2(t)
 	for _, m := range []struct {
 		v    cql.Version
 		comp wire.Compression
@@ -74,7 +78,7 @@ func TestLargeProgress(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		eventually(t, func() bool { return s.Stats().LargeBytes == 0 })
+		harness.Await(t, "the memory is released", func() bool { return s.Stats().LargeBytes == 0 })
 	}
 }
 
@@ -128,7 +132,7 @@ func TestOthersFillBudget(t *testing.T) {
 		}
 		c.flush()
 	}
-	eventually(t, func() bool { return s.Stats().Bytes >= 20*requestCost })
+	harness.Await(t, "the requests arrive", func() bool { return s.Stats().Bytes >= 20*requestCost })
 	good := connect(t, addr, cql.V4, wire.NoCompression)
 	for range 100 {
 		for _, text := range []string{"void", "go"} {
@@ -147,6 +151,7 @@ func TestOthersFillBudget(t *testing.T) {
 // TestUnreadBurst sends a burst of requests that are all received before the first is answered. Answers must only be
 // created as fast as the client reads them.
 func TestUnreadBurst(t *testing.T) {
+	harness.Tier2(t)
 	s, addr := start(t, Options{Handler: &inTurn{}})
 	c := connect(t, addr, cql.V4, wire.NoCompression)
 	const n = 1000
@@ -165,7 +170,7 @@ func TestUnreadBurst(t *testing.T) {
 			t.Fatalf("%d bytes", len(e.Body))
 		}
 	}
-	eventually(t, func() bool { return s.Stats().Bytes == 0 })
+	harness.Await(t, "the memory is released", func() bool { return s.Stats().Bytes == 0 })
 }
 
 // inTurn creates large answers one at a time, while the client reads.
@@ -197,11 +202,11 @@ func TestUnreadMemory(t *testing.T) {
 	for _, text := range []string{"here", "moved"} {
 		c := connect(t, addr, cql.V4, wire.NoCompression)
 		c.query(1, text)
-		eventually(t, func() bool { return pool.Used() >= lavishSize })
+		harness.Await(t, "the answer is charged", func() bool { return pool.Used() >= lavishSize })
 		if e := c.read(); e.Opcode != wire.OpResult {
 			t.Fatal(e.Opcode)
 		}
-		eventually(t, func() bool { return pool.Used() == 0 })
+		harness.Await(t, "the memory is released", func() bool { return pool.Used() == 0 })
 	}
 }
 
@@ -225,6 +230,7 @@ func (lavish) Serve(r *Request) {
 // TestQuietLog checks that version negotiation of drivers and requests of disconnected clients are not logged at the
 // normal level.
 func TestQuietLog(t *testing.T) {
+	harness.Tier2(t)
 	var log syncBuffer
 	h := &gone{started: make(chan struct{})}
 	s, addr := start(t, Options{Handler: h, Logger: slog.New(slog.NewTextHandler(&log, nil))})
@@ -239,14 +245,14 @@ func TestQuietLog(t *testing.T) {
 	<-h.started
 	_ = c.net.(*net.TCPConn).SetLinger(0) // reset the connection, because a client that only closes may still read
 	_ = c.net.Close()
-	eventually(t, func() bool { return s.Stats().Connections == 0 })
+	harness.Await(t, "all connections end", func() bool { return s.Stats().Connections == 0 })
 	if log.String() != "" {
 		t.Errorf("logged: %s", log.String())
 	}
 	c = dial(t, addr, cql.V5)
 	c.raw(bytes.Repeat([]byte{67}, 9))
 	c.read()
-	eventually(t, func() bool { return strings.Count(log.String(), "client sent") == 1 })
+	harness.Await(t, "the fault is logged", func() bool { return strings.Count(log.String(), "client sent") == 1 })
 }
 
 // gone returns the error of its client's context.

@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/certs"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestReadable checks that the socket is found below encryption, and that looking takes nothing from it.
@@ -21,7 +22,7 @@ func TestReadable(t *testing.T) {
 			t.Errorf("%T is readable without data", nc)
 		}
 		c.query(1, "void")
-		eventually(t, func() bool { return readable(nc) })
+		harness.Await(t, "the socket is readable", func() bool { return readable(nc) })
 		c.read()
 	}
 }

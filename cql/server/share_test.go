@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // sharing echoes the body of each request. The first word of the body says how.
@@ -118,6 +119,7 @@ func isClosed(ch chan struct{}) bool {
 
 // TestSharedAnswersWaitForReader checks that helpers produce no more answers while the client reads none.
 func TestSharedAnswersWaitForReader(t *testing.T) {
+	harness.Tier2(t)
 	const requests, size = 400, 1 << 20
 	h := &sharing{large: make([]byte, size)}
 	_, addr := start(t, Options{Handler: h})
@@ -142,6 +144,7 @@ func TestSharedAnswersWaitForReader(t *testing.T) {
 // TestSharedRequests mixes all ways to answer with requests that cannot be shared. Meanwhile the connection is relieved all the time, and
 // reaches its limit on running requests.
 func TestSharedRequests(t *testing.T) {
+	harness.Tier2(t)
 	s, addr := start(t, Options{Handler: &sharing{}, Limits: Limits{MaxConnRequests: 40}})
 	var done atomic.Bool
 	defer done.Store(true)

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/net/nettest"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func pair() (a, b net.Conn, stop func(), err error) {
@@ -67,6 +69,7 @@ func TestReset(t *testing.T) {
 
 // TestPreemption wakes an idle process by a socket alone. A busy loop must then still give way.
 func TestPreemption(t *testing.T) {
+	harness.Tier2(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	a, b := connect(t)
 	file, err := a.(interface{ File() (*os.File, error) }).File()
@@ -87,7 +90,7 @@ func TestPreemption(t *testing.T) {
 	var ran atomic.Bool
 	go ran.Store(true)
 	for begun := time.Now(); !ran.Load(); {
-		if time.Since(begun) > 10*time.Second {
+		if time.Since(begun) > harness.Patience {
 			t.Fatal("no other goroutine has run")
 		}
 	}

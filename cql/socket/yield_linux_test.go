@@ -8,10 +8,13 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestTurns keeps the only processor busy with one connection, and counts its reads until another one is served.
 func TestTurns(t *testing.T) {
+	harness.Tier2(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	flooder, busy := connect(t)
 	caller, quiet := connect(t)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestHostileNumbers checks that very long numbers are refused or printed as bytes, because converting them would take
@@ -31,7 +33,7 @@ func TestHostileNumbers(t *testing.T) {
 			t.Errorf("%s: the order of long numbers is inconsistent", typ)
 		}
 	}
-	if d := time.Since(start); d > 3*time.Second { // it takes a tenth of a second, but the machine may be busy
+	if d := time.Since(start); d > harness.TimeLimit(3*time.Second) { // it takes a tenth of a second, but the machine may be busy
 		t.Errorf("long numbers take %v", d)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestBadBodies decodes malformed bodies. Errors must have Cassandra's text, unless that is a Java exception.
@@ -241,7 +242,7 @@ func manyValues(v cql.Version, n int) []byte {
 }
 
 func TestNoAllocations(t *testing.T) {
-	if raceEnabled {
+	if harness.Race {
 		t.Skip("allocations are counted without the race detector")
 	}
 	for _, v := range []cql.Version{cql.V4, cql.V5} {

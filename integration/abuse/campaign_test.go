@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // The limits that the campaign checks.
@@ -46,9 +47,15 @@ var phases = []string{"alone", "beside abuse"}
 // runs in a process of its own at the lowest priority, and at a rate that leaves the machine some idle time. The ratio
 // fails the test only when ABUSE_STRICT is set and the machine was not busy with other things.
 func TestCampaign(t *testing.T) {
+	harness.Tier3(t)
+	for seed := range harness.Seeds(t, 1) {
+		campaignWithSeed(t, setting(t, "ABUSE_SEED", seed))
+	}
+}
+
+func campaignWithSeed(t *testing.T, seed uint64) {
 	spareport.NeedAddresses(t)
 	frames := setting(t, "ABUSE_FRAMES", 20_000)
-	seed := setting(t, "ABUSE_SEED", uint64(time.Now().UnixNano())%1_000_000)
 	rate := setting(t, "ABUSE_RATE", abuseRate)
 	t.Logf("seed %d, %d frames, %d a second", seed, frames, rate)
 	c := newCampaign(t)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const codeFunctionFailure = 0x1400
@@ -14,6 +15,7 @@ const codeFunctionFailure = 0x1400
 // within its bound. As in TestCampaign, ABUSE_STRICT also holds the p99 latency of a well-behaved client against that
 // on a second node.
 func TestHarmfulFunctions(t *testing.T) {
+	harness.Tier3(t)
 	t.Setenv("HELENUS_USER_DEFINED_FUNCTIONS_ENABLED", "true")
 	bodies := []string{`for (;;) { }`, `for (;;) s += s;`, `return "" + new int[1 << 30];`, `return "" + s.repeat(60).matches("(.*){1,30}b");`}
 	var clients [2]*goodClient

@@ -3,7 +3,6 @@ package abuse
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestHandshake sends wrong messages before STARTUP and wrong STARTUP messages (items 22 to 26 and 32).
@@ -219,6 +219,7 @@ func TestSameStream(t *testing.T) {
 // TestResets checks that the server frees everything of a connection which is reset, at whichever byte of a request
 // that happens (item 37).
 func TestResets(t *testing.T) {
+	random := harness.Rand(1)
 	addr := server(t)
 	n, err := shared()
 	if err != nil {
@@ -247,7 +248,7 @@ func TestResets(t *testing.T) {
 			p := open(t, addr, f)
 			_ = p.net.SetReadBuffer(4096)
 			write(t, p, p.wrap(frame(f.v, 1, opQuery, query(f.v, "SELECT * FROM system_schema.columns"))))
-			time.Sleep(time.Duration(rand.IntN(2000)) * time.Microsecond)
+			time.Sleep(time.Duration(random.IntN(2000)) * time.Microsecond)
 			p.reset()
 		}
 	}

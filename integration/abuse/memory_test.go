@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // outcomes counts how statements were answered.
@@ -41,6 +42,7 @@ func (o *outcomes) note(e envelope, took time.Duration) error {
 // TestMultiply sends small statements that need much memory, from many clients of which some read slowly. The node must
 // stay within its memory limit, answer each, and serve another client.
 func TestMultiply(t *testing.T) {
+	harness.Tier3(t)
 	const limit, clients = 256, 32
 	total, seed := setting(t, "ABUSE_STATEMENTS", 600), setting(t, "ABUSE_SEED", 1)
 	within := time.Minute // the machine may be busy

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // The server allows frameLimit for a message that has begun and for a client that does not read, and handshakeLimit for
@@ -25,6 +26,7 @@ const (
 // TestSlowFrames sends half headers and messages that never end. The server must hold memory only for the bytes that
 // arrived, and close the connection in time (items 9 and 21).
 func TestSlowFrames(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 100)
 	announce := envelope{first: 4, stream: 9, op: opQuery}.header(16<<20 - headerSize)
@@ -73,6 +75,7 @@ func TestSlowFrames(t *testing.T) {
 // TestSlowBombs sends many large compressed messages at once, which cost their sender little and never end. The memory
 // for decompressed parts must be bounded over all connections together (item 21).
 func TestSlowBombs(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 600)
 	const size = 15 << 20
@@ -101,6 +104,7 @@ func TestSlowBombs(t *testing.T) {
 // TestWholeBombs sends many valid messages at once that decompress to the largest size allowed. Each must be answered, unless it
 // has waited for memory longer than the limit for one message: then the server closes its connection.
 func TestWholeBombs(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 600)
 	const size = 16<<20 - 64
@@ -137,6 +141,7 @@ func TestWholeBombs(t *testing.T) {
 // closes their connections after a time limit (item 34). A client whose receive window is full may not notice that, so
 // the test counts the node's open files.
 func TestNeverReads(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 600)
 	node := process(n.PID())
@@ -222,6 +227,7 @@ func TestManyConnections(t *testing.T) {
 // TestManyStatements checks that the caches of parsed and prepared statements are bounded, and that the bound counts
 // the memory a statement takes and not the length of its text.
 func TestManyStatements(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 200)
 	var wg sync.WaitGroup

@@ -6,11 +6,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestUnreadAnswers checks that the memory of large unpaged answers that nobody reads is bounded over all connections
 // together. Beyond the bound, reads that may be large are refused, and other requests are served.
 func TestUnreadAnswers(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 1200) // 256 MiB of answers, twice that while they grow, and what the garbage collector has not freed yet
 	good := open(t, n.Address, form{v: 4})

@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestStatements sends values and statements that are dangerous by their size or depth (items 60 to 81);
 // integration/oracle tests small wrong ones. Each must be answered on its stream with one of the expected codes, after
 // a few seconds of processor time at most, and the node's memory must stay bounded.
 func TestStatements(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	n := own(t, 700)
 	p := open(t, n.Address, form{v: 4})
@@ -194,7 +197,7 @@ func TestStatements(t *testing.T) {
 		if d > dearest {
 			dearest, which = d, name
 		}
-		if d > 5*time.Second {
+		if d > harness.TimeLimit(5*time.Second) {
 			t.Errorf("%s: answered for %s of processor time", name, d)
 		}
 		if code, _ := e.failure(); e.stream != int16(tr.n) || !slices.Contains(tr.codes, code) {

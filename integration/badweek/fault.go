@@ -7,11 +7,11 @@ import (
 
 // The kinds of faults. A shorter sequence counts as the same failure if its fault is of the same kind.
 const (
-	lost    = "lost"    // an acknowledged write is missing
-	back    = "back"    // something deleted is there again
-	stuck   = "stuck"   // something does not end, or a node refuses without advice
-	wrong   = "wrong"   // any other wrong answer, or a node that ends by itself
-	harness = "harness" // the generator itself cannot go on
+	lost     = "lost"    // an acknowledged write is missing
+	back     = "back"    // something deleted is there again
+	stuck    = "stuck"   // something does not end, or a node refuses without advice
+	wrong    = "wrong"   // any other wrong answer, or a node that ends by itself
+	ownFault = "harness" // the generator itself cannot go on
 )
 
 // fault is why a week fails. A step ends the week by a panic with one, as a test does by t.Fatal.
@@ -26,7 +26,7 @@ func (f *fault) Error() string { return f.kind + ": " + f.text }
 // must ends the week if the generator's own work fails.
 func must(err error) {
 	if err != nil {
-		panic(faultf(harness, "%v", err))
+		panic(faultf(ownFault, "%v", err))
 	}
 }
 

@@ -225,7 +225,7 @@ func (w *week) checkMarker() {
 	shown := marked(w.dir)
 	if w.everPlain {
 		if len(shown) == 0 && w.keys[0] == plainKey { // after a later key, reencrypt may have left no plain file
-			panic(faultf(harness, "no plain file shows the marker, so the search proves nothing"))
+			panic(faultf(ownFault, "no plain file shows the marker, so the search proves nothing"))
 		}
 		w.changeKey(w.newKey())
 		shown = marked(w.store())

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/faults"
 )
@@ -55,6 +56,7 @@ func (n *node) launch(program string, env, flags []string) {
 	fmt.Fprintf(out, "==== %s %s\n", time.Now().UTC().Format(clock), cmd)
 	info, err := out.Stat()
 	must(err)
+	env = append(slices.Clip(env), harness.RoomyDisk+"=1")
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.Env, cmd.SysProcAttr = filepath.Dir(n.dir), out, out, env, endWithParent()
 	if tiny := os.Getenv(storage.TinyBudgetVariable); tiny != "" && filepath.Base(program) == programName { // earlier versions take it for a setting
 		cmd.Env = append(slices.Clip(env), storage.TinyBudgetVariable+"="+tiny)

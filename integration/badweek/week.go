@@ -69,15 +69,15 @@ type runner struct {
 // run carries out a plan. It begins no step after ctx has ended.
 func (r runner) run(ctx context.Context, p plan) (res result) {
 	if p.needsOld() && r.programs.old == "" {
-		return result{fault: faultf(harness, "these steps need -old")}
+		return result{fault: faultf(ownFault, "these steps need -old")}
 	}
 	dir, err := os.MkdirTemp(r.dir, "bad week-")
 	if err != nil {
-		return result{fault: faultf(harness, "%v", err)}
+		return result{fault: faultf(ownFault, "%v", err)}
 	}
 	diary, err := os.Create(filepath.Join(dir, "diary.log"))
 	if err != nil {
-		return result{fault: faultf(harness, "%v", err)}
+		return result{fault: faultf(ownFault, "%v", err)}
 	}
 	defer diary.Close()
 	note := func(format string, args ...any) {
@@ -85,7 +85,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	}
 	w := newWeek(&fleet{surroundings: drawSurroundings(p[0].seed, p.needsOld()), programs: r.programs, dir: dir, note: note}, p[0].seed)
 	if err := cmp.Or(w.makeLink(), w.claimBlock()); err != nil {
-		return result{fault: faultf(harness, "%v", err)}
+		return result{fault: faultf(ownFault, "%v", err)}
 	}
 	var application sync.WaitGroup
 	stop := make(chan struct{})

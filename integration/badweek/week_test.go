@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/spareport"
 )
 
-// The weeks of make test.
+// The weeks of the second tier.
 const firstSeed, weeks, steps = 20, 6, 15
 
 // TestWeeks runs a few seeds, a third of them with encryption. make badweek runs hundreds, and with an older version.
@@ -30,7 +30,7 @@ func TestWeeks(t *testing.T) {
 	}
 }
 
-// TestFewWeeksHaveFaults fails when a change of the kinds has left make test without a fault of a machine. Choose another firstSeed then.
+// TestFewWeeksHaveFaults fails when a change of the kinds has left the second tier without a fault of a machine. Choose another firstSeed then.
 func TestFewWeeksHaveFaults(t *testing.T) {
 	var all plan
 	for i := range uint64(weeks) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/integration/clients/check"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestGoClients runs the checks of the two clients that need only Go, and says which clients were not run.
@@ -37,6 +38,7 @@ func TestGoClients(t *testing.T) {
 
 // TestGoClientsOnRing runs the same checks against three nodes, one of which is killed during the run.
 func TestGoClientsOnRing(t *testing.T) {
+	harness.Tier3(t)
 	s, err := serve("", true)
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func identity(t *testing.T) string {
@@ -140,16 +141,14 @@ func TestOptionalEncryption(t *testing.T) {
 	if err := os.WriteFile(file, []byte(second), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for begun := time.Now(); ; time.Sleep(500 * time.Millisecond) {
+	harness.AwaitSuccess(t, func() error {
 		s, err := encryptedSession(t, n, 5, second, "")
-		if err == nil {
-			s.Close()
-			return
+		if err != nil {
+			return fmt.Errorf("the new certificate is not shown: %w", err)
 		}
-		if time.Since(begun) > 20*time.Second {
-			t.Fatalf("the new certificate is not shown: %v", err)
-		}
-	}
+		s.Close()
+		return nil
+	})
 }
 
 // TestClientCertificates checks that only clients with a trusted certificate can connect.

@@ -15,9 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const (
@@ -39,6 +40,12 @@ type ledger struct {
 // there, and nothing that was not sent. The commit log is synced periodically in one round and in batches in the next;
 // a killed process must lose nothing either way.
 func TestKill(t *testing.T) {
+	for seed := range harness.Seeds(t, 1) {
+		killWithSeed(t, seed)
+	}
+}
+
+func killWithSeed(t *testing.T, seed uint64) {
 	rounds := 4
 	if s := os.Getenv("CRASH_ROUNDS"); s != "" {
 		n, err := strconv.Atoi(s)
@@ -47,8 +54,6 @@ func TestKill(t *testing.T) {
 		}
 		rounds = n
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
 	dir := t.TempDir()
 	ledgers := make([]ledger, workers)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestScripts checks that the judge can parse the scripts, that they have the requested length, and that a seed always
@@ -32,6 +33,7 @@ func TestNoInternalErrors(t *testing.T) { huntWith(t, recipe{size: 150, wrong: 5
 
 // TestNoInternalErrorsInExtras does the same with user functions, compact tables and masks.
 func TestNoInternalErrorsInExtras(t *testing.T) {
+	harness.Tier3(t)
 	for name, value := range map[string]string{
 		"AUTHENTICATOR": "PasswordAuthenticator", "AUTHORIZER": "CassandraAuthorizer", "USER_DEFINED_FUNCTIONS_ENABLED": "true",
 		"DYNAMIC_DATA_MASKING_ENABLED": "true", "DROP_COMPACT_STORAGE_ENABLED": "true", "PERMISSIONS_VALIDITY": "0ms",

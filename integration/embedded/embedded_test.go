@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus"
 	"github.com/helenusdb/helenus/helenustest"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // connect returns a session with timeouts suited to tests.
@@ -150,15 +151,7 @@ func TestRing(t *testing.T) {
 	node.Revive()
 	alone := connect(t, node.Address())
 	for i := range 2 * rows {
-		for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-			err := read(alone, i, gocql.All)
-			if err == nil {
-				break
-			}
-			if time.Since(began) > 20*time.Second { // until the others see it
-				t.Fatalf("after the node is back: %v", err)
-			}
-		}
+		harness.AwaitSuccess(t, func() error { return read(alone, i, gocql.All) })
 	}
 }
 
@@ -179,15 +172,7 @@ func TestAllKilled(t *testing.T) {
 		ring.Node(i).Revive()
 	}
 	s = connect(t, ring.Addresses()...)
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		err := read(s, 1, gocql.All)
-		if err == nil {
-			break
-		}
-		if time.Since(began) > 20*time.Second {
-			t.Fatal(err)
-		}
-	}
+	harness.AwaitSuccess(t, func() error { return read(s, 1, gocql.All) })
 	if err := s.Query("CREATE TABLE k.u (id int PRIMARY KEY)").Exec(); err != nil {
 		t.Error(err)
 	}
@@ -249,15 +234,7 @@ func TestReviveAlone(t *testing.T) {
 		t.Error("a dead node answers")
 	}
 	db.Node(0).Revive()
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		err := read(s, 0, gocql.One)
-		if err == nil {
-			break
-		}
-		if time.Since(began) > 20*time.Second {
-			t.Fatalf("the session does not find the node again: %v", err)
-		}
-	}
+	harness.AwaitSuccess(t, func() error { return read(s, 0, gocql.One) })
 	for i := range 20 {
 		if err := read(s, i, gocql.One); err != nil {
 			t.Error(err)
@@ -286,15 +263,7 @@ func TestCutOff(t *testing.T) {
 		t.Errorf("a node that is cut off does not serve its clients: %v", err)
 	}
 	ring.Node(0).Heal()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		err := write(s, 3, gocql.All)
-		if err == nil {
-			break
-		}
-		if time.Since(began) > 20*time.Second {
-			t.Fatalf("after it was healed: %v", err)
-		}
-	}
+	harness.AwaitSuccess(t, func() error { return write(s, 3, gocql.All) })
 }
 
 // TestSlow checks that a slow node is slow for clients, until it is healed.

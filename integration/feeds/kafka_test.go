@@ -21,6 +21,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // startBroker starts a Kafka that compacts its topics at once.
@@ -123,7 +124,7 @@ func TestTopicEqualsTable(t *testing.T) {
 	writer.Go(func() { s.writeUntil(ctx, session, &answered) })
 	goOn := func() {
 		want := answered.Load() + 300
-		s.await(func() error {
+		harness.AwaitSuccess(s, func() error {
 			return map[bool]error{true: errors.New("the writes stand still")}[answered.Load() < want]
 		})
 	}
@@ -134,7 +135,7 @@ func TestTopicEqualsTable(t *testing.T) {
 		old := s.runner()
 		s.through = (old + 1) % 3
 		s.must(fault.begin(old))
-		s.await(func() error { return map[bool]error{true: errors.New("no node takes over")}[s.runner() == old] })
+		harness.AwaitSuccess(s, func() error { return map[bool]error{true: errors.New("no node takes over")}[s.runner() == old] })
 		goOn()
 		s.must(fault.end(old))
 	}
@@ -153,7 +154,7 @@ func TestTopicEqualsTable(t *testing.T) {
 		s.query(fmt.Sprintf("INSERT INTO k.t (p, c, v) VALUES (%d, 99, 0)", p))
 	}
 	records := s.read(b, "f", "t")
-	s.await(func() error {
+	harness.AwaitSuccess(s, func() error {
 		if records = s.read(b, "f", "t"); len(records) > 60*22 {
 			return fmt.Errorf("the topic still has %d records", len(records))
 		}

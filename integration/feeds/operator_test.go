@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/client"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const tail = "feed tail f --until-now --host HOST"
@@ -56,7 +57,7 @@ func TestOnlySuperusersHaveFeeds(t *testing.T) {
 	token := (&site{T: t}).file("token", "only-for-this-test-0123456789")
 	s := newSite(t, 1, "authenticator: PasswordAuthenticator\nauthorizer: CassandraAuthorizer", "--admin-token-file", token)
 	s.login = client.Options{User: "cassandra", Password: "cassandra"}
-	s.await(func() error { _, err := s.try(); return err })
+	harness.AwaitSuccess(s, func() error { _, err := s.try(); return err })
 	s.query(keyspace(1), "CREATE TABLE k.t (k int PRIMARY KEY)", "CREATE CHANGEFEED f FOR k.t", "INSERT INTO k.t (k) VALUES (7)",
 		"CREATE ROLE ann WITH LOGIN = true AND PASSWORD = 'secret'", "GRANT ALL ON ALL KEYSPACES TO ann")
 	s.login = client.Options{User: "ann", Password: "secret"}

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // site is a ring and its operator.
@@ -46,17 +46,6 @@ func (s *site) file(name, content string) string {
 	path := filepath.Join(s.TempDir(), name)
 	s.must(os.WriteFile(path, []byte(content), 0o600))
 	return path
-}
-
-// await waits until a check returns no error.
-func (s *site) await(check func() error) {
-	s.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		if err := check(); err == nil || time.Now().After(deadline) {
-			s.must(err)
-			return
-		}
-	}
 }
 
 // try runs statements, and returns the first column of the last one's rows.
@@ -101,7 +90,7 @@ func (s *site) helenus(line string) (string, error) {
 // says waits until the output of a command has all of some texts.
 func (s *site) says(line string, texts ...string) {
 	s.Helper()
-	s.await(func() error {
+	harness.AwaitSuccess(s, func() error {
 		out, err := s.helenus(line)
 		for _, text := range texts {
 			if !strings.Contains(out, text) {
@@ -114,7 +103,7 @@ func (s *site) says(line string, texts ...string) {
 
 // runner returns the number of the node that runs the first feed.
 func (s *site) runner() (node int) {
-	s.await(func() error {
+	harness.AwaitSuccess(s, func() error {
 		var all admin.Feeds
 		out, err := s.helenus("nodetool -h HOST feeds -F json")
 		err = cmp.Or(err, json.Unmarshal([]byte(out), &all))

@@ -11,9 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestAnswers goes through the ways in which a move could change an answer, or not end. The cases mostly wait for passes, so all run at once.
@@ -67,7 +68,7 @@ func (p *pair) steps(names ...string) {
 // finishAnyway gives the operator's word if the switch asks for it.
 func (p *pair) finishAnyway() {
 	p.Helper()
-	eventually(p, func() error {
+	harness.AwaitSuccess(p, func() error {
 		out, err := p.to.Migrate(0, "switch")
 		if strings.Contains(out, "--accept-inexact") {
 			_, err = p.to.Migrate(0, "switch", "--accept-inexact")
@@ -235,7 +236,7 @@ func removedNodeForgetsLogin(t *testing.T) {
 	login := p.to.Dir(2) + "/data/origin.login"
 	_, err := os.Stat(login)
 	must(t, errors.Join(err, p.to.Kill(2)))
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		cmd, err := start.Command("nodetool", "-h", p.to.Host(0), "assassinate", p.to.Host(2))
 		must(t, err)
 		return cmd.Run()

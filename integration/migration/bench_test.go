@@ -12,10 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // inParallel runs f for 0 to n-1 on some goroutines, and returns how long that took.
@@ -61,7 +62,7 @@ func BenchmarkSend(b *testing.B) {
 			for c := range rows {
 				batch.Query("INSERT INTO sent.t (k, c, n, v) VALUES (?, ?, 1, ?)", i, c, strings.Repeat(fmt.Sprintf("%020d", random.Uint64()), 10))
 			}
-			eventually(b, batch.Exec)
+			harness.AwaitSuccess(b, batch.Exec)
 			return nil
 		})
 		run(b, there, "INSERT INTO sent.t (k, c) VALUES (-1, 0)")
@@ -109,7 +110,7 @@ func BenchmarkMigration(b *testing.B) {
 			for c := range 20 {
 				batch.Query(insert, filled+i, c, value)
 			}
-			eventually(b, batch.Exec)
+			harness.AwaitSuccess(b, batch.Exec)
 			return nil
 		})
 		filled = rows / 20

@@ -5,12 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestForeignWrites writes at the origin to rows that were compared. The writer is an ignored client, so the list of
 // clients misses it as surely as one that stays for a moment.
 func TestForeignWrites(t *testing.T) {
+	harness.Tier3(t)
 	origin, to := newOrigin(t), newRing(t, 2)
 	there, here := connect(t, origin.Ring, observing), connect(t, to)
 	run(t, there, "DROP KEYSPACE IF EXISTS counted", "DROP KEYSPACE IF EXISTS stays", keyspace("counted", 2), keyspace("stays", 1),
@@ -71,7 +74,7 @@ func ownWrites(t *testing.T, s *gocql.Session) {
 		"UPDATE counted.t SET v = 7 WHERE k IN (7, 8, 9)", "UPDATE counted.t SET l = l - [1] WHERE k = 7", "UPDATE counted.n SET n = n + 1 WHERE k = 7",
 		"BEGIN BATCH INSERT INTO counted.t (k) VALUES (7); INSERT INTO counted.t (k) VALUES (8); INSERT INTO counted.u (k) VALUES (7) APPLY BATCH",
 	} {
-		eventually(t, s.Query(text).Exec)
+		harness.AwaitSuccess(t, s.Query(text).Exec)
 		if err := s.Query(text).Consistency(gocql.Three).Exec(); err == nil {
 			t.Fatalf("two replicas were enough for THREE: %s", text)
 		}

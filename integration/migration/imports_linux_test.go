@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestRunningImport begins the mirror while an import has not made its rows live yet. The comparison would delete them.
@@ -30,13 +31,13 @@ func TestRunningImport(t *testing.T) {
 	f, err := os.Open(found[0])
 	must(t, err)
 	defer f.Close()
-	eventually(t, func() error { // a child of another test may still share the descriptor of the copy
+	harness.AwaitSuccess(t, func() error { // a child of another test may still share the descriptor of the copy
 		_, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
 		return err
 	})
 	importing, err := start.Command("nodetool", "-h", m.to.Host(0), "import", "golden", "t", copied)
 	must(t, errors.Join(err, importing.Start()))
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if lease, err := unix.FcntlInt(f.Fd(), unix.F_GETLEASE, 0); err != nil || lease != unix.F_UNLCK {
 			return errors.Join(err, errors.New("the import has not opened the file"))
 		}

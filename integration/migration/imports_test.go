@@ -9,6 +9,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // helenus runs the program, and returns its output.
@@ -45,7 +46,7 @@ func TestImports(t *testing.T) {
 	must(t, from.Kill(0))
 	archiving("")
 	must(t, from.Restart(0))
-	eventually(t, there.Query("TRUNCATE golden.t").Exec)
+	harness.AwaitSuccess(t, there.Query("TRUNCATE golden.t").Exec)
 	sstables := tableFolder(t, from) + "/snapshots/old"
 	archiving("restore_directories=" + dir + "/log")
 

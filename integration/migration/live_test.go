@@ -15,9 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // A write at TWO reaches one side alone in these keyspaces: few has one replica here, and many has one at the origin.
@@ -77,7 +78,7 @@ func (m *move) fill() {
 	run(m, m.here, keyspace(few, 1), keyspace(many, 3))
 	run(m, m.there, slices.Concat(liveSchema, thingsSchema(few), thingsSchema(many))...)
 	for id := range oldRows {
-		eventually(m, func() error { return m.enter(m.there, id) })
+		harness.AwaitSuccess(m, func() error { return m.enter(m.there, id) })
 	}
 	m.ids.Store(oldRows)
 	for k := range registers {
@@ -92,7 +93,7 @@ func (m *move) fill() {
 // writeLate writes a row that expires in 2045, if the origin can hold it.
 func (m *move) writeLate(s *gocql.Session, id int) {
 	if ttl := time.Until(time.Date(2045, 6, 1, 0, 0, 0, 0, time.UTC)) / time.Second; modern {
-		eventually(m, s.Query("INSERT INTO shop.ledger (k, id, v) VALUES (-1, ?, 1) USING TTL ?", id, int(ttl)).Exec)
+		harness.AwaitSuccess(m, s.Query("INSERT INTO shop.ledger (k, id, v) VALUES (-1, ?, 1) USING TTL ?", id, int(ttl)).Exec)
 		m.entries.Store(id, true)
 	}
 }
@@ -139,7 +140,7 @@ func (m *move) mirror() {
 
 func (m *move) copy() {
 	insist(m, m.target, "copy", "--detach", "--rate", "0.01")
-	eventually(m, m.here.Query("DELETE FROM shop.queue WHERE k = 1").Consistency(gocql.All).Exec)
+	harness.AwaitSuccess(m, m.here.Query("DELETE FROM shop.queue WHERE k = 1").Consistency(gocql.All).Exec)
 	deleted := time.Now()
 	m.crash()
 	time.Sleep(time.Until(deleted.Add(2 * time.Second))) // the tombstone is now older than gc_grace_seconds
@@ -159,7 +160,7 @@ func (m *move) verify() {
 
 	// A forgotten client writes to the origin after its rows were compared.
 	s := connect(m, m.origin.Ring)
-	eventually(m, func() error { return m.enter(s, int(m.ids.Add(1))) })
+	harness.AwaitSuccess(m, func() error { return m.enter(s, int(m.ids.Add(1))) })
 	awaitStatus(m, m.target, `"clients":.*127.0.0.1`, true)
 	refused(m, m.target, "still talk to the origin", "switch")
 	start.CloseSession(s)
@@ -181,14 +182,14 @@ func (m *move) switchBothWays() {
 	const ledger = "SELECT id FROM shop.ledger WHERE k = 0"
 	var first *gocql.Iter
 	var last, next int
-	eventually(m, func() error {
+	harness.AwaitSuccess(m, func() error {
 		for first = m.here.Query(ledger).PageSize(7).PageState(nil).Iter(); first.Scan(&last); {
 			continue
 		}
 		return first.Close()
 	})
 	m.turn("switch")
-	eventually(m, func() error { return m.here.Query(ledger).PageSize(7).PageState(first.PageState()).Scan(&next) })
+	harness.AwaitSuccess(m, func() error { return m.here.Query(ledger).PageSize(7).PageState(first.PageState()).Scan(&next) })
 	for id := last + 1; id != next; id++ {
 		if exists, _ := m.entries.Load(id); exists == true || next < id {
 			m.Fatalf("a page before the switch ended with %d, and the next one begins with %d", last, next)
@@ -221,6 +222,7 @@ func (m *move) expectEqual(when string) {
 // TestBatchLog kills the coordinator of a logged batch after the switch. Another node completes it many seconds later,
 // and the origin must get it too.
 func TestBatchLog(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	from, to := newRing(t, 1), newRing(t, 3)
 	there, here := connect(t, from, observing), connect(t, to)
@@ -234,6 +236,6 @@ func TestBatchLog(t *testing.T) {
 	must(t, errors.Join(to.Kill(0), to.Resume(2), to.Restart(0)))
 	insist(t, to, "verify")
 	insist(t, to, "finish")
-	eventually(t, func() error { return here.Query("SELECT k FROM shop.t").Scan(new(int)) })
+	harness.AwaitSuccess(t, func() error { return here.Query("SELECT k FROM shop.t").Scan(new(int)) })
 	expectEqual(t, "at the end", there, here, "SELECT * FROM shop.t")
 }

@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // smallMove is a list and a counter that move from one node to another.
@@ -174,7 +175,7 @@ func finishInReconnection(t *testing.T) {
 	time.Sleep(1500 * time.Millisecond)
 	migrate(t, m.to, "finish", "--force")
 	must(t, m.from.Resume(0))
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if _, err := os.Stat(m.to.Dir(0) + "/data/origin.login"); err == nil {
 			return errors.New("the node still has the login")
 		}

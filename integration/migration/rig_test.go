@@ -15,10 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 var cassandra = os.Getenv("MIGRATE_ORIGIN")
@@ -28,16 +29,6 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// eventually repeats f until it succeeds.
-func eventually(t testing.TB, f func() error) {
-	t.Helper()
-	err := f()
-	for began := time.Now(); err != nil && time.Since(began) < time.Minute; err = f() {
-		time.Sleep(100 * time.Millisecond)
-	}
-	must(t, err)
 }
 
 func newRing(t testing.TB, n int, env ...string) *start.Ring {
@@ -134,7 +125,7 @@ func observing(c *gocql.ClusterConfig) {
 // connect returns a session at QUORUM that repeats nothing.
 func connect(t testing.TB, r *start.Ring, options ...func(*gocql.ClusterConfig)) (s *gocql.Session) {
 	t.Helper()
-	eventually(t, func() (err error) {
+	harness.AwaitSuccess(t, func() (err error) {
 		c := gocql.NewCluster(r.Host(0))
 		c.Timeout, c.ReconnectInterval, c.NumConns, c.WriteCoalesceWaitTime = 30*time.Second, 200*time.Millisecond, 1, 0
 		c.Logger, c.PoolConfig.HostSelectionPolicy = gocql.NewLogger(gocql.LogLevelNone), gocql.TokenAwareHostPolicy(gocql.RoundRobinHostPolicy())
@@ -171,7 +162,7 @@ func migrate(t testing.TB, r *start.Ring, args ...string) string {
 // insist is migrate for a step that may be refused for a while, as after a restart.
 func insist(t testing.TB, r *start.Ring, args ...string) (out string) {
 	t.Helper()
-	eventually(t, func() (err error) {
+	harness.AwaitSuccess(t, func() (err error) {
 		out, err = r.Migrate(0, args...)
 		return err
 	})
@@ -188,7 +179,7 @@ func refused(t testing.TB, r *start.Ring, why string, args ...string) {
 // awaitRefusal is refused for a step that may first fail for another reason, as after a restart of the origin.
 func awaitRefusal(t testing.TB, r *start.Ring, why, step string) {
 	t.Helper()
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		out, err := r.Migrate(0, step)
 		if err == nil {
 			t.Fatalf("%s was not refused with %q:\n%s", step, why, out)
@@ -203,7 +194,7 @@ func awaitRefusal(t testing.TB, r *start.Ring, why, step string) {
 // awaitStatus waits until the status does or does not match a pattern.
 func awaitStatus(t testing.TB, r *start.Ring, pattern string, matches bool) {
 	t.Helper()
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if out := migrate(t, r, "status", "--json"); regexp.MustCompile(pattern).MatchString(out) != matches {
 			return fmt.Errorf("waiting for %s to be %v in %s", pattern, matches, out)
 		}
@@ -258,7 +249,7 @@ func expectEqual(t testing.TB, when string, origin, target *gocql.Session, queri
 	for _, text := range queries {
 		var sides [2][][]string
 		for i, s := range []*gocql.Session{origin, target} {
-			eventually(t, func() (err error) {
+			harness.AwaitSuccess(t, func() (err error) {
 				sides[i], err = rowsOf(s.Query(text).Consistency(gocql.All).WithNowInSeconds(now).PageSize(500))
 				return err
 			})

@@ -14,10 +14,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func expectError(t *testing.T, s *gocql.Session, want, text string) {
@@ -77,7 +78,7 @@ func TestRefusals(t *testing.T) {
 	refused(t, to, "--force", "finish")
 	must(t, errors.Join(to.Kill(0), to.Restart(0)))
 	insist(t, to, "finish", "--force")
-	eventually(t, here.Query("INSERT INTO shop.t (k) VALUES (2)").Exec)
+	harness.AwaitSuccess(t, here.Query("INSERT INTO shop.t (k) VALUES (2)").Exec)
 }
 
 // filesWith returns the names of the files below a folder that hold a text.
@@ -150,7 +151,7 @@ func TestLogins(t *testing.T) {
 	insist(t, to, "switch")
 	insist(t, to, "finish")
 	expectEqual(t, "at the end", there, connect(t, to, as("cassandra")), "SELECT * FROM shop.cards")
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if files := append(filesWith(t, to.Dir(0), secret), filesWith(t, to.Dir(1), secret)...); files != nil {
 			return fmt.Errorf("the password is still in %v", files)
 		}
@@ -160,6 +161,7 @@ func TestLogins(t *testing.T) {
 
 // TestGrowth lets a node join during the copy and another leave after the comparison. The table has indexes and a view.
 func TestGrowth(t *testing.T) {
+	harness.Tier3(t)
 	t.Parallel()
 	const views = "HELENUS_MATERIALIZED_VIEWS_ENABLED=true"
 	from, to := newRing(t, 1, views), newRing(t, 2, views)
@@ -185,7 +187,7 @@ func TestGrowth(t *testing.T) {
 	insist(t, to, "verify")
 	run(t, here, "UPDATE shop.t SET a = 5 WHERE k = 3 AND c = 3 IF EXISTS", "DELETE FROM shop.t WHERE k = 4 AND c = 4 IF EXISTS")
 	nodetool(t, to, 1, "decommission", "--force")
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if _, err := os.Stat(to.Dir(1) + "/data/origin.login"); err == nil {
 			return errors.New("the node that has left still has the origin's login")
 		}

@@ -12,9 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/linear"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // column is a column of the table things. In its literal, # stands for a digit.
@@ -217,7 +218,7 @@ func (l *load) register(s *gocql.Session, k int, step linear.Step, seen *int) (e
 func (l *load) goOn(t *testing.T, n int64) {
 	t.Helper()
 	goal := l.succeeded.Load() + n
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if l.succeeded.Load() < goal {
 			return errors.New("the clients do not get on")
 		}

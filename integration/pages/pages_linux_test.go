@@ -2,6 +2,7 @@ package pages
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,9 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // here turns the machines and folders that the pages name into those of the test. Clients beyond loopback need logins,
@@ -73,14 +73,11 @@ func TestPages(t *testing.T) {
 			}
 			var out bytes.Buffer
 			cmd := exec.Command(self, "-test.run=^TestPages$", "-test.v", "-test.timeout=15m")
-			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root()}, &out, &out
+			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root(), harness.RoomyDisk + "=1"}, &out, &out
 			if cmd.Dir = t.TempDir(); tutorials[filepath.Base(page)] != "" {
 				cmd.Env = append(cmd.Env, prepareTutorial(t, page, cmd.Dir)...)
 			}
-			cmd.SysProcAttr = &syscall.SysProcAttr{
-				Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID, // its processes end with it
-				UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
-			}
+			cmd.SysProcAttr = start.InNamespaces(syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID) // its processes end with it
 			if err := cmd.Start(); err != nil {
 				t.Skip("this machine gives no namespaces:", err)
 			}
@@ -104,7 +101,7 @@ type reader struct {
 
 func runPage(t *testing.T, page string) {
 	text := readFile(t, page)
-	if err := loopbackUp(); err != nil {
+	if err := start.RaiseLoopback(); err != nil {
 		t.Skip("this machine gives no network in a namespace:", err)
 	}
 	r := &reader{T: t}
@@ -140,20 +137,6 @@ func readFile(t *testing.T, path ...string) string {
 		t.Fatal(err)
 	}
 	return string(text)
-}
-
-func loopbackUp() error {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
-	if err != nil {
-		return err
-	}
-	defer unix.Close(fd)
-	lo, err := unix.NewIfreq("lo")
-	if err != nil {
-		return err
-	}
-	lo.SetUint16(unix.IFF_UP)
-	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
 }
 
 // block runs the commands of a paragraph. One that starts nodes begins anew; another one gets a node if none runs.
@@ -203,24 +186,15 @@ func (r *reader) block(text string) {
 	}
 }
 
-// onlyDiskIsLow matches a checkup whose only finding is a nearly full disk. That depends on the machine of the test, and not on the page.
-var onlyDiskIsLow = regexp.MustCompile(`(?s)UNSAFE +disk +Node [^\n]* free in .* 1 unsafe, 0 unknown`)
-
 // checkup runs a command with the verb checkup. It first waits for a safe cluster, because the roles get their further replicas a moment
 // after a join.
 func (r *reader) checkup(line string) {
-	for range 100 {
-		out, err := exec.Command("sh", "-c", r.exports+"nodetool checkup").Output()
-		if err == nil {
-			break
+	harness.AwaitSuccess(r, func() error {
+		if out, err := exec.Command("sh", "-c", r.exports+"nodetool checkup").Output(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
 		}
-		if onlyDiskIsLow.Match(out) {
-			r.Log("the disk of this machine is nearly full, so the verdict must be unsafe:", line)
-			line += "; test $? = 3"
-			break
-		}
-		time.Sleep(300 * time.Millisecond)
-	}
+		return nil
+	})
 	r.run(line, "")
 }
 

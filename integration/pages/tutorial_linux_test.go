@@ -82,7 +82,7 @@ func checkFiles(t *testing.T, page, folder string) {
 }
 
 // prepareTutorial sets the languages up in dir, and returns the variables that their programs need. The Go module takes
-// Helenus from this repository. For make test it has the requirements of this module, so that nothing is fetched or compiled anew.
+// Helenus from this repository. For the second tier it has the requirements of this module, so that nothing is fetched or compiled anew.
 func prepareTutorial(t *testing.T, page, dir string) []string {
 	run := func(line string) string {
 		cmd := exec.Command("sh", "-c", line)

@@ -236,7 +236,7 @@ func (b *bug) edits() (all []edit) {
 
 // plant runs the test with the planted bug. by is the test if it failed because of it.
 func (b *bug) plant(with *builder, seeds int) (out, by string, err error) {
-	out, failed, err := testEdited(with, b.name, b.pkg, "^"+b.test+"$", fmt.Sprint("SIMULATOR_SEEDS=", seeds))
+	out, failed, err := testEdited(with, b.name, b.pkg, "^"+b.test+"$", fmt.Sprint("TEST_SEEDS=", seeds))
 	if failed {
 		by = b.test
 	}

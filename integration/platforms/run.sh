@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs a user's day and the tests of storage with the programs for other systems: run.sh windows|arm64 [PATTERN OF TESTS TO SKIP]
+# Runs a user's day and the tests of storage with the programs for other systems: run.sh windows|arm64
 # Windows needs Wine, and Wine before 8.15 also MinGW's linker. Arm64 needs qemu-user.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -36,5 +36,5 @@ program=$work/helenus-$1.exe
 CGO_ENABLED=0 GOOS=$system GOARCH=$processor go build -trimpath -o "$program" ./cmd/helenus
 code=0
 (cd integration && PLATFORM_PROGRAM="$emulator $program" go test -tags outside -count=1 -timeout 30m ./platforms) || code=1
-SIMULATOR_SEEDS=1 CGO_ENABLED=0 GOOS=$system GOARCH=$processor go test -trimpath -vet=off -overlay "$work/overlay.json" -exec $emulator -timeout 0 -skip "${2:-^$}" ./storage/... || code=1
+TEST_TIER=2 CGO_ENABLED=0 GOOS=$system GOARCH=$processor go test -trimpath -vet=off -overlay "$work/overlay.json" -exec $emulator -timeout 0 ./storage/... || code=1
 exit $code

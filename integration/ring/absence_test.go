@@ -7,9 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // one returns a session that uses only node i, at ONE.
@@ -31,6 +32,7 @@ const absenceRows = 2000
 // TestAbsence keeps a node down for RING_ABSENCE seconds (3) of writes and deletions. Hints alone must bring it up to
 // date. To check that, the test stops the other nodes before it reads.
 func TestAbsence(t *testing.T) {
+	harness.Tier3(t)
 	length := time.Duration(number(t, "RING_ABSENCE", 3)) * time.Second
 	r := newRing(t)
 	s := connect(t, r)

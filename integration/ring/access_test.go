@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestSecretNodeByNode gives a running cluster a secret in two rounds of restarts. Then a node with the secret joins and
 // gets its rows.
 func TestSecretNodeByNode(t *testing.T) {
+	harness.Tier3(t)
 	file, settings := filepath.Join(t.TempDir(), "secret"), filepath.Join(t.TempDir(), "cassandra.yaml")
 	if err := os.WriteFile(file, []byte(strings.Repeat("secret", 6)), 0o600); err != nil {
 		t.Fatal(err)

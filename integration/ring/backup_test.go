@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -17,12 +18,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func ringOfSize(t *testing.T, n int, flags ...string) *start.Ring {
@@ -93,7 +95,7 @@ func fillShopOf(t *testing.T, nodes int, s *gocql.Session, flush func(node int))
 	}
 	exec(t, s, "ALTER TABLE shop.t DROP again", "ALTER TABLE shop.t ADD again int", "DELETE FROM shop.t WHERE k = 1", "DELETE FROM shop.t WHERE k = 2 AND c > 1",
 		"DELETE FROM shop.t WHERE k = 3 AND c = 0", "DELETE v, m[1] FROM shop.t WHERE k = 4 AND c = 0", "UPDATE shop.hits SET n = n - 5 WHERE k = 1",
-		"UPDATE shop.t USING TTL 300000000 SET v = 3 WHERE k = 5 AND c = 0", "UPDATE shop.users SET age = 50 WHERE k = 1 IF EXISTS")
+		fmt.Sprintf("UPDATE shop.t USING TTL %d SET v = 3 WHERE k = 5 AND c = 0", longestTTL()), "UPDATE shop.users SET age = 50 WHERE k = 1 IF EXISTS")
 	return []string{
 		"SELECT JSON * FROM shop.t", "SELECT k, c, writetime(v) FROM shop.t", "SELECT k, c FROM shop.t WHERE v = 3", "SELECT k, c FROM shop.t WHERE w = 'w2'",
 		"SELECT * FROM shop.hits", "SELECT * FROM shop.users", "SELECT * FROM shop.ages", "DESCRIBE TABLE shop.t", "LIST ALL PERMISSIONS OF clerk",
@@ -155,8 +157,8 @@ func TestBackupUnderLoad(t *testing.T) {
 					t.Fatalf("node %d: %s", i+1, strings.Join(difference(got, want), "\n"))
 				}
 			}
-			var ttl int
-			if err := s.Query("SELECT ttl(v) FROM shop.t WHERE k = 5 AND c = 0").Scan(&ttl); err != nil || ttl < 299999000 || ttl > 300000000 {
+			var ttl int64
+			if err := s.Query("SELECT ttl(v) FROM shop.t WHERE k = 5 AND c = 0").Scan(&ttl); err != nil || ttl < longestTTL()-5 || ttl > longestTTL()+1000 {
 				t.Errorf("TTL %d, %v", ttl, err)
 			}
 			var early [len(before)]int64
@@ -202,9 +204,7 @@ func TestBackupUnderLoad(t *testing.T) {
 	t.Run("a node is down", func(t *testing.T) {
 		exec(t, s, "CREATE KEYSPACE single WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
 		nodetool(t, r, 2, "disablegossip")
-		for began := time.Now(); !strings.Contains(nodetool(t, r, 0, "status"), "DN") && time.Since(began) < time.Minute; {
-			time.Sleep(50 * time.Millisecond)
-		}
+		harness.Await(t, "the node counts as down", func() bool { return strings.Contains(nodetool(t, r, 0, "status"), "DN") })
 		args := []string{"backup", store, "--host", r.Admin(0), "--name", "short"}
 		helenus(t, 1, "is down", args...)
 		helenus(t, 1, "keyspace single are down", append(args, "--skip-down")...)
@@ -332,3 +332,6 @@ func TestBackupDamage(t *testing.T) {
 		t.Errorf("restored %v", rows)
 	}
 }
+
+// longestTTL ends shortly before the last date that Cassandra's default format can store, so that a recorded cell lives as long as it can.
+func longestTTL() int64 { return math.MaxInt32 - 3600 - time.Now().Unix() }

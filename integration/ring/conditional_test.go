@@ -7,14 +7,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestContention lets clients raise one value with conditional updates and batches, through all three nodes, with
 // one to three replicas. No two clients may win the same value, and a SERIAL read must show each win.
 func TestContention(t *testing.T) {
+	harness.Tier3(t)
 	r := newRing(t)
 	var sessions []*gocql.Session
 	for i := range r.Nodes {

@@ -9,14 +9,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // patience is the coordinator's timeout. The error does not depend on its length.
@@ -259,15 +259,12 @@ func (f *field) become(t *testing.T, nodes string, seenBy int) {
 		defer r.Close()
 		return ask(r, oracle.Step{Text: "SELECT v FROM s_3.t WHERE k = 1", Level: code("ALL")})
 	}
-	for end := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		got := all()
-		if strings.HasPrefix(got, want) {
-			break
+	harness.AwaitSuccess(t, func() error {
+		if got := all(); !strings.HasPrefix(got, want) {
+			return fmt.Errorf("with %s a read at ALL says: %s", nodes, got)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("with %s a read at ALL says: %s", nodes, got)
-		}
-	}
+		return nil
+	})
 	var wg sync.WaitGroup
 	for range 8 { // so that it knows who is slow
 		wg.Go(func() { all() })

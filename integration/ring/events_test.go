@@ -15,9 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // record lists the events that a client received, in order.
@@ -45,7 +46,7 @@ func (r *record) forgetUntil(prefix string) {
 // expect waits for exactly the events in want, then clears the record.
 func (r *record) expect(t *testing.T, who string, want ...string) {
 	t.Helper()
-	for end := time.Now().Add(15 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(harness.TimeLimit(15 * time.Second)); ; time.Sleep(10 * time.Millisecond) {
 		r.mu.Lock()
 		told := slices.Clone(r.told)
 		r.mu.Unlock()
@@ -83,11 +84,11 @@ func next(r io.Reader) (opcode byte, body []byte, err error) {
 
 // greet connects as a client and does the handshake.
 func greet(address string) (net.Conn, error) {
-	c, err := net.DialTimeout("tcp", address, time.Second)
+	c, err := net.DialTimeout("tcp", address, harness.Patience)
 	if err != nil {
 		return nil, err
 	}
-	_ = c.SetDeadline(time.Now().Add(time.Second))
+	_ = c.SetDeadline(time.Now().Add(harness.TimeLimit(time.Second)))
 	if _, err := c.Write(frame(1, []byte("\x00\x01\x00\x0bCQL_VERSION\x00\x053.0.0"))); err != nil {
 		return nil, err
 	}
@@ -143,7 +144,7 @@ func listenRaw(t *testing.T, address string, r *record) io.Closer {
 func askAll(t *testing.T, s *gocql.Session, n int) {
 	t.Helper()
 	asked := map[string]bool{}
-	for end := time.Now().Add(15 * time.Second); len(asked) < n; time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(harness.TimeLimit(15 * time.Second)); len(asked) < n; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("gocql can ask only %v", asked)
 		}

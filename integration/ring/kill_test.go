@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // writer writes rows 0, 1, 2 ... of partitions of its own, and notes when each was acknowledged, with the zero time for those that were not.
@@ -63,13 +64,18 @@ func copies(t *testing.T, r *start.Ring, writer, seq int) string {
 // TestKills kills a random node under load, starts it again, and so on, RING_KILLS times (3). Every write that was acknowledged at QUORUM is
 // there in the end, at QUORUM, whichever nodes are asked.
 func TestKills(t *testing.T) {
+	for seed := range harness.Seeds(t, 1) {
+		killsWithSeed(t, seed)
+	}
+}
+
+func killsWithSeed(t *testing.T, seed uint64) {
 	kills := number(t, "RING_KILLS", 3)
 	r := newRing(t)
 	s := connect(t, r)
 	defer start.CloseSession(s)
 	exec(t, s, "CREATE KEYSPACE kill WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
 		"CREATE TABLE kill.log (worker int, page int, seq int, v int, PRIMARY KEY ((worker, page), seq))")
-	seed := uint64(time.Now().UnixNano())
 	random := rand.New(rand.NewPCG(seed, 0))
 	var stop atomic.Bool
 	var wg sync.WaitGroup

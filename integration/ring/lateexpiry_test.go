@@ -9,9 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const (
@@ -50,7 +51,7 @@ func runThrough(r *start.Ring, i int, statements ...string) error {
 // awaitLimit waits until node i takes a TTL of twenty years, or refuses it.
 func awaitLimit(t *testing.T, r *start.Ring, i int, takes bool) {
 	t.Helper()
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		err := runThrough(r, i, "UPDATE late.t"+twentyYears+" SET v = null WHERE k = -1")
 		if takes && err == nil || !takes && err != nil && strings.Contains(err.Error(), "expiration date of 2038") {
 			return nil
@@ -91,6 +92,7 @@ func hasFormat6(t *testing.T, r *start.Ring, i int) bool {
 
 // TestModesInRing takes a ring from the default mode to NONE node by node, and adds a node in the default mode.
 func TestModesInRing(t *testing.T) {
+	harness.Tier3(t)
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	t.Setenv("HELENUS_STREAM_ENTIRE_SSTABLES", "false")
 	t.Setenv("HELENUS_HINTS_FLUSH_PERIOD", "100ms")
@@ -105,7 +107,7 @@ func TestModesInRing(t *testing.T) {
 	awaitLimit(t, r, 0, true)
 	awaitLimit(t, r, 1, true)
 	insert := func(k int) string { return fmt.Sprintf("INSERT INTO late.t (k, v) VALUES (%d, 1)", k) }
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		return runThrough(r, 1, insert(1)+" IF NOT EXISTS"+twentyYears, "BEGIN BATCH "+insert(2)+twentyYears+"; "+insert(3)+twentyYears+"; APPLY BATCH")
 	})
 
@@ -118,7 +120,7 @@ func TestModesInRing(t *testing.T) {
 	same := func(i int) {
 		t.Helper()
 		for _, table := range []string{"t", "byv"} {
-			eventually(t, func() error {
+			harness.AwaitSuccess(t, func() error {
 				if got := storedExpiries(t, r, i, table); !slices.Equal(got, want) {
 					return fmt.Errorf("node %d, %s: %q, want %q", i, table, got, want)
 				}
@@ -132,7 +134,7 @@ func TestModesInRing(t *testing.T) {
 	awaitLimit(t, r, 2, false)
 	awaitLimit(t, r, 1, false)
 	must(t, runThrough(r, 0, insert(5)+twentyYears))
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if want = storedExpiries(t, r, 0, "t"); len(want) != 5 {
 			return fmt.Errorf("node 0 has %q", want)
 		}
@@ -149,7 +151,7 @@ func TestLateExpiryIsKept(t *testing.T) {
 	data := r.Dir(0) + "/data"
 	versions := func(table, want string) {
 		t.Helper()
-		eventually(t, func() error {
+		harness.AwaitSuccess(t, func() error {
 			all := glob(data + "/late/" + table + "-*/*-Data.db")
 			if len(all) == 0 || len(all) != len(glob(data+"/late/"+table+"-*/"+want+"-*-Data.db")) {
 				return fmt.Errorf("want only version %s: %q", want, all)
@@ -179,7 +181,7 @@ func TestLateExpiryIsKept(t *testing.T) {
 	versions("t", "oa")
 	s := connect(t, r)
 	for _, column := range []string{"v", "w"} {
-		eventually(t, func() error {
+		harness.AwaitSuccess(t, func() error {
 			var count, ttl int
 			err := s.Query("SELECT count(*), min(ttl(v)) FROM late.t WHERE "+column+" = 1").Consistency(gocql.One).Scan(&count, &ttl)
 			if err != nil || count != 2 || ttl < 630_000_000 {

@@ -12,6 +12,7 @@ import (
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const machineRows = 100
@@ -45,6 +46,7 @@ func (e *elastic) finds(i int, keyspace string, cl gocql.Consistency) {
 // TestOtherAddresses starts the folders of a ring at each other's addresses, and then all at new ones: one with a name
 // that does not resolve among its seeds, and one without seeds.
 func TestOtherAddresses(t *testing.T) {
+	harness.Tier3(t)
 	e := machines(t)
 	spare := filepath.Join(e.Dir(0), "spare")
 	for _, n := range e.Nodes {
@@ -87,6 +89,7 @@ func (e *elastic) refuses(i int, advice string, args ...string) {
 
 // TestOtherFolders gives nodes a copy of a live node's folder, an older copy of their own, and an empty one.
 func TestOtherFolders(t *testing.T) {
+	harness.Tier3(t)
 	e := machines(t)
 	twin := e.Reserve()
 	e.must(e.Nodes[2].Stop())
@@ -123,6 +126,7 @@ func TestOtherFolders(t *testing.T) {
 
 // TestWaits checks that a verb and nodetool status name the node that is waited for, and the way out.
 func TestWaits(t *testing.T) {
+	harness.Tier3(t)
 	e := machines(t)
 	id := regexp.MustCompile(`ID +: (\S+)`).FindStringSubmatch(nodetool(t, e.Ring, 2, "info"))[1]
 	advice := "nodetool removenode " + id
@@ -136,7 +140,7 @@ func TestWaits(t *testing.T) {
 	e.must(verb.Start())
 	t.Cleanup(func() { _ = verb.Wait() }) // the test's context kills it
 	e.await(0, "status", "(?m)^Waiting: .*"+advice, 1)
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if b, _ := os.ReadFile(told); !strings.Contains(string(b), advice) {
 			return fmt.Errorf("the verb says %q", b)
 		}
@@ -147,6 +151,7 @@ func TestWaits(t *testing.T) {
 
 // TestLostMajority checks that the loss of most voters is told with its way out.
 func TestLostMajority(t *testing.T) {
+	harness.Tier3(t)
 	e := machines(t)
 	e.kill(1)
 	e.kill(2)

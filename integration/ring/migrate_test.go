@@ -9,14 +9,21 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
 )
 
 // fourNodes has the data directories 1 to 4 that TestMigrateLive made with MIGRATE_RECORD=1, and rows.json.
 const fourNodes = "testdata/cassandra-four-nodes.tar.gz"
+
+// One cell of shop.t in fourNodes has a TTL that ends before 2038. From then on, the answers lack that cell.
+const recordedWrite = 1798352695343198
+
+var recordedExpiry = time.UnixMicro(recordedWrite).Add(300_000_000 * time.Second)
 
 // answers is what Cassandra has answered.
 type answers struct{ Queries, Rows []string }
@@ -54,6 +61,15 @@ func unpackFourNodes(t *testing.T) (dirs []string, a answers) {
 	}
 	b, err := os.ReadFile(dir + "/rows.json")
 	must(t, errors.Join(err, json.Unmarshal(b, &a)))
+	if time.Now().After(recordedExpiry) {
+		a.Rows = slices.DeleteFunc(a.Rows, func(row string) bool { return strings.HasSuffix(row, `v = 3: {"c":0,"k":5}`) })
+		for i, row := range a.Rows {
+			if strings.Contains(row, `\"k\": 5, \"c\": 0,`) {
+				row = strings.Replace(row, `\"v\": 3`, `\"v\": null`, 1)
+			}
+			a.Rows[i] = strings.Replace(row, strconv.FormatInt(recordedWrite, 10), "0", 1)
+		}
+	}
 	return []string{dir + "/1", dir + "/2", dir + "/3", dir + "/4"}, a
 }
 

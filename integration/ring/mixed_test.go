@@ -9,7 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // mixed is a load on one keyspace: writes and deletions in a table with an index and a view, paged and filtered reads,
@@ -156,7 +158,7 @@ func (m *mixed) end() {
 func (m *mixed) check() {
 	m.end()
 	var register, counter int
-	eventually(m.t, func() error {
+	harness.AwaitSuccess(m.t, func() error {
 		err := m.read("t", -1)
 		for w := range mixedGroups {
 			err = errors.Join(err, m.read("t WHERE w = %d", w))
@@ -167,7 +169,7 @@ func (m *mixed) check() {
 	if register < m.applied || counter < m.raised || counter > m.raised+m.unknown {
 		m.t.Errorf("%s: the register is %d after %d; the counter %d after %d, %d unknown", m.keyspace, register, m.applied, counter, m.raised, m.unknown)
 	}
-	eventually(m.t, func() error {
+	harness.AwaitSuccess(m.t, func() error {
 		wrong, err := m.compare("by_w", -1, gocql.Quorum)
 		if err == nil && len(wrong) > 0 {
 			err = fmt.Errorf("%s: the view is wrong about %d keys", m.keyspace, len(wrong))
@@ -176,16 +178,4 @@ func (m *mixed) check() {
 	})
 	m.t.Logf("%s: %d keys, register %d, counter %d; %d operations failed: %v", m.keyspace, len(m.rows), register, counter, len(m.failed),
 		m.failed[:min(len(m.failed), 3)])
-}
-
-// eventually waits until f succeeds.
-func eventually(t *testing.T, f func() error) {
-	t.Helper()
-	begun := time.Now()
-	for err := f(); err != nil; err = f() {
-		if time.Since(begun) > 90*time.Second {
-			t.Fatal(err)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
 }

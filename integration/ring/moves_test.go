@@ -16,10 +16,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func tool(args ...string) (string, error) {
@@ -88,7 +89,7 @@ func (e *elastic) try(i int, args ...string) (string, error) {
 // await waits until a verb's output has exactly the given number of matches.
 func (e *elastic) await(i int, verb, pattern string, times int) {
 	e.t.Helper()
-	eventually(e.t, func() error {
+	harness.AwaitSuccess(e.t, func() error {
 		out, err := e.try(i, strings.Fields(verb)...)
 		if err == nil && len(regexp.MustCompile(pattern).FindAllString(out, -1)) != times {
 			err = fmt.Errorf("want %d times %q: %s", times, pattern, out)
@@ -127,7 +128,7 @@ func (e *elastic) checkCopies(dcs int) {
 	for _, m := range e.loads {
 		var rows map[int]bool
 		m.locked(func() { rows = maps.Clone(m.rows) })
-		eventually(e.t, func() error {
+		harness.AwaitSuccess(e.t, func() error {
 			e.onAll("flush", m.keyspace, "t")
 			holders := map[string][]int{}
 			for _, i := range e.members {
@@ -157,6 +158,7 @@ func (e *elastic) checkCopies(dcs int) {
 // second is added and removed. RING_MATRIX=1 runs all combinations with 1 and 16 tokens at 1,000 writes a second, and
 // allows no error but a timeout; that needs a quiet machine.
 func TestMoves(t *testing.T) {
+	harness.Tier3(t)
 	strict := os.Getenv("RING_MATRIX") != ""
 	for _, x := range [][2]int{{2, 16}, {1, 16}, {2, 1}, {1, 1}} {
 		if t.Run(fmt.Sprintf("%d DC, %d tokens", x[0], x[1]), func(t *testing.T) { growAndShrink(t, x[0], x[1], strict) }); !strict {
@@ -253,6 +255,14 @@ func (e *elastic) ballast(keyspace string) {
 // TestChanges adds, decommissions, replaces and removes nodes under load, RING_CHANGES (5) times. In every third change
 // it kills a sender or a receiver in the middle of a stream, and starts it again.
 func TestChanges(t *testing.T) {
+	harness.Tier3(t)
+	for seed := range harness.Seeds(t, 1) {
+		changesWithSeed(t, seed)
+	}
+}
+
+func changesWithSeed(t *testing.T, seed uint64) {
+	random := harness.Rand(seed)
 	t.Setenv("HELENUS_STREAM_ENTIRE_SSTABLES", "false") // one throttle is enough then
 	e := newElastic(t, 4, 16)
 	e.loads = []*mixed{begin(t, e.s, 2, 30), begin(t, e.s, 3, 30)}
@@ -262,7 +272,7 @@ func TestChanges(t *testing.T) {
 		if round%3 == 0 {
 			e.throttle("1")
 		}
-		old, kind := e.members[1+rand.IntN(len(e.members)-1)], []string{"add", "decommission", "add", "replace", "removenode"}[round%5]
+		old, kind := e.members[1+random.IntN(len(e.members)-1)], []string{"add", "decommission", "add", "replace", "removenode"}[round%5]
 		change, done := e.prepare(kind, old), make(chan struct{})
 		var err error
 		go func() {
@@ -335,6 +345,7 @@ func (e *elastic) interrupt(done <-chan struct{}, joins bool) (killed bool) {
 
 // TestWatchMoves checks what operators and drivers see while data move, and cancels a decommission.
 func TestWatchMoves(t *testing.T) {
+	harness.Tier3(t)
 	t.Setenv("HELENUS_STREAM_ENTIRE_SSTABLES", "false")
 	e := newElastic(t, 2, 1)
 	exec(t, e.s, "CREATE KEYSPACE watched WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
@@ -374,7 +385,7 @@ func TestWatchMoves(t *testing.T) {
 	e.must(slowly("UM", verb("move", "42"), func() {}))
 	events.expect(t, "a client", "MOVED_NODE "+e.Host(2))
 	e.must(verb("decommission")())
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		for _, table := range []string{"ballast", "late"} {
 			rows := 0
 			if err := e.s.Query("SELECT count(k) FROM watched." + table).Scan(&rows); err != nil || rows != 500 {

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 func must(t *testing.T, err error) {
@@ -25,15 +26,12 @@ func must(t *testing.T, err error) {
 // awaitLogin logs in at node i as the first superuser, as soon as that role is made and its replicas are up.
 func awaitLogin(t *testing.T, r *start.Ring, i int) *gocql.Session {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		s, err := session(r, i, "cassandra", "cassandra")
-		if err == nil {
-			return s
-		}
-		if time.Since(began) > time.Minute {
-			t.Fatal(err)
-		}
-	}
+	var s *gocql.Session
+	harness.AwaitSuccess(t, func() (err error) {
+		s, err = session(r, i, "cassandra", "cassandra")
+		return err
+	})
+	return s
 }
 
 // spoilShop changes what fillShop has made.
@@ -55,11 +53,7 @@ func hintLaterWrites(t *testing.T, r *start.Ring, keeper, absent int) {
 		must(t, s.Query("DELETE FROM shop.t WHERE k = ?", k).Exec())
 		must(t, s.Query("INSERT INTO shop.t (k, c, v) VALUES (?, 1, 3)", 2000+k).Exec())
 	}
-	for began := time.Now(); !strings.Contains(nodetool(t, r, keeper, "listpendinghints"), "Host ID"); time.Sleep(200 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			t.Fatal("no hints are kept")
-		}
-	}
+	harness.Await(t, "hints are kept", func() bool { return strings.Contains(nodetool(t, r, keeper, "listpendinghints"), "Host ID") })
 	must(t, r.Nodes[keeper].Stop())
 }
 
@@ -123,6 +117,7 @@ func putSnapshot(t *testing.T, r *start.Ring, i int, saved string, wipe bool) {
 // TestRestoreOfWholeNodes restores all nodes from snapshots between which the schema has changed. Then it restores one
 // node while the others run.
 func TestRestoreOfWholeNodes(t *testing.T) {
+	harness.Tier3(t)
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	t.Setenv("HELENUS_AUTHENTICATOR", "PasswordAuthenticator")
 	t.Setenv("HELENUS_AUTHORIZER", "CassandraAuthorizer")
@@ -147,11 +142,7 @@ func TestRestoreOfWholeNodes(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	for began := time.Now(); strings.Contains(nodetool(t, r, 1, "listpendinghints"), "Host ID"); time.Sleep(200 * time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			t.Fatal("the hints stay")
-		}
-	}
+	harness.Await(t, "the hints are gone", func() bool { return !strings.Contains(nodetool(t, r, 1, "listpendinghints"), "Host ID") })
 	expectContents(t, r, "all nodes", want, queries)
 
 	s = awaitLogin(t, r, 0)
@@ -201,7 +192,7 @@ func TestMemberLosesFiles(t *testing.T) {
 	fill("one", 1)
 	must(t, os.WriteFile(log, old, 0o600))
 	must(t, r.Restart(2))
-	eventually(t, func() error {
+	harness.AwaitSuccess(t, func() error {
 		if status := nodetool(t, r, 2, "status"); !strings.Contains(status, "nodetool scrub one,") {
 			return fmt.Errorf("the node does not ask for a scrub:\n%s", status)
 		}

@@ -1,15 +1,17 @@
 package ring
 
 import (
+	"fmt"
 	"os"
 	"strconv"
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // newRing starts three nodes, which end with the test.
@@ -73,12 +75,13 @@ func exec(t *testing.T, s *gocql.Session, statements ...string) {
 	}
 }
 
-// persist retries an operation for up to five seconds and returns the last error. gocql briefly keeps using the
+// persist retries an operation that must succeed soon. gocql briefly keeps using the
 // connections of a killed node. Preparing a statement on one fails with "context canceled", which gocql never retries.
 func persist(f func() error) error {
-	err := f()
-	for begun := time.Now(); err != nil && time.Since(begun) < 5*time.Second; err = f() {
-		time.Sleep(50 * time.Millisecond)
+	begun := time.Now()
+	err := harness.Poll(f)
+	if took := time.Since(begun); err == nil && took > harness.TimeLimit(5*time.Second) {
+		return fmt.Errorf("the operation has succeeded only after %v", took)
 	}
 	return err
 }

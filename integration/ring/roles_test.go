@@ -6,10 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestRoles grants and revokes permissions on one node and checks them on another, which may cache them for two
@@ -43,7 +44,7 @@ func TestRoles(t *testing.T) {
 			if (err == nil) == allowed {
 				return
 			}
-			if time.Since(begun) > 4*time.Second {
+			if time.Since(begun) > harness.TimeLimit(4*time.Second) {
 				t.Fatalf("allowed is not %v after %s: %v", allowed, time.Since(begun), err)
 			}
 		}

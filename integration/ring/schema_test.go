@@ -2,17 +2,25 @@ package ring
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestSchemaChanges has clients of all three nodes create tables and add columns to one, RING_DDL times (150) in all, while nodes are killed and
 // started again. In the end all nodes have one schema, with everything that was acknowledged.
 func TestSchemaChanges(t *testing.T) {
+	harness.Tier3(t)
+	for seed := range harness.Seeds(t, 1) {
+		schemaChangesWithSeed(t, seed)
+	}
+}
+
+func schemaChangesWithSeed(t *testing.T, seed uint64) {
+	random := harness.Rand(seed)
 	changes := number(t, "RING_DDL", 150)
 	r := newRing(t)
 	s := connect(t, r)
@@ -52,12 +60,12 @@ func TestSchemaChanges(t *testing.T) {
 		select {
 		case <-done:
 			running = false
-		case <-time.After(time.Duration(500+rand.IntN(1500)) * time.Millisecond):
-			i := rand.IntN(3)
+		case <-time.After(time.Duration(500+random.IntN(1500)) * time.Millisecond):
+			i := random.IntN(3)
 			if err := r.Kill(i); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(time.Duration(rand.IntN(500)) * time.Millisecond)
+			time.Sleep(time.Duration(random.IntN(500)) * time.Millisecond)
 			if err := r.Restart(i); err != nil {
 				t.Fatal(err)
 			}

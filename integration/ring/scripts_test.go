@@ -10,6 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // aboutSize lists the scripts whose answers depend on the number of nodes. Tombstone warnings do, because tombstones
@@ -42,6 +43,9 @@ func TestScripts(t *testing.T) {
 		for j := range rounds {
 			v := oracle.Rings[(i+j*3)%len(oracle.Rings)]
 			t.Run(fmt.Sprintf("%s/%s/%d", name, v.Level, v.Page), func(t *testing.T) {
+				if !strings.HasPrefix(name, "a") { // the second tier takes a sample
+					harness.Tier3(t)
+				}
 				script, err := oracle.LoadScript(file)
 				if err != nil {
 					t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // appender runs transactions on lists, and keeps their history.
@@ -70,20 +71,27 @@ func (a *appender) run(c *client.Conn, reads, appends []int) error {
 // span returns the lists that clients use now. They move on, so that no list grows long.
 func (a *appender) span() (first, count int) { return int(a.values.Load() / 100), 6 }
 
-func (a *appender) runAny(c *client.Conn) error {
+func (a *appender) runAny(c *client.Conn, random *rand.Rand) error {
 	first, count := a.span()
 	some := func(n int) (keys []int) {
-		for _, k := range rand.Perm(count)[:n] {
+		for _, k := range random.Perm(count)[:n] {
 			keys = append(keys, first+k)
 		}
 		return keys
 	}
-	reads := rand.N(4)
-	return a.run(c, some(reads), some(max(rand.N(4), 1-reads)))
+	reads := random.IntN(4)
+	return a.run(c, some(reads), some(max(random.IntN(4), 1-reads)))
 }
 
 // TestSerializable runs transactions through four processes, which are killed and paused in turn. HELENUS_FAULTS says how often.
 func TestSerializable(t *testing.T) {
+	for seed := range harness.Seeds(t, 1) {
+		serializableWithSeed(t, seed)
+	}
+}
+
+func serializableWithSeed(t *testing.T, seed uint64) {
+	random := harness.Rand(seed)
 	spareport.NeedAddresses(t)
 	r, err := start.NewRingOf(slices.Repeat([][]string{{"HELENUS_CQL_DIALECT=6.0"}}, 4))
 	must := func(err error) {
@@ -111,7 +119,7 @@ func TestSerializable(t *testing.T) {
 				if err != nil {
 					continue
 				}
-				for !stop.Load() && a.runAny(c) == nil {
+				for !stop.Load() && a.runAny(c, random) == nil {
 					continue
 				}
 				c.Close()
@@ -120,11 +128,8 @@ func TestSerializable(t *testing.T) {
 	}
 	progress := func() {
 		t.Helper()
-		for goal, begun, ticks := a.committed.Load()+100, time.Now(), time.Tick(10*time.Millisecond); a.committed.Load() < goal; <-ticks {
-			if time.Since(begun) > time.Minute {
-				t.Fatal("transactions do not go on")
-			}
-		}
+		goal := a.committed.Load() + 100
+		harness.Await(t, "100 more transactions commit", func() bool { return a.committed.Load() >= goal })
 	}
 	for fault := range number(t, "HELENUS_FAULTS", 3) {
 		progress()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestTruncateBeforeHints truncates a table while hints for it are pending. The hints must not bring old rows back.
@@ -50,11 +51,7 @@ func TestTruncateBeforeHints(t *testing.T) {
 	if n := count("u"); n == rows {
 		t.Log("the hints were there before the table was truncated: nothing was tested")
 	}
-	for begun := time.Now(); count("u") < rows; time.Sleep(100 * time.Millisecond) {
-		if time.Since(begun) > time.Minute {
-			t.Fatalf("%d of %d rows came by hint", count("u"), rows)
-		}
-	}
+	harness.Await(t, "all rows come by hint", func() bool { return count("u") >= rows })
 	time.Sleep(500 * time.Millisecond)
 	if n := count("t"); n != 0 {
 		t.Errorf("%d rows came back to the truncated table", n)

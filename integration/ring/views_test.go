@@ -2,21 +2,29 @@ package ring
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestViews writes through five nodes to a table of three copies with a materialized view, while one node after the
 // other is killed and started again. In the end the view must match the table, on every replica.
 func TestViews(t *testing.T) {
+	harness.Tier3(t)
+	for seed := range harness.Seeds(t, 1) {
+		viewsWithSeed(t, seed)
+	}
+}
+
+func viewsWithSeed(t *testing.T, seed uint64) {
+	random := harness.Rand(seed)
 	spareport.NeedAddresses(t)
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	r, err := start.NewRing(5)
@@ -40,15 +48,15 @@ func TestViews(t *testing.T) {
 	for range 6 {
 		wg.Go(func() {
 			for time.Since(begun) < length {
-				text, args := "UPDATE mv.t SET v = ?, w = ? WHERE k = ? AND c = ?", []any{rand.IntN(20), rand.IntN(100)}
-				switch rand.IntN(8) {
+				text, args := "UPDATE mv.t SET v = ?, w = ? WHERE k = ? AND c = ?", []any{random.IntN(20), random.IntN(100)}
+				switch random.IntN(8) {
 				case 0:
 					text, args = "DELETE FROM mv.t WHERE k = ? AND c = ?", nil
 				case 1:
 					text, args = "DELETE v FROM mv.t WHERE k = ? AND c = ?", nil
 				}
 				// What is not acknowledged may have been written, to the table and to its view.
-				_ = s.Query(text, append(args, rand.IntN(50), rand.IntN(4))...).Idempotent(true).Exec()
+				_ = s.Query(text, append(args, random.IntN(50), random.IntN(4))...).Idempotent(true).Exec()
 			}
 		})
 	}

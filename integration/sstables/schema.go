@@ -43,7 +43,7 @@ var options = [][]string{
 		"bloom_filter_fp_chance = 0.5",
 	},
 	{"", "", "min_index_interval = 8", "min_index_interval = 1"},
-	{"", "", "", "default_time_to_live = 60000000"},
+	{"", "", "", "default_time_to_live = 600000"},
 }
 
 // New makes the schema for a seed.

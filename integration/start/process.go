@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // PID returns the process id of a node started by this package, or 0 for any other server.
@@ -23,7 +25,7 @@ func (n *Node) Dump() (string, error) {
 	select {
 	case <-n.done:
 		return n.log.String(), nil
-	case <-time.After(10 * time.Second):
+	case <-time.After(harness.Patience):
 		_ = n.cmd.Process.Kill()
 		<-n.done
 		return n.log.String(), fmt.Errorf("the node does not end on SIGQUIT")

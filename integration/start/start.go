@@ -15,10 +15,12 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // readyWithin limits how long a node may take to start.
-const readyWithin = 60 * time.Second
+const readyWithin = harness.Patience
 
 // Root is the root folder of the repository.
 func Root() string {
@@ -126,7 +128,7 @@ func (n *Node) Stop() error {
 			return fmt.Errorf("the node ended badly: %w\n%s", err, n.log)
 		}
 		return nil
-	case <-time.After(20 * time.Second): // it may be flushing its memtables
+	case <-time.After(harness.TimeLimit(20 * time.Second)): // it may be flushing its memtables
 		return errors.Join(fmt.Errorf("the node does not end on SIGTERM\n%s", n.log), n.cmd.Process.Kill())
 	}
 }

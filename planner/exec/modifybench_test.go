@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
@@ -72,7 +73,7 @@ func benchValues() [][]byte {
 // TestInsertAllocations checks that a prepared INSERT of one row needs a single allocation, for the bytes of its
 // mutation.
 func TestInsertAllocations(t *testing.T) {
-	if raceDetector {
+	if harness.Race {
 		t.Skip("pools drop what they hold under the race detector")
 	}
 	b := newInsertBench(t, benchTable, benchInsert, benchValues()...)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
@@ -91,7 +92,7 @@ var selectBenches = []struct {
 // TestSelectAllocations checks the number of allocations for executing a prepared statement, without the iterator and
 // the sink.
 func TestSelectAllocations(t *testing.T) {
-	if raceDetector {
+	if harness.Race {
 		t.Skip("pools drop what they hold under the race detector")
 	}
 	for _, c := range selectBenches {

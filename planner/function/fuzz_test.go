@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // fuzzEnv has a clock that always returns the same time.
@@ -71,7 +72,7 @@ func FuzzCall(f *testing.F) {
 		} else {
 			v, err = fn.Call(fuzzEnv, values)
 		}
-		if d := time.Since(start); d > 2*time.Second {
+		if d := time.Since(start); d > harness.TimeLimit(2*time.Second) {
 			t.Errorf("%s of %x takes %v", fn, values, d)
 		}
 		if err != nil || v == nil {

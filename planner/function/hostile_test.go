@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/cputime"
 )
 
@@ -33,7 +34,7 @@ func TestHostileDecimals(t *testing.T) {
 		for range 5 { // other processes lengthen the elapsed time, and the garbage collector the processor time
 			start, used := time.Now(), cputime.Used()
 			f()
-			if d = min(time.Since(start), cputime.Used()-used); d <= 300*time.Millisecond {
+			if d = min(time.Since(start), cputime.Used()-used); d <= harness.TimeLimit(300*time.Millisecond) {
 				return
 			}
 		}
@@ -102,7 +103,7 @@ func TestHostileFloor(t *testing.T) {
 			}
 		}
 	}
-	if d := time.Since(start); d > time.Second {
+	if d := time.Since(start); d > harness.TimeLimit(time.Second) {
 		t.Errorf("floors take %v", d)
 	}
 }

@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"net"
 	"sync"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -56,12 +56,12 @@ func (deadNode) Timestamp(now int64) int64 { return now }
 // connect serves h and opens a connection to it.
 func connect(t *testing.T, h *Handler, maxBytes int64) (s *server.Server, send func(int, message.Message), receive func() (int, message.Message)) {
 	s = server.New(server.Options{Handler: h, Limits: server.Limits{MaxBytes: maxBytes}})
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := harness.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	go func() { _ = s.Serve(l) }()
-	conn, err := net.Dial("tcp", l.Addr().String())
+	conn, err := harness.Dial(t, l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,113 +88,119 @@ func connect(t *testing.T, h *Handler, maxBytes int64) (s *server.Server, send f
 // TestDeadNode sends each kind of request to a node on which nothing finishes. Each must get an answer in time, with
 // Cassandra's timeout error. The connection must remain usable, and the server must be able to shut down.
 func TestDeadNode(t *testing.T) {
-	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
-		"CREATE TABLE k.t (a int PRIMARY KEY, b int)", "CREATE TABLE k.c (a int PRIMARY KEY, b counter)")
-	dead := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
-	defer close(dead.end)
-	d := 20 * time.Millisecond
-	h := New(Options{
-		Backend: dead, Partitioner: token.Murmur3{}, Waits: func(bool) bool { return true },
-		Timeouts: func() cql.Timeouts {
-			return cql.Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d}
-		},
+	harness.Bubble(t, func(t *testing.T) {
+		snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+			"CREATE TABLE k.t (a int PRIMARY KEY, b int)", "CREATE TABLE k.c (a int PRIMARY KEY, b counter)")
+		dead := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
+		defer close(dead.end)
+		d := 20 * time.Millisecond
+		h := New(Options{
+			Backend: dead, Partitioner: token.Murmur3{}, Waits: func(bool) bool { return true },
+			Timeouts: func() cql.Timeouts {
+				return cql.Timeouts{Read: d, Range: d, Write: d, Counter: d, CAS: d, Truncate: d, Misc: d}
+			},
+		})
+		s, send, receive := connect(t, h, 0)
+		send(0, message.NewStartup())
+		receive()
+		requests := []struct {
+			text string
+			code primitive.ErrorCode
+		}{
+			{"SELECT * FROM k.t WHERE a = 1", primitive.ErrorCodeReadTimeout},
+			{"SELECT * FROM k.t", primitive.ErrorCodeReadTimeout},
+			{"SELECT count(*) FROM k.t", primitive.ErrorCodeReadTimeout},
+			{"INSERT INTO k.t (a, b) VALUES (1, 1)", primitive.ErrorCodeWriteTimeout},
+			{"UPDATE k.c SET b = b + 1 WHERE a = 1", primitive.ErrorCodeWriteTimeout},
+			{"UPDATE k.t SET b = 1 WHERE a = 1 IF b = 2", primitive.ErrorCodeWriteTimeout},
+			{"BEGIN BATCH INSERT INTO k.t (a, b) VALUES (1, 1); INSERT INTO k.t (a, b) VALUES (2, 1); APPLY BATCH", primitive.ErrorCodeWriteTimeout},
+			{"TRUNCATE k.t", primitive.ErrorCodeServerError},
+			{"CREATE TABLE k.u (a int PRIMARY KEY)", primitive.ErrorCodeServerError},
+			{"", primitive.ErrorCodeWriteTimeout}, // a batch
+		}
+		for i, x := range requests {
+			if x.text == "" {
+				send(i, &message.Batch{Type: primitive.BatchTypeLogged, Consistency: primitive.ConsistencyLevelOne, Children: []*message.BatchChild{{Query: "INSERT INTO k.t (a, b) VALUES (1, 1)"}}})
+				continue
+			}
+			send(i, &message.Query{Query: x.text, Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
+		}
+		for range requests {
+			i, m := receive()
+			if e, ok := m.(message.Error); !ok || e.GetErrorCode() != requests[i].code {
+				t.Errorf("%s: %v", requests[i].text, m)
+			}
+		}
+		send(0, &message.Prepare{Query: "SELECT * FROM k.t"})
+		if _, m := receive(); m.GetOpCode() != primitive.OpCodeResult {
+			t.Errorf("the connection is unusable afterwards: %v", m)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		if err := s.Shutdown(ctx); err != nil {
+			t.Errorf("the server does not end: %v", err)
+		}
 	})
-	s, send, receive := connect(t, h, 0)
-	send(0, message.NewStartup())
-	receive()
-	requests := []struct {
-		text string
-		code primitive.ErrorCode
-	}{
-		{"SELECT * FROM k.t WHERE a = 1", primitive.ErrorCodeReadTimeout},
-		{"SELECT * FROM k.t", primitive.ErrorCodeReadTimeout},
-		{"SELECT count(*) FROM k.t", primitive.ErrorCodeReadTimeout},
-		{"INSERT INTO k.t (a, b) VALUES (1, 1)", primitive.ErrorCodeWriteTimeout},
-		{"UPDATE k.c SET b = b + 1 WHERE a = 1", primitive.ErrorCodeWriteTimeout},
-		{"UPDATE k.t SET b = 1 WHERE a = 1 IF b = 2", primitive.ErrorCodeWriteTimeout},
-		{"BEGIN BATCH INSERT INTO k.t (a, b) VALUES (1, 1); INSERT INTO k.t (a, b) VALUES (2, 1); APPLY BATCH", primitive.ErrorCodeWriteTimeout},
-		{"TRUNCATE k.t", primitive.ErrorCodeServerError},
-		{"CREATE TABLE k.u (a int PRIMARY KEY)", primitive.ErrorCodeServerError},
-		{"", primitive.ErrorCodeWriteTimeout}, // a batch
-	}
-	for i, x := range requests {
-		if x.text == "" {
-			send(i, &message.Batch{Type: primitive.BatchTypeLogged, Consistency: primitive.ConsistencyLevelOne, Children: []*message.BatchChild{{Query: "INSERT INTO k.t (a, b) VALUES (1, 1)"}}})
-			continue
-		}
-		send(i, &message.Query{Query: x.text, Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
-	}
-	for range requests {
-		i, m := receive()
-		if e, ok := m.(message.Error); !ok || e.GetErrorCode() != requests[i].code {
-			t.Errorf("%s: %v", requests[i].text, m)
-		}
-	}
-	send(0, &message.Prepare{Query: "SELECT * FROM k.t"})
-	if _, m := receive(); m.GetOpCode() != primitive.OpCodeResult {
-		t.Errorf("the connection is unusable afterwards: %v", m)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	if err := s.Shutdown(ctx); err != nil {
-		t.Errorf("the server does not end: %v", err)
-	}
 }
 
 // TestCrowdedScans refuses a scan behind a long queue only if the client has asked for that.
 func TestCrowdedScans(t *testing.T) {
-	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
-	node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
-	close(node.end)
-	for _, c := range []struct {
-		throw   string
-		waiting int
-		refused bool
-	}{{"1", crowd, true}, {"1", crowd - 1, false}, {"0", crowd, false}} {
-		h := New(Options{Backend: node, Partitioner: token.Murmur3{}})
-		h.scans.waiting.Store(int32(c.waiting * cap(h.scans.slots)))
-		s, send, receive := connect(t, h, 0)
-		send(0, message.NewStartup("THROW_ON_OVERLOAD", c.throw))
-		receive()
-		send(0, &message.Query{Query: "SELECT * FROM k.t", Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
-		_, m := receive()
-		if _, refused := m.(*message.Overloaded); refused != c.refused {
-			t.Errorf("%+v: got %v", c, m)
+	harness.Bubble(t, func(t *testing.T) {
+		snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
+		node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
+		close(node.end)
+		for _, c := range []struct {
+			throw   string
+			waiting int
+			refused bool
+		}{{"1", crowd, true}, {"1", crowd - 1, false}, {"0", crowd, false}} {
+			h := New(Options{Backend: node, Partitioner: token.Murmur3{}})
+			h.scans.waiting.Store(int32(c.waiting * cap(h.scans.slots)))
+			s, send, receive := connect(t, h, 0)
+			send(0, message.NewStartup("THROW_ON_OVERLOAD", c.throw))
+			receive()
+			send(0, &message.Query{Query: "SELECT * FROM k.t", Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
+			_, m := receive()
+			if _, refused := m.(*message.Overloaded); refused != c.refused {
+				t.Errorf("%+v: got %v", c, m)
+			}
+			if err := s.Shutdown(t.Context()); err != nil {
+				t.Error(err)
+			}
 		}
-		if err := s.Shutdown(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }
 
 // TestScanWaitsForRoom sends two scans while two writes hold the bytes in flight for a moment. They are refused only if the
 // client has asked for that. Together they exceed the limit too, and must not wait for each other.
 func TestScanWaitsForRoom(t *testing.T) {
-	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
-	for throw, want := range map[string]bool{"0": false, "1": true} {
-		node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
-		h := New(Options{Backend: node, Partitioner: token.Murmur3{}, Waits: func(bool) bool { return true }})
-		s, send, receive := connect(t, h, 24<<10)
-		send(0, message.NewStartup("THROW_ON_OVERLOAD", throw))
-		receive()
-		for stream, text := range []string{"INSERT INTO k.t (a) VALUES (1)", "INSERT INTO k.t (a) VALUES (2)", "SELECT * FROM k.t", "SELECT * FROM k.t"} {
-			send(stream, &message.Query{Query: text, Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
-		}
-		end := sync.OnceFunc(func() { close(node.end) })
-		if !want {
-			time.AfterFunc(100*time.Millisecond, end)
-		}
-		for i := range 4 {
-			stream, m := receive()
-			if _, refused := m.(*message.Overloaded); stream >= 2 && refused != want {
-				t.Errorf("THROW_ON_OVERLOAD %s: got %v", throw, m)
+	harness.Bubble(t, func(t *testing.T) {
+		snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", "CREATE TABLE k.t (a int PRIMARY KEY)")
+		for throw, want := range map[string]bool{"0": false, "1": true} {
+			node := deadNode{schemaOnly{snap: snap}, make(chan struct{})}
+			h := New(Options{Backend: node, Partitioner: token.Murmur3{}, Waits: func(bool) bool { return true }})
+			s, send, receive := connect(t, h, 24<<10)
+			send(0, message.NewStartup("THROW_ON_OVERLOAD", throw))
+			receive()
+			for stream, text := range []string{"INSERT INTO k.t (a) VALUES (1)", "INSERT INTO k.t (a) VALUES (2)", "SELECT * FROM k.t", "SELECT * FROM k.t"} {
+				send(stream, &message.Query{Query: text, Options: &message.QueryOptions{Consistency: primitive.ConsistencyLevelOne}})
 			}
-			if i == 1 {
-				end()
+			end := sync.OnceFunc(func() { close(node.end) })
+			if !want {
+				time.AfterFunc(100*time.Millisecond, end)
+			}
+			for i := range 4 {
+				stream, m := receive()
+				if _, refused := m.(*message.Overloaded); stream >= 2 && refused != want {
+					t.Errorf("THROW_ON_OVERLOAD %s: got %v", throw, m)
+				}
+				if i == 1 {
+					end()
+				}
+			}
+			if err := s.Shutdown(t.Context()); err != nil {
+				t.Error(err)
 			}
 		}
-		if err := s.Shutdown(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }

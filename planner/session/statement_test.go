@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 )
@@ -43,6 +44,7 @@ func snapshot(t testing.TB, texts ...string) *schema.Snapshot {
 // TestWeigh checks that the computed memory of a statement is at least its real memory, but not much more. Otherwise a
 // cache of 10 MiB could use a GiB.
 func TestWeigh(t *testing.T) {
+	harness.Tier2(t)
 	snap := snapshot(t, "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
 		"CREATE TABLE k.t (a int PRIMARY KEY, b int, c text, l list<int>)")
 	h := New(Options{Partitioner: token.Murmur3{}})

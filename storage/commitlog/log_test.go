@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -97,76 +98,76 @@ func pause(r *rand.Rand, most time.Duration, writers *sync.WaitGroup) {
 // TestCrash cuts the power at random moments while several writers append. Every acknowledged record must be there, in
 // each writer's order, and no others.
 func TestCrash(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	for round := range 60 {
-		mode := []Mode{Batch, Group, Periodic}[round%3]
-		fs := newMem(t)
-		opts := Options{SegmentSize: 2048, Mode: mode, Window: 50 * time.Microsecond}
-		var mu sync.Mutex
-		appended, acked := map[string]bool{}, map[string]bool{}
-		for range 2 { // a crash followed by another crash
-			l, got, _, err := tryOpen(fs, opts)
-			if err != nil {
-				t.Fatalf("round %d: %v", round, err)
-			}
-			there := map[string]bool{}
-			for _, b := range got {
-				if there[b] = true; !appended[b] {
-					t.Fatalf("round %d: %q was never appended", round, b)
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		for round := range 60 {
+			mode := []Mode{Batch, Group, Periodic}[round%3]
+			fs := newMem(t)
+			opts := Options{SegmentSize: 2048, Mode: mode, Window: 50 * time.Microsecond}
+			var mu sync.Mutex
+			appended, acked := map[string]bool{}, map[string]bool{}
+			for range 2 { // a crash followed by another crash
+				l, got, _, err := tryOpen(fs, opts)
+				if err != nil {
+					t.Fatalf("round %d: %v", round, err)
 				}
-			}
-			for b := range acked {
-				if !there[b] {
-					t.Fatalf("round %d: %q was acknowledged and is gone", round, b)
-				}
-			}
-			l.Start()
-			var wg sync.WaitGroup
-			for w := range 4 {
-				n, size := 1+r.IntN(40), r.IntN(300)
-				wg.Go(func() {
-					for i := range n {
-						body := fmt.Sprintf("%d/%d/%d/%s", len(got), w, i, bytes.Repeat([]byte{'y'}, size))
-						mu.Lock()
-						appended[body] = true
-						mu.Unlock()
-						_, c, err := l.Append([]byte(body))
-						if err != nil {
-							t.Error(err)
-							return
-						}
-						if mode == Periodic {
-							if i%10 != 9 {
-								continue
-							}
-							err = l.Sync()
-						} else {
-							err = c.Wait()
-						}
-						if err != nil {
-							t.Error(err)
-							return
-						}
-						mu.Lock()
-						acked[body] = true
-						mu.Unlock()
+				there := map[string]bool{}
+				for _, b := range got {
+					if there[b] = true; !appended[b] {
+						t.Fatalf("round %d: %q was never appended", round, b)
 					}
-				})
+				}
+				for b := range acked {
+					if !there[b] {
+						t.Fatalf("round %d: %q was acknowledged and is gone", round, b)
+					}
+				}
+				l.Start()
+				var wg sync.WaitGroup
+				for w := range 4 {
+					n, size := 1+r.IntN(40), r.IntN(300)
+					wg.Go(func() {
+						for i := range n {
+							body := fmt.Sprintf("%d/%d/%d/%s", len(got), w, i, bytes.Repeat([]byte{'y'}, size))
+							mu.Lock()
+							appended[body] = true
+							mu.Unlock()
+							_, c, err := l.Append([]byte(body))
+							if err != nil {
+								t.Error(err)
+								return
+							}
+							if mode == Periodic {
+								if i%10 != 9 {
+									continue
+								}
+								err = l.Sync()
+							} else {
+								err = c.Wait()
+							}
+							if err != nil {
+								t.Error(err)
+								return
+							}
+							mu.Lock()
+							acked[body] = true
+							mu.Unlock()
+						}
+					})
+				}
+				pause(r, 1500*time.Microsecond, &wg)
+				// Records acknowledged before the clone is taken must be in it.
+				mu.Lock()
+				before := map[string]bool{}
+				for b := range acked {
+					before[b] = true
+				}
+				mu.Unlock()
+				clone := fs.CrashClone(r)
+				wg.Wait()
+				l.Close()
+				fs, acked = clone, before
 			}
-			pause(r, 1500*time.Microsecond, &wg)
-			// Records acknowledged before the clone is taken must be in it.
-			mu.Lock()
-			before := map[string]bool{}
-			for b := range acked {
-				before[b] = true
-			}
-			mu.Unlock()
-			clone := fs.CrashClone(r)
-			wg.Wait()
-			l.Close()
-			fs, acked = clone, before
 		}
 	}
 }
@@ -175,6 +176,7 @@ func TestCrash(t *testing.T) {
 // flushed record must be there, in its place. Then the power fails too while the log continues: what remains must be a
 // prefix of the log with every synced record.
 func TestKilled(t *testing.T) {
+	harness.Tier2(t)
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		fs := newMem(t)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -235,11 +236,7 @@ func TestFullDisk(t *testing.T) {
 			t.Errorf("mode %d: after a kill %d records of %d, %v", mode, len(got), n, err)
 		}
 		fs.SetCapacity(50_000)
-		for begun := time.Now(); l.Full(); time.Sleep(time.Millisecond) {
-			if time.Since(begun) > 5*time.Second {
-				t.Fatal("the log stays full")
-			}
-		}
+		harness.Await(t, "the log has room again", func() bool { return !l.Full() })
 		n += fill()
 		if err := l.Close(); err != nil {
 			t.Errorf("mode %d: closed on a full disk: %v", mode, err)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/cputime"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -548,8 +549,8 @@ func background(t *testing.T) {
 		t.Errorf("%d pending", n)
 	}
 	m.SetAuto(s.table.ID, true)
-	wait(t, func() bool { return count() == 1 })
-	wait(t, func() bool { return len(m.History()) == 1 })
+	harness.Await(t, "one SSTable is left", func() bool { return count() == 1 })
+	harness.Await(t, "the compaction is in the history", func() bool { return len(m.History()) == 1 })
 	h := m.History()[0]
 	if h.Keyspace != "ks" || h.Table != "t" || h.Inputs != 8 || h.Outputs != 1 || h.Merged[1] != 8 || h.BytesIn == 0 || h.BytesOut == 0 {
 		t.Errorf("%+v", h)
@@ -589,16 +590,6 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// wait waits until something has happened.
-func wait(t testing.TB, done func() bool) {
-	t.Helper()
-	for begun := time.Now(); !done(); time.Sleep(time.Millisecond) {
-		if time.Since(begun) > 10*time.Second {
-			t.Fatal("waited for too long")
-		}
-	}
-}
-
 // TestThroughput checks that reading obeys the limit, that progress is shown, that a new limit applies at once, and
 // that a task can be stopped.
 func TestThroughput(t *testing.T) { synctest.Test(t, throughput) }
@@ -623,7 +614,7 @@ func throughput(t *testing.T) {
 	m.SetThroughput(size / 1000)
 	done := make(chan error)
 	go func() { done <- m.Major(context.Background(), s.table.ID, false) }()
-	wait(t, func() bool { return len(m.Running()) == 1 && m.Running()[0].Completed > 0 })
+	harness.Await(t, "the compaction makes progress", func() bool { return len(m.Running()) == 1 && m.Running()[0].Completed > 0 })
 	i := m.Running()[0]
 	if i.Kind != Major || i.Completed >= i.Total || i.Unit != "bytes" || i.Table != "t" || i.Tables[0] != s.tables[0].ID {
 		t.Errorf("%+v", i)
@@ -635,7 +626,7 @@ func throughput(t *testing.T) {
 		t.Errorf("stopped: %v", err)
 	}
 	go func() { done <- m.Major(context.Background(), s.table.ID, false) }()
-	wait(t, func() bool { return len(m.Running()) == 1 && m.Running()[0].Completed > 0 })
+	harness.Await(t, "the compaction makes progress", func() bool { return len(m.Running()) == 1 && m.Running()[0].Completed > 0 })
 	m.SetThroughput(0)
 	if err := <-done; err != nil {
 		t.Error(err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/cputime"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -247,6 +248,7 @@ func TestOverlapIndex(t *testing.T) {
 
 // TestChoicesScale gives each strategy 32 times as many SSTables. A cost by their square would be 1,000 times as high.
 func TestChoicesScale(t *testing.T) {
+	harness.Tier3(t)
 	shapes := map[string]func(i, n int) *Table{
 		"disjoint": func(i, n int) *Table {
 			return tb(i, 1, 1000*float64(i)/float64(n), 1000*(float64(i)+0.5)/float64(n), level(5), tombstones(100, now-20*day))

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -214,6 +215,7 @@ func TestShareOf(t *testing.T) {
 
 // TestDamageOfEvictedParts damages or removes a component after Open. All answers must stay right.
 func TestDamageOfEvictedParts(t *testing.T) {
+	harness.Tier2(t)
 	const n = 3000
 	for _, component := range []string{CompFilter, CompSummary, CompChecksums, CompCRC} {
 		for way := range 8 {

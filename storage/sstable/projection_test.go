@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/internal/cache"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -190,6 +191,7 @@ func brief(content []unfiltered) string {
 // deletions across them, and with a schema that has dropped columns. Rows with only dropped columns must be missing,
 // and everything else must appear exactly once (CASSANDRA-14513, -13340, -14838, -13337, -12582).
 func TestWideSlices(t *testing.T) {
+	harness.Tier2(t)
 	s := newSchemas(t)
 	full := s.table(t, "t", "CREATE TABLE ks.t (k int, a int, b int, v text, w text, x int, PRIMARY KEY (k, a, b))")
 	altered := s.table(t, "t", "ALTER TABLE ks.t DROP w USING TIMESTAMP 2050", "ALTER TABLE ks.t ADD w text",

@@ -44,16 +44,12 @@ const every = 4 * time.Hour
 // TestScheduler simulates a day in which nodes crash, repairs fail, and parts change owners, who learn of it late. Each
 // part must be repaired in time, and never by two nodes at once.
 func TestScheduler(t *testing.T) {
-	first, count := simulator.Seeds(10)
 	repairs, worst := 0, time.Duration(0)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 10) {
 		r := aDay(t, seed)
-		if t.Failed() {
-			t.Fatalf("SIMULATOR_SEED=%d", seed)
-		}
 		repairs, worst = repairs+r.repairs, max(worst, r.worst)
 	}
-	t.Logf("%d days: %d repairs, a range was left alone for %v at the most", count, repairs, worst)
+	t.Logf("%d repairs, a range was left alone for %v at the most", repairs, worst)
 }
 
 func aDay(t *testing.T, seed uint64) *testRing {

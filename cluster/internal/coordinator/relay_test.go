@@ -300,8 +300,7 @@ func TestTracedWriteIsDirect(t *testing.T) {
 // and doubled. An acknowledged write must be on as many replicas as its level says. In the end each replica must have
 // each write or a hint, and the coordinator must wait for nothing.
 func TestRelayFaults(t *testing.T) {
-	first, count := simulator.Seeds(30)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 30) {
 		far := 2 + int(seed%3)
 		r := newFarRing(seed, 2, far)
 		w, random, c := r.world, r.world.Rand(), r.nodes[0].coord
@@ -317,7 +316,7 @@ func TestRelayFaults(t *testing.T) {
 						return len(slices.DeleteFunc(slices.Clone(nodes), func(n *farNode) bool { return !n.has[key] }))
 					}
 					if err == nil && (have(r.nodes) < r.placement.BlockFor(cl, "near") || cl == cql.EachQuorum && have(r.nodes[2:]) <= far/2) {
-						t.Errorf("SIMULATOR_SEED=%d: %v is acknowledged with %d copies", seed, cl, have(r.nodes))
+						t.Errorf("seed %d: %v is acknowledged with %d copies", seed, cl, have(r.nodes))
 					}
 				})
 			})
@@ -346,14 +345,14 @@ func TestRelayFaults(t *testing.T) {
 		for _, n := range r.nodes {
 			relays += n.relays
 			if maps.Copy(n.has, n.hinted); len(n.has) != r.writes {
-				t.Errorf("SIMULATOR_SEED=%d: %v has or will get %d of %d writes", seed, n.self.Internode, len(n.has), r.writes)
+				t.Errorf("seed %d: %v has or will get %d of %d writes", seed, n.self.Internode, len(n.has), r.writes)
 			}
 		}
 		if flying := c.Depart().Load() - 1; answers != r.writes || flying != 0 || relays == 0 {
-			t.Errorf("SIMULATOR_SEED=%d: %d answers to %d writes, %d relayed, %d still flying", seed, answers, r.writes, relays, flying)
+			t.Errorf("seed %d: %d answers to %d writes, %d relayed, %d still flying", seed, answers, r.writes, relays, flying)
 		}
 		for ticket := range c.relays.open.Range {
-			t.Errorf("SIMULATOR_SEED=%d: relay %v is still open", seed, ticket)
+			t.Errorf("seed %d: relay %v is still open", seed, ticket)
 		}
 	}
 }

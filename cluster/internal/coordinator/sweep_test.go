@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -201,8 +202,7 @@ func (r *sweptRing) expect(replicas []*sweptReplica, model *sweptReplica, partit
 // are so slow that surveys end early, also inside a partition, and some know no surveys. Some sweeps compare only the
 // timestamps of the changes. Afterwards each replica must equal a model that has missed nothing.
 func TestSweepFindsAll(t *testing.T) {
-	first, count := simulator.Seeds(12)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 12) {
 		synctest.Test(t, func(t *testing.T) {
 			const partitions = 400
 			r, model, random := newSweptRing(t, 3), newSweptRing(t, 1).replicas[0], rand.New(rand.NewPCG(seed, 1))
@@ -244,7 +244,7 @@ func TestSweepFindsAll(t *testing.T) {
 			r.expect(r.replicas, model, partitions)
 			var again Tally
 			if r.sweep(Sweep{Window: 1 << 25, Tally: &again}); again.Differing.Load() > 0 {
-				t.Errorf("SIMULATOR_SEED=%d: %d pieces still differ", seed, again.Differing.Load())
+				t.Errorf("seed %d: %d pieces still differ", seed, again.Differing.Load())
 			}
 		})
 	}
@@ -252,6 +252,7 @@ func TestSweepFindsAll(t *testing.T) {
 
 // TestSweepFindsEachRow checks that one survey shows any single row that differs, and that little else is compared.
 func TestSweepFindsEachRow(t *testing.T) {
+	harness.Tier2(t)
 	synctest.Test(t, func(t *testing.T) {
 		const partitions = 60
 		r := newSweptRing(t, 2)
@@ -330,6 +331,7 @@ func TestSweepWhenLinkNarrows(t *testing.T) {
 // TestSweepRestsByWork gives each read a quarter of a millisecond. A sweep that rests nine times as long must keep the
 // replicas idle for that share, and manage 20,000 rows a second although they are far apart.
 func TestSweepRestsByWork(t *testing.T) {
+	harness.Tier2(t)
 	synctest.Test(t, func(t *testing.T) {
 		const partitions, rows = 4000, 10
 		r := newSweptRing(t, 2)

@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -22,7 +23,7 @@ type truncations struct {
 	flying [2]percore.Counter
 	turn   atomic.Uint32
 	// landing is a mutex that is held while the method Land waits for the running writes to end.
-	landing sync.Mutex
+	landing longlock.Mutex
 
 	// begun becomes true at the first truncation. Until then, writes need not lock the mutex.
 	begun atomic.Bool

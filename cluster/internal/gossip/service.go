@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/internal/longlock"
 )
 
 // Options configure a Service.
@@ -44,7 +44,7 @@ type Service struct {
 	// taking mu, so that they do not block while gossip is stopping.
 	latest atomic.Pointer[members]
 
-	mu      sync.Mutex // guards the rest
+	mu      longlock.Mutex // guards the rest
 	host    [16]byte
 	cluster [16]byte
 	members *members // nil while gossip is off

@@ -18,9 +18,12 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/dialer"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// live is a node on this machine with a real network and clock.
+// live is a node with a messenger and a clock of its own, outside of the simulator.
 type live struct {
 	addr      netip.AddrPort
 	messenger *messaging.Messenger
@@ -30,12 +33,12 @@ type live struct {
 }
 
 // begin starts a node on a listener. peers are all nodes.
-func begin(l net.Listener, log io.Writer, peers func() []netip.AddrPort) (*live, error) {
+func begin(l net.Listener, dial dialer.Func, log io.Writer, peers func() []netip.AddrPort) (*live, error) {
 	n := &live{addr: l.Addr().(*net.TCPAddr).AddrPort()}
 	host := [16]byte{byte(n.addr.Port() >> 8), byte(n.addr.Port()), byte(os.Getpid())}
 	cluster := [16]byte{1}
 	logger := slog.New(slog.NewTextHandler(log, nil))
-	n.messenger = messaging.New(messaging.Options{Address: n.addr, Log: logger})
+	n.messenger = messaging.New(messaging.Options{Address: n.addr, Dial: dial, Log: logger})
 	n.Service = New(n.messenger, Options{
 		Self: n.addr, Peers: peers, Log: logger,
 		Changed: func(e Event) {
@@ -52,85 +55,85 @@ func begin(l net.Listener, log io.Writer, peers func() []netip.AddrPort) (*live,
 // listen returns listeners on free ports, and their addresses.
 func listen(t *testing.T, n int) (all []net.Listener, addrs []netip.AddrPort) {
 	for range n {
-		l := spareport.Listen(t)
+		l, err := harness.Listen(t, "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
 		all = append(all, l)
 		addrs = append(addrs, l.Addr().(*net.TCPAddr).AddrPort())
 	}
 	return all, addrs
 }
 
-// within waits until ok holds.
+// within checks that ok comes to hold within a limit.
 func within(t *testing.T, limit time.Duration, what string, ok func() bool) {
 	t.Helper()
-	begun := time.Now()
-	for !ok() {
-		if time.Since(begun) > limit {
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-		time.Sleep(time.Millisecond)
+	if took := harness.Await(t, what, ok); took > limit {
+		t.Fatalf("after %v, and not within %v: %s", took, limit, what)
 	}
-	t.Logf("%v: %s", time.Since(begun).Round(time.Millisecond), what)
 }
 
-// TestService runs three nodes over loopback. They must find each other and exchange states. A node that leaves or
+// TestService runs three nodes. They must find each other and exchange states. A node that leaves or
 // turns gossip off must be down at once.
 func TestService(t *testing.T) {
-	listeners, addrs := listen(t, 3)
-	nodes := make([]*live, 3)
-	for i, l := range listeners {
-		n, err := begin(l, t.Output(), func() []netip.AddrPort { return addrs })
-		if err != nil {
-			t.Fatal(err)
-		}
-		nodes[i] = n
-		t.Cleanup(func() {
-			if err := n.Service.Close(); err != nil {
-				t.Error(err)
+	harness.Bubble(t, func(t *testing.T) {
+		listeners, addrs := listen(t, 3)
+		nodes := make([]*live, 3)
+		for i, l := range listeners {
+			n, err := begin(l, harness.Dialer(t), t.Output(), func() []netip.AddrPort { return addrs })
+			if err != nil {
+				t.Fatal(err)
 			}
-			n.messenger.Close()
+			nodes[i] = n
+			t.Cleanup(func() {
+				if err := n.Service.Close(); err != nil {
+					t.Error(err)
+				}
+				n.messenger.Close()
+			})
+		}
+		sees := func(n *live, up ...int) bool {
+			want := map[netip.AddrPort]bool{}
+			for _, i := range up {
+				want[addrs[i]] = true
+			}
+			for _, a := range addrs {
+				if n.Alive(a) != want[a] {
+					return false
+				}
+			}
+			return true
+		}
+		all := func() bool { return sees(nodes[0], 0, 1, 2) && sees(nodes[1], 0, 1, 2) && sees(nodes[2], 0, 1, 2) }
+		within(t, 5*time.Second, "all see each other", all)
+		within(t, 15*time.Second, "memberlist has all", func() bool {
+			return nodes[0].members.list.NumMembers() == 3 && nodes[1].members.list.NumMembers() == 3 && nodes[2].members.list.NumMembers() == 3
 		})
-	}
-	sees := func(n *live, up ...int) bool {
-		want := map[netip.AddrPort]bool{}
-		for _, i := range up {
-			want[addrs[i]] = true
+		nodes[0].Set(Load, "12.5")
+		within(t, 2*time.Second, "a state is known to all", func() bool {
+			return nodes[1].Value(addrs[0], Load) == "12.5" && nodes[2].Value(addrs[0], Load) == "12.5"
+		})
+		if err := nodes[1].Switch(false); err != nil || nodes[1].Running() {
+			t.Error(err)
 		}
-		for _, a := range addrs {
-			if n.Alive(a) != want[a] {
-				return false
-			}
+		within(t, 1500*time.Millisecond, "who turns gossip off is down", func() bool { return sees(nodes[0], 0, 2) && sees(nodes[2], 0, 2) })
+		if err := nodes[1].Switch(true); err != nil || !nodes[1].Running() {
+			t.Error(err)
 		}
-		return true
-	}
-	all := func() bool { return sees(nodes[0], 0, 1, 2) && sees(nodes[1], 0, 1, 2) && sees(nodes[2], 0, 1, 2) }
-	within(t, 5*time.Second, "all see each other", all)
-	within(t, 15*time.Second, "memberlist has all", func() bool {
-		return nodes[0].members.list.NumMembers() == 3 && nodes[1].members.list.NumMembers() == 3 && nodes[2].members.list.NumMembers() == 3
+		within(t, 2*time.Second, "who turns it on is up", all)
+		if phi := nodes[0].Phi(); len(phi) != 2 || phi[addrs[1]] > 2 {
+			t.Errorf("%v", phi)
+		}
+		nodes[0].mu.Lock()
+		defer nodes[0].mu.Unlock()
+		one, two := fmt.Sprint(addrs[1].Port()), fmt.Sprint(addrs[2].Port())
+		told := slices.Clone(nodes[0].told)
+		slices.Sort(told[:2]) // the order of these two is random
+		want := []string{min(one, two) + " true", max(one, two) + " true", one + " false", one + " true"}
+		if !slices.Equal(told, want) {
+			t.Errorf("told %v, want %v", told, want)
+		}
 	})
-	nodes[0].Set(Load, "12.5")
-	within(t, 2*time.Second, "a state is known to all", func() bool {
-		return nodes[1].Value(addrs[0], Load) == "12.5" && nodes[2].Value(addrs[0], Load) == "12.5"
-	})
-	if err := nodes[1].Switch(false); err != nil || nodes[1].Running() {
-		t.Error(err)
-	}
-	within(t, 1500*time.Millisecond, "who turns gossip off is down", func() bool { return sees(nodes[0], 0, 2) && sees(nodes[2], 0, 2) })
-	if err := nodes[1].Switch(true); err != nil || !nodes[1].Running() {
-		t.Error(err)
-	}
-	within(t, 2*time.Second, "who turns it on is up", all)
-	if phi := nodes[0].Phi(); len(phi) != 2 || phi[addrs[1]] > 2 {
-		t.Errorf("%v", phi)
-	}
-	nodes[0].mu.Lock()
-	defer nodes[0].mu.Unlock()
-	one, two := fmt.Sprint(addrs[1].Port()), fmt.Sprint(addrs[2].Port())
-	told := slices.Clone(nodes[0].told)
-	slices.Sort(told[:2]) // the order of these two is random
-	want := []string{min(one, two) + " true", max(one, two) + " true", one + " false", one + " true"}
-	if !slices.Equal(told, want) {
-		t.Errorf("told %v, want %v", told, want)
-	}
 }
 
 // TestMain lets the test binary run as a node in a child process, which tests can kill.
@@ -153,7 +156,7 @@ func child(peers []string) {
 	for _, p := range peers {
 		addrs = append(addrs, netip.MustParseAddrPort(p))
 	}
-	if _, err := begin(l, io.Discard, func() []netip.AddrPort { return addrs }); err != nil {
+	if _, err := begin(l, nil, io.Discard, func() []netip.AddrPort { return addrs }); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
@@ -163,9 +166,11 @@ func child(peers []string) {
 
 // TestProcesses checks how fast a peer notices that a process was killed, restarted or stopped.
 func TestProcesses(t *testing.T) {
-	listeners, addrs := listen(t, 2)
+	harness.Tier2(t)
+	listeners := []net.Listener{spareport.Listen(t), spareport.Listen(t)}
+	addrs := lists.Map(listeners, func(l net.Listener) netip.AddrPort { return l.Addr().(*net.TCPAddr).AddrPort() })
 	listeners[1].Close()
-	n, err := begin(listeners[0], t.Output(), func() []netip.AddrPort { return addrs })
+	n, err := begin(listeners[0], harness.Dialer(t), t.Output(), func() []netip.AddrPort { return addrs })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,19 +199,19 @@ func TestProcesses(t *testing.T) {
 	up, down := func() bool { return n.Alive(addrs[1]) }, func() bool { return !n.Alive(addrs[1]) }
 	for range 2 {
 		c := run()
-		within(t, 2*time.Second, "a process that starts is up", up)
+		within(t, harness.TimeLimit(2*time.Second), "a process that starts is up", up)
 		time.Sleep(300 * time.Millisecond)
 		_ = c.Process.Kill()
-		within(t, 1500*time.Millisecond, "one that is killed is down", down)
+		within(t, harness.TimeLimit(1500*time.Millisecond), "one that is killed is down", down)
 		_ = c.Wait()
 		time.Sleep(300 * time.Millisecond)
 	}
 	c := run()
-	within(t, 2*time.Second, "it is up", up)
+	within(t, harness.TimeLimit(2*time.Second), "it is up", up)
 	_ = c.Process.Signal(syscall.SIGSTOP)
-	within(t, 10*time.Second, "one that is stopped is down", down)
+	within(t, harness.TimeLimit(10*time.Second), "one that is stopped is down", down)
 	_ = c.Process.Signal(syscall.SIGCONT)
-	within(t, 5*time.Second, "it goes on", up)
+	within(t, harness.TimeLimit(5*time.Second), "it goes on", up)
 	_ = c.Process.Kill()
 	_ = c.Wait()
 }
@@ -220,5 +225,5 @@ func TestEventWhileStopping(t *testing.T) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	go s.changed(Event{Up: true})
-	within(t, time.Minute, "the event is told, and its peer is queued", func() bool { return len(told) == 1 && len(m.join) == 1 })
+	harness.Await(t, "the event is told, and its peer is queued", func() bool { return len(told) == 1 && len(m.join) == 1 })
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -62,7 +62,7 @@ type Data struct {
 	Log      *slog.Logger
 
 	// cleaning is held during Clean, so that an operator's cleanup waits for the automatic one.
-	cleaning sync.Mutex
+	cleaning longlock.Mutex
 }
 
 func (d *Data) usable(s *metadata.State, n *ring.Node) bool {

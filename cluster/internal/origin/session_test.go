@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/origin"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/helenustest"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // onlyV4 turns a first frame of protocol v5 into one of a version that no server knows, so that it is refused as a proxy would.
@@ -41,6 +42,7 @@ func TestFallsBackToV4(t *testing.T) {
 
 // TestSessionIsReplaced takes the connections from a session whose node still counts as up. Requests must work again by themselves.
 func TestSessionIsReplaced(t *testing.T) {
+	harness.Tier2(t)
 	c, err := origin.Connect(origin.Options{
 		Hosts: []string{helenustest.Start(t).Address()}, DC: "datacenter1", Dialer: &origin.Dialer{},
 		Timeouts: func() cql.Timeouts { return cql.Timeouts{Range: time.Minute} },
@@ -53,11 +55,8 @@ func TestSessionIsReplaced(t *testing.T) {
 		t.Fatal("a sound session counts as having lost a node")
 	}
 	c.Session().Close()
-	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
-		if _, _, err := c.Clocks(t.Context()); err == nil {
-			return
-		} else if time.Since(began) > time.Minute {
-			t.Fatal(err)
-		}
-	}
+	harness.AwaitSuccess(t, func() error {
+		_, _, err := c.Clocks(t.Context())
+		return err
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -55,6 +56,7 @@ func (l *listLoad) hammer(through []*node, each int, length time.Duration) (comm
 // TestClocksGiveNoAdvantage lets the clients of three nodes compete for one row, while one node's clock is wrong. Each node must get
 // about its share, whether or not the nodes are replicas of the row.
 func TestClocksGiveNoAdvantage(t *testing.T) {
+	harness.Tier2(t)
 	for _, skew := range []time.Duration{-time.Hour, -500 * time.Millisecond, 500 * time.Millisecond, time.Hour} {
 		for _, replicas := range []bool{true, false} {
 			s := newStage(t, 1, 0)
@@ -75,6 +77,7 @@ func TestClocksGiveNoAdvantage(t *testing.T) {
 // TestHotRowUnderOverload keeps 3, 201 and 1,500 plain writes to one row under way. The rate of commits must not collapse, and each
 // write that fails must say that it has no effect. Messages take no processor time in the simulator, so they are counted.
 func TestHotRowUnderOverload(t *testing.T) {
+	harness.Tier2(t)
 	var calm, calmMessages int
 	for _, each := range []int{1, 67, 500} {
 		l := newListLoad(t, 1, 3, 3, time.Minute)

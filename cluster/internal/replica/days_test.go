@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -21,6 +22,7 @@ import (
 // there are no hints, nodes crash, and tombstones are purged after two hours. Each range must be repaired every hour,
 // and deleted rows must never return.
 func TestDays(t *testing.T) {
+	harness.Tier2(t)
 	many(t, 2, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = aDay(t, seed) })
 		return got

@@ -13,6 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // feedScenes are sequences of events that the random faults of TestFeeds seldom bring about. All of them concern the first row of the
@@ -92,6 +93,7 @@ var feedScenes = []struct {
 
 // TestFeedsInScenes plays the scenes before the consumer of TestFeeds. The seed draws the ring and the timing.
 func TestFeedsInScenes(t *testing.T) {
+	harness.Tier2(t)
 	many(t, 6, func(t *testing.T, seed uint64) (sum tally) {
 		for _, scene := range feedScenes {
 			t.Run(scene.name, func(t *testing.T) {

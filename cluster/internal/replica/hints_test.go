@@ -16,8 +16,7 @@ import (
 // TestHints writes through one node while the others crash and restart. Hints alone, without reads, must make all
 // replicas equal.
 func TestHints(t *testing.T) {
-	first, count := simulator.Seeds(10)
-	for seed := first; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, 10) {
 		r := newRing(t, seed, 3, 3)
 		w := r.world
 		random := w.Rand()
@@ -58,7 +57,7 @@ func TestHints(t *testing.T) {
 				t.Fatal(err)
 			}
 			if i > 0 && !bytes.Equal(got, whole) {
-				t.Errorf("SIMULATOR_SEED=%d: node %d has not what node 1 has, %d writes", seed, i+1, written)
+				t.Errorf("seed %d: node %d has not what node 1 has, %d writes", seed, i+1, written)
 			}
 			whole = got
 		}

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 const (
@@ -347,21 +347,23 @@ func TestHistories(t *testing.T) {
 // TestTransactionsDieAtEachMessage kills a coordinator when a step has reached some voters, for each step and each set of voters.
 // Other transactions follow, each with majorities of its own.
 func TestTransactionsDieAtEachMessage(t *testing.T) {
-	seed, _ := simulator.Seeds(1)
-	s := newStage(t, seed, int(seed%2))
-	random, voters := s.world.Rand(), slices.Concat(s.as, s.bs)
-	for _, verb := range []messaging.Verb{prepares, accepts, commits, finishes} {
-		for set := range 1 << len(voters) {
-			s.hold(s.p, verb, lists.Filter(voters, func(n *node) bool { return set>>slices.Index(voters, n)&1 == 1 })...)
-			s.begin(s.p, s.both(), s.both())
-			s.kill(s.p)
-			s.pass(afterLease)
-			for _, reads := range [][]int{{s.both()[random.IntN(2)]}, s.both()} {
-				s.without([]*node{s.as[random.IntN(3)], s.bs[random.IntN(3)]}, reads, reads[:random.IntN(2)])
+	harness.Tier2(t)
+	for seed := range harness.Seeds(t, 1) {
+		s := newStage(t, seed, int(seed%2))
+		random, voters := s.world.Rand(), slices.Concat(s.as, s.bs)
+		for _, verb := range []messaging.Verb{prepares, accepts, commits, finishes} {
+			for set := range 1 << len(voters) {
+				s.hold(s.p, verb, lists.Filter(voters, func(n *node) bool { return set>>slices.Index(voters, n)&1 == 1 })...)
+				s.begin(s.p, s.both(), s.both())
+				s.kill(s.p)
 				s.pass(afterLease)
+				for _, reads := range [][]int{{s.both()[random.IntN(2)]}, s.both()} {
+					s.without([]*node{s.as[random.IntN(3)], s.bs[random.IntN(3)]}, reads, reads[:random.IntN(2)])
+					s.pass(afterLease)
+				}
 			}
 		}
+		s.pass(4 * time.Second)
+		s.judge(s.q, s.both())
 	}
-	s.pass(4 * time.Second)
-	s.judge(s.q, s.both())
 }

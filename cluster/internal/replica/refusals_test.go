@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/cdc"
 	"github.com/helenusdb/helenus/storage/request"
@@ -348,6 +349,7 @@ var refusals = map[string]refusal{
 // TestRefusals makes each refusal happen under each kind of write, on one node and on three. Afterwards each partition answers,
 // the write has happened wholly or not at all, and no later write waits for it.
 func TestRefusals(t *testing.T) {
+	harness.Tier2(t)
 	for name, x := range refusals {
 		for _, kind := range []string{plainWrite, conditionalWrite, loggedBatch, transactionWrite} {
 			for _, nodes := range []int{1, 3} {

@@ -349,33 +349,19 @@ func intBytes(v int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v
 // written value that is no older than any acknowledged write or finished read before it.
 func TestRegisters(t *testing.T) { many(t, 15, registers) }
 
-// many runs a test for each seed, starting with seeds that failed in the past. Every fifth seed runs twice and must
-// give the same trace.
-func many(t *testing.T, n uint64, run func(t *testing.T, seed uint64) tally, failed ...uint64) {
-	for _, seed := range failed {
-		run(t, seed)
-	}
-	first, count := simulator.Seeds(n)
+// many runs a test for each seed. Every fifth seed runs twice and must give the same trace.
+func many(t *testing.T, n int, run func(t *testing.T, seed uint64) tally) {
 	var total tally
-	seed := first
-	defer func() {
-		if t.Failed() {
-			t.Logf("SIMULATOR_SEED=%d", seed)
-		}
-	}()
-	for ; seed < first+count; seed++ {
+	for seed := range simulator.Seeds(t, n) {
 		got := run(t, seed)
 		if seed%5 == 1 {
 			if again := run(t, seed); again != got {
-				t.Fatalf("SIMULATOR_SEED=%d: %+v, then %+v", seed, got, again)
+				t.Fatalf("seed %d: %+v, then %+v", seed, got, again)
 			}
-		}
-		if t.Failed() {
-			t.FailNow()
 		}
 		total.writes, total.reads, total.failed = total.writes+got.writes, total.reads+got.reads, total.failed+got.failed
 	}
-	t.Logf("%d seeds: %d writes and %d reads succeeded, %d failed", count, total.writes, total.reads, total.failed)
+	t.Logf("%d writes and %d reads succeeded, %d failed", total.writes, total.reads, total.failed)
 }
 
 // tally counts the outcomes of a run.

@@ -35,7 +35,7 @@ func TestTransactions(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) { got = transactions(t, seed) }) // a purge wakes goroutines of the engine
 		return got
-	}, 611)
+	})
 }
 
 func transactions(t *testing.T, seed uint64) tally {
@@ -130,7 +130,7 @@ func TestTransactionsContend(t *testing.T) {
 			t.Errorf("%d transactions have failed, and %d of them are unknown", l.got.failed, l.unknown)
 		}
 		return l.got
-	}, 165)
+	})
 }
 
 // leaveHalfDone starts transactions on two lists each, of which many commits are lost. Until refuses is reset, nobody can settle them.
@@ -175,7 +175,7 @@ func TestTransactionsInMoves(t *testing.T) {
 			}
 		})
 		return got
-	}, 1647) // the runs that settle marks once kept each other from ending
+	})
 }
 
 // TestAloneAfterPowerCut cuts the power of a single node after its transactions. Each of them is there wholly or not at all, and

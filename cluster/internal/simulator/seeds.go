@@ -1,20 +1,13 @@
 package simulator
 
 import (
-	"os"
-	"strconv"
+	"iter"
+	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
-// Seeds returns the first random seed and the number of seeds that a test should run. By default, the first seed is 1 and the number is
-// the given count. The environment variable SIMULATOR_SEED overrides the first seed, and SIMULATOR_SEEDS overrides the number. If only
-// SIMULATOR_SEED is set, just that seed is run.
-func Seeds(count uint64) (first, n uint64) {
-	first = 1
-	if v, err := strconv.ParseUint(os.Getenv("SIMULATOR_SEED"), 10, 64); err == nil {
-		first, count = v, 1
-	}
-	if v, err := strconv.ParseUint(os.Getenv("SIMULATOR_SEEDS"), 10, 64); err == nil {
-		count = v
-	}
-	return first, count
+// Seeds yields the seeds of a simulated test, as harness.Seeds does. The third tier runs the given count, and the other tiers a few.
+func Seeds(t testing.TB, count int) iter.Seq[uint64] {
+	return harness.Seeds(t, harness.ByTier(1, 3, count))
 }

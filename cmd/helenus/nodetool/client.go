@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/dialer"
 )
 
 // maxAnswer is the maximum number of bytes that are read from a node's answer.
@@ -41,7 +42,7 @@ type greeting struct {
 // NewClient returns a client of the endpoint at host:port.
 func NewClient(address string, a Access) *Client {
 	transport := &http.Transport{
-		DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
+		DialContext: dialer.Within(5 * time.Second), MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second,
 		TLSClientConfig: a.tlsConfig(address), TLSHandshakeTimeout: 30 * time.Second,
 	}
 	return &Client{address: address, access: a, http: &http.Client{Transport: transport}}

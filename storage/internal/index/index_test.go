@@ -12,6 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -32,51 +33,51 @@ func num(v int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v)) }
 
 // TestPage compares pages of every size with a sorted list of all entries, for tokens with and without a rest.
 func TestPage(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	for _, p := range []token.Partitioner{token.Murmur3{}, token.ByteOrdered{}} {
-		x := New(testTable(), &schema.Index{Column: column(schema.Regular, types.TInt)})
-		all := map[string][]Entry{}
-		less := func(a, b Entry) int { return Compare(x.table, a, b) }
-		for range 5000 {
-			value := fmt.Sprintf("value %d", r.IntN(40))
-			key := []byte(fmt.Sprintf("a long common beginning %d", r.IntN(60)))
-			e := Entry{Token: p.Token(key), Key: key, Clustering: row.AppendValues(nil, [][]byte{num(r.IntN(20) - 10)})}
-			if r.IntN(10) == 0 {
-				e.Clustering = nil
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		for _, p := range []token.Partitioner{token.Murmur3{}, token.ByteOrdered{}} {
+			x := New(testTable(), &schema.Index{Column: column(schema.Regular, types.TInt)})
+			all := map[string][]Entry{}
+			less := func(a, b Entry) int { return Compare(x.table, a, b) }
+			for range 5000 {
+				value := fmt.Sprintf("value %d", r.IntN(40))
+				key := []byte(fmt.Sprintf("a long common beginning %d", r.IntN(60)))
+				e := Entry{Token: p.Token(key), Key: key, Clustering: row.AppendValues(nil, [][]byte{num(r.IntN(20) - 10)})}
+				if r.IntN(10) == 0 {
+					e.Clustering = nil
+				}
+				x.Add([]byte(value), e)
+				if at, found := slices.BinarySearchFunc(all[value], e, less); !found {
+					all[value] = slices.Insert(all[value], at, e)
+				}
 			}
-			x.Add([]byte(value), e)
-			if at, found := slices.BinarySearchFunc(all[value], e, less); !found {
-				all[value] = slices.Insert(all[value], at, e)
+			same := func(a, b Entry) bool {
+				return a.Token == b.Token && bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Clustering, b.Clustering)
 			}
-		}
-		same := func(a, b Entry) bool {
-			return a.Token == b.Token && bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Clustering, b.Clustering)
-		}
-		for value, want := range all {
-			for _, limit := range []int{1, 3, 1000} {
-				var got []Entry
-				from, inclusive := Entry{}, true
-				for {
-					page, _ := x.Page(nil, []byte(value), from, inclusive, limit)
-					got = append(got, page...)
-					if len(page) < limit {
-						break
+			for value, want := range all {
+				for _, limit := range []int{1, 3, 1000} {
+					var got []Entry
+					from, inclusive := Entry{}, true
+					for {
+						page, _ := x.Page(nil, []byte(value), from, inclusive, limit)
+						got = append(got, page...)
+						if len(page) < limit {
+							break
+						}
+						from, inclusive = page[limit-1], false
 					}
-					from, inclusive = page[limit-1], false
+					if !slices.EqualFunc(got, want, same) {
+						t.Fatalf("%s in pages of %d: %d entries, want %d", value, limit, len(got), len(want))
+					}
 				}
-				if !slices.EqualFunc(got, want, same) {
-					t.Fatalf("%s in pages of %d: %d entries, want %d", value, limit, len(got), len(want))
+				i := r.IntN(len(want))
+				if page, _ := x.Page(nil, []byte(value), want[i], true, 1); len(page) != 1 || !same(page[0], want[i]) {
+					t.Fatalf("%s from entry %d on: %v", value, i, page)
 				}
 			}
-			i := r.IntN(len(want))
-			if page, _ := x.Page(nil, []byte(value), want[i], true, 1); len(page) != 1 || !same(page[0], want[i]) {
-				t.Fatalf("%s from entry %d on: %v", value, i, page)
+			if page, _ := x.Page(nil, []byte("never"), Entry{}, true, 5); len(page) != 0 {
+				t.Errorf("a value that was never written has %d entries", len(page))
 			}
-		}
-		if page, _ := x.Page(nil, []byte("never"), Entry{}, true, 5); len(page) != 0 {
-			t.Errorf("a value that was never written has %d entries", len(page))
 		}
 	}
 }

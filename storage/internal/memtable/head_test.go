@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -51,6 +52,7 @@ func TestQueueHead(t *testing.T) {
 
 // TestHeadHidesNothing compares reads with and without the head, among late writes and deletions.
 func TestHeadHidesNothing(t *testing.T) {
+	harness.Tier2(t)
 	skipped := 0
 	for seed := range uint64(100) {
 		r, table := rand.New(rand.NewPCG(seed, 0)), testTable(false)

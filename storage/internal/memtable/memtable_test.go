@@ -14,6 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -100,34 +101,34 @@ func dump(it *Iterator, between func()) string {
 
 // TestCollect checks that collections, between writes and during reads, do not change what a reader sees.
 func TestCollect(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	for _, counter := range []bool{false, true} {
-		table := testTable(counter)
-		plain, collected := New(table), New(table)
-		for range 20 {
-			for range 300 {
-				m := randomMutation(r, table)
-				if err := plain.Apply(&m); err != nil {
-					t.Fatal(err)
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		for _, counter := range []bool{false, true} {
+			table := testTable(counter)
+			plain, collected := New(table), New(table)
+			for range 20 {
+				for range 300 {
+					m := randomMutation(r, table)
+					if err := plain.Apply(&m); err != nil {
+						t.Fatal(err)
+					}
+					if err := collected.Apply(&m); err != nil {
+						t.Fatal(err)
+					}
+					if r.IntN(50) == 0 {
+						s := collected.shard(m.Token)
+						s.collect(collected.Layout())
+					}
 				}
-				if err := collected.Apply(&m); err != nil {
-					t.Fatal(err)
+				want := dump(plain.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {})
+				got := dump(collected.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {
+					if r.IntN(20) == 0 {
+						collected.shards[r.IntN(len(collected.shards))].collect(collected.Layout())
+					}
+				})
+				if got != want {
+					t.Fatalf("with collections:\n%swithout:\n%s", got, want)
 				}
-				if r.IntN(50) == 0 {
-					s := collected.shard(m.Token)
-					s.collect(collected.Layout())
-				}
-			}
-			want := dump(plain.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {})
-			got := dump(collected.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {
-				if r.IntN(20) == 0 {
-					collected.shards[r.IntN(len(collected.shards))].collect(collected.Layout())
-				}
-			})
-			if got != want {
-				t.Fatalf("with collections:\n%swithout:\n%s", got, want)
 			}
 		}
 	}
@@ -135,70 +136,70 @@ func TestCollect(t *testing.T) {
 
 // TestReplace checks that dropping obsolete older versions of rows has the same result as merging them.
 func TestReplace(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	one, same := []byte{0, 0, 0, 0, 1}, []byte{0, 0, 0, 1, 10} // decimals 1 and 1.0
-	for round := range 400 {
-		table := testTable(false)
-		delete(table.ByID, 5) // drop the map
-		table.Regular = table.Regular[:1]
-		clustering := func() []byte { return num(r.IntN(3)) }
-		if round%2 == 1 {
-			table.Clustering[0].Type = types.TDecimal
-			clustering = func() []byte { return [][]byte{one, same}[r.IntN(2)] }
-		}
-		table.ByID[6] = &schema.Column{ID: 6, Kind: schema.Regular, Type: types.TInt, Position: 1, DroppedAt: math.MinInt64}
-		table.Regular = append(table.Regular, table.ByID[6])
-		replaced, merged := New(table), New(table)
-		l := *merged.Layout()
-		l.Plain = false
-		merged.layout.Store(&l)
-		writes := r.IntN(60)
-		rare := func() bool { return r.IntN(4*writes+1) == 0 } // at most one deletion; after it, no version may be dropped
-		for i := range writes {
-			var b request.Builder
-			key := num(r.IntN(2))
-			b.Reset(table, key, token.Murmur3{}.Token(key))
-			ts := int64(i)
-			if r.IntN(8) == 0 {
-				ts -= r.Int64N(4)
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		one, same := []byte{0, 0, 0, 0, 1}, []byte{0, 0, 0, 1, 10} // decimals 1 and 1.0
+		for round := range 400 {
+			table := testTable(false)
+			delete(table.ByID, 5) // drop the map
+			table.Regular = table.Regular[:1]
+			clustering := func() []byte { return num(r.IntN(3)) }
+			if round%2 == 1 {
+				table.Clustering[0].Type = types.TDecimal
+				clustering = func() []byte { return [][]byte{one, same}[r.IntN(2)] }
 			}
-			if rare() {
-				b.Static()
-				b.Cell(row.Cell{Column: 3, Value: num(i), Timestamp: ts, Local: row.NoLocal})
-			}
-			if rare() {
-				b.DeletePartition(row.Deletion{Timestamp: ts - 1, Local: 5})
-			}
-			for range 1 + r.IntN(8)/7 {
-				b.Row([][]byte{clustering()})
-				if !rare() {
-					b.Liveness(row.Liveness{Timestamp: ts, Expiry: row.NoLocal})
+			table.ByID[6] = &schema.Column{ID: 6, Kind: schema.Regular, Type: types.TInt, Position: 1, DroppedAt: math.MinInt64}
+			table.Regular = append(table.Regular, table.ByID[6])
+			replaced, merged := New(table), New(table)
+			l := *merged.Layout()
+			l.Plain = false
+			merged.layout.Store(&l)
+			writes := r.IntN(60)
+			rare := func() bool { return r.IntN(4*writes+1) == 0 } // at most one deletion; after it, no version may be dropped
+			for i := range writes {
+				var b request.Builder
+				key := num(r.IntN(2))
+				b.Reset(table, key, token.Murmur3{}.Token(key))
+				ts := int64(i)
+				if r.IntN(8) == 0 {
+					ts -= r.Int64N(4)
 				}
 				if rare() {
-					b.DeleteRow(row.Deletion{Timestamp: ts - 1, Local: 5})
+					b.Static()
+					b.Cell(row.Cell{Column: 3, Value: num(i), Timestamp: ts, Local: row.NoLocal})
 				}
-				for _, id := range []schema.ColumnID{4, 6} {
-					c := row.Cell{Column: id, Value: num(r.IntN(100)), Timestamp: ts, Local: row.NoLocal}
-					if rare() {
-						c.Value, c.Local = nil, 5
-					}
+				if rare() {
+					b.DeletePartition(row.Deletion{Timestamp: ts - 1, Local: 5})
+				}
+				for range 1 + r.IntN(8)/7 {
+					b.Row([][]byte{clustering()})
 					if !rare() {
-						b.Cell(c)
+						b.Liveness(row.Liveness{Timestamp: ts, Expiry: row.NoLocal})
+					}
+					if rare() {
+						b.DeleteRow(row.Deletion{Timestamp: ts - 1, Local: 5})
+					}
+					for _, id := range []schema.ColumnID{4, 6} {
+						c := row.Cell{Column: id, Value: num(r.IntN(100)), Timestamp: ts, Local: row.NoLocal}
+						if rare() {
+							c.Value, c.Local = nil, 5
+						}
+						if !rare() {
+							b.Cell(c)
+						}
+					}
+				}
+				m := b.Mutation()
+				for _, table := range []*Table{replaced, merged} {
+					if err := table.Apply(&m); err != nil {
+						t.Fatal(err)
 					}
 				}
 			}
-			m := b.Mutation()
-			for _, table := range []*Table{replaced, merged} {
-				if err := table.Apply(&m); err != nil {
-					t.Fatal(err)
-				}
+			want := dump(merged.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {})
+			if got := dump(replaced.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {}); got != want {
+				t.Fatalf("round %d: replaced:\n%smerged:\n%s", round, got, want)
 			}
-		}
-		want := dump(merged.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {})
-		if got := dump(replaced.Read(context.Background(), fullRead(table), token.Murmur3{}), func() {}); got != want {
-			t.Fatalf("round %d: replaced:\n%smerged:\n%s", round, got, want)
 		}
 	}
 }

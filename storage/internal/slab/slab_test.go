@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // TestArena checks that allocated bytes keep their content while the arena grows, also for objects larger than a chunk.
@@ -43,62 +45,62 @@ func TestArena(t *testing.T) {
 // TestTree compares trees in one pool with sorted slices: inserts in random, ascending and descending order, equal
 // prefixes, seeks, and iteration in both directions.
 func TestTree(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
-	var p Pool
-	for round := range 40 {
-		// Keys have a prefix with few different values, and a ref that breaks ties.
-		size := []int{0, 1, 2, 3, 62, 63, 64, 65, 200, 5000}[round%10]
-		prefixes := uint64(1) << r.IntN(20)
-		var tree Tree
-		var want [][2]uint64
-		for i := range size {
-			k := [2]uint64{r.Uint64N(prefixes), uint64(r.IntN(size*2) + 1)}
-			switch round % 3 {
-			case 1:
-				k = [2]uint64{uint64(i) / 7, uint64(i + 1)}
-			case 2:
-				k = [2]uint64{uint64(size-i) / 7, uint64(size - i)}
+	for seed := range harness.Seeds(t, 1) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		var p Pool
+		for round := range 40 {
+			// Keys have a prefix with few different values, and a ref that breaks ties.
+			size := []int{0, 1, 2, 3, 62, 63, 64, 65, 200, 5000}[round%10]
+			prefixes := uint64(1) << r.IntN(20)
+			var tree Tree
+			var want [][2]uint64
+			for i := range size {
+				k := [2]uint64{r.Uint64N(prefixes), uint64(r.IntN(size*2) + 1)}
+				switch round % 3 {
+				case 1:
+					k = [2]uint64{uint64(i) / 7, uint64(i + 1)}
+				case 2:
+					k = [2]uint64{uint64(size-i) / 7, uint64(size - i)}
+				}
+				at, found := slices.BinarySearchFunc(want, k, func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
+				e, got := p.Insert(&tree, k[0], func(ref uint32) int { return int(ref) - int(k[1]) })
+				if got != found || e.Prefix != k[0] || found && e.Ref != uint32(k[1]) {
+					t.Fatalf("round %d, insert %d of %v: found %v, want %v; entry %v", round, i, k, got, found, *e)
+				}
+				e.Ref = uint32(k[1])
+				if !found {
+					want = slices.Insert(want, at, k)
+				}
 			}
-			at, found := slices.BinarySearchFunc(want, k, func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
-			e, got := p.Insert(&tree, k[0], func(ref uint32) int { return int(ref) - int(k[1]) })
-			if got != found || e.Prefix != k[0] || found && e.Ref != uint32(k[1]) {
-				t.Fatalf("round %d, insert %d of %v: found %v, want %v; entry %v", round, i, k, got, found, *e)
+			if tree.Len() != len(want) {
+				t.Fatalf("round %d: %d entries, want %d", round, tree.Len(), len(want))
 			}
-			e.Ref = uint32(k[1])
-			if !found {
-				want = slices.Insert(want, at, k)
+			i := 0
+			for pos := p.First(&tree); pos.Valid(); pos = p.Next(pos) {
+				if e := p.Entry(pos); i >= len(want) || e.Prefix != want[i][0] || e.Ref != uint32(want[i][1]) {
+					t.Fatalf("round %d: entry %d is %v", round, i, *e)
+				}
+				i++
 			}
-		}
-		if tree.Len() != len(want) {
-			t.Fatalf("round %d: %d entries, want %d", round, tree.Len(), len(want))
-		}
-		i := 0
-		for pos := p.First(&tree); pos.Valid(); pos = p.Next(pos) {
-			if e := p.Entry(pos); i >= len(want) || e.Prefix != want[i][0] || e.Ref != uint32(want[i][1]) {
-				t.Fatalf("round %d: entry %d is %v", round, i, *e)
+			for pos := p.Last(&tree); pos.Valid(); pos = p.Prev(pos) {
+				i--
+				if e := p.Entry(pos); i < 0 || e.Prefix != want[i][0] || e.Ref != uint32(want[i][1]) {
+					t.Fatalf("round %d: entry %d backwards is %v", round, i, *e)
+				}
 			}
-			i++
-		}
-		for pos := p.Last(&tree); pos.Valid(); pos = p.Prev(pos) {
-			i--
-			if e := p.Entry(pos); i < 0 || e.Prefix != want[i][0] || e.Ref != uint32(want[i][1]) {
-				t.Fatalf("round %d: entry %d backwards is %v", round, i, *e)
+			if i != 0 {
+				t.Fatalf("round %d: walked back to %d", round, i)
 			}
-		}
-		if i != 0 {
-			t.Fatalf("round %d: walked back to %d", round, i)
-		}
-		for range 300 {
-			k := [2]uint64{r.Uint64N(prefixes + 1), uint64(r.IntN(size*2 + 2))}
-			at, found := slices.BinarySearchFunc(want, k, func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
-			pos, got := p.Seek(&tree, k[0], func(ref uint32) int { return int(ref) - int(k[1]) })
-			if got != found || pos.Valid() != (at < len(want)) || pos.Valid() && p.Entry(pos).Ref != uint32(want[at][1]) {
-				t.Fatalf("round %d: seek %v: found %v, want %v at %d", round, k, got, found, at)
-			}
-			if prev := p.Prev(pos); prev.Valid() != (at > 0) || at > 0 && p.Entry(prev).Ref != uint32(want[at-1][1]) {
-				t.Fatalf("round %d: before seek %v", round, k)
+			for range 300 {
+				k := [2]uint64{r.Uint64N(prefixes + 1), uint64(r.IntN(size*2 + 2))}
+				at, found := slices.BinarySearchFunc(want, k, func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
+				pos, got := p.Seek(&tree, k[0], func(ref uint32) int { return int(ref) - int(k[1]) })
+				if got != found || pos.Valid() != (at < len(want)) || pos.Valid() && p.Entry(pos).Ref != uint32(want[at][1]) {
+					t.Fatalf("round %d: seek %v: found %v, want %v at %d", round, k, got, found, at)
+				}
+				if prev := p.Prev(pos); prev.Valid() != (at > 0) || at > 0 && p.Entry(prev).Ref != uint32(want[at-1][1]) {
+					t.Fatalf("round %d: before seek %v", round, k)
+				}
 			}
 		}
 	}

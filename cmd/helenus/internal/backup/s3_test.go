@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // oneObject is a store without a network. It keeps one object, and breaks each download after a while.
@@ -46,6 +48,7 @@ func (s *oneObject) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // TestLargeObjects checks that stores get an object in parts, and that a download continues after a reset.
 func TestLargeObjects(t *testing.T) {
+	harness.Tier2(t)
 	data := make([]byte, 2*minPart+5)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(data)
 	for host, virtual := range map[string]bool{"storage.googleapis.com": false, "store.example": true} {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -51,6 +52,7 @@ func (s foldingStore) Delete(ctx context.Context, key string) error {
 }
 
 func TestBackups(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	s := newStage(t, alone)
 	all := []content{{true, s.rows}}

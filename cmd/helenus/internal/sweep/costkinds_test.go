@@ -17,6 +17,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/parser"
 )
 
@@ -54,7 +55,7 @@ func answers(statement string) func(*gauge) {
 // indexed returns a function that waits until an index is built.
 func indexed(name string) func(*gauge) {
 	return func(g *gauge) {
-		g.until(name+" is built", func() bool {
+		harness.Await(g.t, name+" is built", func() bool {
 			r, err := g.nodes[0].query(cql.One, `SELECT * FROM system."IndexInfo" WHERE table_name = 'k' AND index_name = '`+name+"'")
 			return err == nil && len(r.Rows) > 0 && !strings.Contains(g.tool("compactionstats"), "index build")
 		})
@@ -65,7 +66,7 @@ func indexed(name string) func(*gauge) {
 func roundsOfChanges(g *gauge, ranges int) {
 	const line = "tables_in_full=0"
 	want := g.logged(line) + ranges
-	g.until("the schedule comes round", func() bool { return g.logged(line) >= want })
+	harness.Await(g.t, "the schedule comes round", func() bool { return g.logged(line) >= want })
 }
 
 // pullFeed pulls the feed f up to a mark that is later than the call.
@@ -123,7 +124,7 @@ var works = []work{
 		covers: "Compact runCleaner", rule: listing, once: true,
 		then: func(g *gauge) { // the flushes above have left five SSTables in one window
 			g.tool("enableautocompaction k t")
-			g.until("the new SSTables are merged", func() bool { return g.removed.Load() >= 5 })
+			harness.Await(g.t, "the new SSTables are merged", func() bool { return g.removed.Load() >= 5 })
 			g.tool("disableautocompaction k t")
 		},
 	},

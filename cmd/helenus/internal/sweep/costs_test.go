@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -160,18 +160,6 @@ func (g *gauge) tool(command string) string {
 	return out
 }
 
-// until waits for a condition.
-func (g *gauge) until(what string, done func() bool) {
-	g.t.Helper()
-	notYet := errors.New("that has not happened")
-	g.await(what, func() error {
-		if done() {
-			return nil
-		}
-		return notYet
-	})
-}
-
 // logged counts a text in the logs of all nodes, without a copy of them.
 func (g *gauge) logged(text string) (count int) {
 	for _, n := range g.nodes {
@@ -252,6 +240,7 @@ func (g *gauge) measure(w *work) (median cost) {
 // times its SSTables. A request must cost what it touches, and background work what has changed. The counts of memory are
 // those of the process, so no other test may run beside this one.
 func TestCostsOfLargeTables(t *testing.T) {
+	harness.Tier3(t)
 	t.Setenv(storage.TinyBudgetVariable, "") // the rule assumes that filters and summaries fit their budget
 	var small []cost
 	for _, s := range append([]shape{smallShape}, largeShapes...) {
@@ -266,7 +255,7 @@ func TestCostsOfLargeTables(t *testing.T) {
 					continue
 				}
 				for c, most := range w.allowed(small[i], s) {
-					if got[c] > most && (c < firstMemoryCount || !raceDetector) {
+					if got[c] > most && (c < firstMemoryCount || !harness.Race) {
 						broken = append(broken, fmt.Sprintf("%v: %d %s, and %d on the small table; %d are allowed", w, got[c], costNames[c], small[i][c], most))
 					}
 				}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -103,6 +104,7 @@ func damageCases(r *rig) (cases []damageCase) {
 // TestDamage damages one file of the first node in each case. No answer may be wrong, unless the node has said that it
 // lost rows which no other node has. The node must come to serve all rows again: by itself, or by the advice that it gives.
 func TestDamage(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	eachScene(t, func(t *testing.T, killed *rig) {
 		if len(damageCases(killed)) == 0 { // its kinds are spared

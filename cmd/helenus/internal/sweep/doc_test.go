@@ -6,7 +6,7 @@
 // fails the test during which a node creates it.
 //
 // TestPairs overlaps each two operations, TestSchemaHistories lets a node skip changes of the schema, and TestVerbsInStates
-// calls each verb in each state of a node. HELENUS_SWEEP=all runs the whole of each sweep, and not a sample.
+// calls each verb in each state of a node. make sweep runs the whole of each sweep, and not a sample.
 // HELENUS_ENCRYPTED=1 gives all nodes a key.
 //
 // TestCostsOfLargeTables counts what each kind of statement and of background work costs on a small table and on large ones.

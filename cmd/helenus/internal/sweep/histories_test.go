@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -82,22 +83,28 @@ func TestSchemaHistories(t *testing.T) {
 	}
 	t.Run("a table takes the id of a view", func(t *testing.T) {
 		t.Parallel()
-		const id = " WITH ID = 00000000-0000-0000-0000-000000000003"
-		newHistory(t).run(runsOn, [2][]string{
-			{"CREATE TABLE k1.a (k int, c int, x int, y int, PRIMARY KEY (k, c))", viewOn("k1.v", "k1.a", "x") + id},
-			{"DROP MATERIALIZED VIEW k1.v", "CREATE TABLE k1.b (k int, c int, x int, y int, PRIMARY KEY (k, c))" + id},
+		harness.Bubble(t, func(t *testing.T) {
+			const id = " WITH ID = 00000000-0000-0000-0000-000000000003"
+			newHistory(t).run(runsOn, [2][]string{
+				{"CREATE TABLE k1.a (k int, c int, x int, y int, PRIMARY KEY (k, c))", viewOn("k1.v", "k1.a", "x") + id},
+				{"DROP MATERIALIZED VIEW k1.v", "CREATE TABLE k1.b (k int, c int, x int, y int, PRIMARY KEY (k, c))" + id},
+			})
 		})
 	})
 	for i, absence := range []string{replays, restarts, runsOn} {
 		t.Run(absence+"/known", func(t *testing.T) {
 			t.Parallel()
-			newHistory(t).run(absence, knownHistory)
+			harness.Bubble(t, func(t *testing.T) {
+				newHistory(t).run(absence, knownHistory)
+			})
 		})
 		for seed := range seeds {
 			t.Run(fmt.Sprint(absence, "/", seed), func(t *testing.T) {
 				t.Parallel()
-				random := rand.New(rand.NewPCG(uint64(seed), uint64(i)))
-				newHistory(t).run(absence, [2][]string{randomChanges(random, 30), randomChanges(random, 12)})
+				harness.Bubble(t, func(t *testing.T) {
+					random := rand.New(rand.NewPCG(uint64(seed), uint64(i)))
+					newHistory(t).run(absence, [2][]string{randomChanges(random, 30), randomChanges(random, 12)})
+				})
 			})
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -91,6 +92,7 @@ func (n *node) storedPlain() (names []string) {
 // TestTurnOn encrypts a node that has each kind of file. It is killed in the middle, and must go on by itself. Then its key is rotated, and
 // taken away.
 func TestTurnOn(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	eachSize(t, func(t *testing.T, nodes int) {
 		r := newRig(t, nodes)

@@ -4,6 +4,8 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"github.com/helenusdb/helenus/internal/harness"
 )
 
 // kind is a kind of file that a node writes.
@@ -96,6 +98,7 @@ func (k *kind) written(r *rig) bool {
 
 // TestKinds checks the list against the workload: the first node writes each kind of file, and no node any other.
 func TestKinds(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	eachSize(t, func(t *testing.T, nodes int) { // in the other scenes a sweep fails if it finds no file
 		r := newRig(t, nodes)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -115,7 +116,7 @@ func stepsOf(trace []string, eachEdit bool) (steps []pause) {
 	return steps
 }
 
-// sample names the pairs of make test, each with one step. They are the races that users have met.
+// sample names the pairs of the second tier, each with one step. They are the races that users have met.
 var sample = []struct{ long, second, at string }{
 	{"backup", "clearsnapshot", "mkdir:u:snapshots:"},
 	{"backup", "clearsnapshot", "read:t:snapshots::nb"},
@@ -148,6 +149,7 @@ var sample = []struct{ long, second, at string }{
 // TestPairs stops each long operation at each of its steps on the disk, runs each other operation, and lets the first go on.
 // Both must end with a right result or a clear refusal, and leave a sound table.
 func TestPairs(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	stages := newStages(t)
 	if !whole {

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
@@ -21,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -213,13 +213,15 @@ func quietReport() *backup.Report {
 
 // poll waits until a condition holds or fails. Unlike await it may be called on any goroutine.
 func poll(holds func() (bool, error)) error {
-	for end, pause := time.Now().Add(patience), time.Millisecond; time.Now().Before(end); pause = min(2*pause, stuck) {
-		if ok, err := holds(); ok || err != nil {
-			return err
+	var failure error
+	late := harness.Poll(func() error {
+		var done bool
+		if done, failure = holds(); !done && failure == nil {
+			return errors.New("the work in the background does not end")
 		}
-		time.Sleep(pause)
-	}
-	return errors.New("the work in the background does not end")
+		return nil
+	})
+	return errors.Join(failure, late)
 }
 
 // memoryStore is a backup.Store in memory.

@@ -24,6 +24,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -129,17 +130,16 @@ func (r *rig) must(err error) {
 // await tries something until it succeeds, and ends the test if it does not.
 func (r *rig) await(what string, try func() error) {
 	r.t.Helper()
-	pause := 2 * time.Millisecond
-	for end := time.Now().Add(patience); ; pause = min(2*pause, time.Second/2) {
+	harness.AwaitSuccess(r.t, func() error {
 		err := try()
 		if err == nil {
-			return
+			return nil
 		}
-		if r.t.Failed() || time.Now().After(end) {
+		if r.t.Failed() {
 			r.t.Fatalf("%s: %v", what, err)
 		}
-		time.Sleep(pause)
-	}
+		return fmt.Errorf("%s: %w", what, err)
+	})
 }
 
 // each calls f for all nodes at once.
@@ -203,7 +203,7 @@ func (n *node) start() error {
 	if err != nil {
 		return err
 	}
-	n.peers = faultnet.New()
+	n.peers = faultnet.New(harness.Dialer(n.rig.t))
 	options := &instance.Options{
 		NewCluster: true, Listen: n.listen, Dial: n.dial, AdminGiven: true, FailWrites: n.failWrites,
 		FS: &vfs.Faulty{FS: n.disk, Hook: n.before}, Disk: n.wrap,
@@ -223,7 +223,7 @@ func (n *node) start() error {
 
 // listen opens a free port in place of the one that the settings name.
 func (n *node) listen(address string) (net.Listener, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := harness.Listen(n.rig.t, "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
@@ -318,7 +318,7 @@ func (n *node) queryOn(conn **client.Conn, level cql.Consistency, text string) (
 		return result, fmt.Errorf("%w: %s is down", errNotSent, n)
 	}
 	if *conn == nil {
-		if *conn, err = client.Dial(context.Background(), n.native.Load().String(), client.Options{Timeout: 2 * patience}); err != nil {
+		if *conn, err = client.Dial(harness.Context(n.rig.t), n.native.Load().String(), client.Options{Timeout: 2 * patience}); err != nil {
 			return result, fmt.Errorf("%w: %w", errNotSent, err)
 		}
 	}
@@ -338,7 +338,7 @@ func (n *node) nodetool(args ...string) (string, error) {
 		return "", fmt.Errorf("%s is down", n)
 	}
 	host, port, _ := net.SplitHostPort(n.run.AdminAddress())
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(harness.Context(n.rig.t), patience)
 	defer cancel()
 	var out logBuffer
 	if code := nodetool.Run(ctx, append([]string{"-h", host, "-p", port}, args...), &out, &out); code != 0 {

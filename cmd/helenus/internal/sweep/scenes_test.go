@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -36,7 +37,12 @@ const otherDir, logDir = "/other", "/log"
 
 // eachScene runs a test with a new rig for each scene.
 func eachScene(t *testing.T, test func(t *testing.T, r *rig)) {
-	eachSize(t, func(t *testing.T, nodes int) { test(t, newRig(t, nodes)) })
+	eachSize(t, func(t *testing.T, nodes int) {
+		if nodes > 1 {
+			harness.Tier3(t)
+		}
+		test(t, newRig(t, nodes))
+	})
 	for s, nodes := range map[scene]int{folders: 1, restore: 1, archive: 1, oldSchema: 1, loss: 3, rekey: 1, feeds: 1} {
 		t.Run(string(s), func(t *testing.T) {
 			t.Parallel()

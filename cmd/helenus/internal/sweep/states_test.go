@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -68,7 +69,7 @@ func (r *rig) moveSlowly(n, receiver *node, args ...string) (end func()) {
 		return nil
 	})
 	go func() { // without the time-out of node.nodetool, which the verbs would use up
-		ended <- nodetool.NewClient(n.run.AdminAddress(), nodetool.Access{}).Call(r.t.Context(), args[0], json.RawMessage(verbArguments[args[0]]), nil)
+		ended <- nodetool.NewClient(n.run.AdminAddress(), nodetool.Access{}).Call(harness.Context(r.t), args[0], json.RawMessage(verbArguments[args[0]]), nil)
 	}()
 	select {
 	case <-reached:
@@ -97,6 +98,7 @@ var lastVerbs = []string{"enablegossip", "cancelmove", "disablegossip", "drain",
 
 // TestVerbsInStates calls each verb on a node in each state. It must work, or refuse and change nothing.
 func TestVerbsInStates(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	for name, s := range states {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +172,7 @@ func (r *rig) tryVerb(n *node, verb string, mustRefuse bool) {
 		arguments = fmt.Appendf(nil, `{"node": "%v"}`, r.nodes[0].run.Node.Tables.Layout().Host)
 	}
 	before := look()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(harness.Context(r.t), patience)
 	defer cancel()
 	err := client.Call(ctx, verb, arguments, nil)
 	_, answered := errors.AsType[*admin.Error](err)
@@ -189,6 +191,7 @@ func (r *rig) tryVerb(n *node, verb string, mustRefuse bool) {
 
 // TestDrainEndsDecommission drains a node that is leaving. The operator who waits for that must get an answer.
 func TestDrainEndsDecommission(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	r := newSmallRing(t, 1)
 	r.moveSlowly(r.nodes[1], r.nodes[0], "decommission")
@@ -205,74 +208,80 @@ func TestDrainEndsDecommission(t *testing.T) {
 
 func TestRepairOfSingleNode(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, 1)
-	r.start()
-	if out := r.toolOn(r.nodes[0], "repair"); !strings.Contains(out, "No repair is needed for keyspace 'system_traces'") {
-		t.Error(out)
-	}
+	harness.Bubble(t, func(t *testing.T) {
+		r := newRig(t, 1)
+		r.start()
+		if out := r.toolOn(r.nodes[0], "repair"); !strings.Contains(out, "No repair is needed for keyspace 'system_traces'") {
+			t.Error(out)
+		}
+	})
 }
 
 // TestAnyWithRefusingReplica writes at ANY to a replica that refuses. A hint must bring the write later.
 func TestAnyWithRefusingReplica(t *testing.T) {
 	t.Parallel()
-	r := newSmallRing(t, 1)
-	first, refusing, k := r.nodes[0], r.nodes[1], 0
-	for !strings.Contains(r.toolOn(first, "getendpoints", "ks", "t", fmt.Sprint(k)), refusing.cfg.ListenAddress) {
-		k++
-	}
-	restart := func(failWrites string) {
-		refusing.failWrites = failWrites
-		r.must(errors.Join(refusing.stop(), refusing.start()))
-	}
-	restart("ks")
-	r.await("the replica refuses", func() error {
-		_, err := first.query(cql.One, insert(k, 2))
-		if e, ok := errors.AsType[*cql.Error](err); !ok || e.Code != cql.CodeWriteFailure {
-			return fmt.Errorf("a write at ONE ends with %w", err)
+	harness.Bubble(t, func(t *testing.T) {
+		r := newSmallRing(t, 1)
+		first, refusing, k := r.nodes[0], r.nodes[1], 0
+		for !strings.Contains(r.toolOn(first, "getendpoints", "ks", "t", fmt.Sprint(k)), refusing.cfg.ListenAddress) {
+			k++
 		}
-		return nil
-	})
-	_, err := first.query(cql.Any, insert(k, 3))
-	r.must(err)
-	restart("")
-	r.await("the hint arrives", func() error {
-		rows, err := rowsOn(first, cql.One, "SELECT k, v FROM ks.t")
-		if err == nil && rows[k] != 3 {
-			err = fmt.Errorf("the row has %d", rows[k])
+		restart := func(failWrites string) {
+			refusing.failWrites = failWrites
+			r.must(errors.Join(refusing.stop(), refusing.start()))
 		}
-		return err
+		restart("ks")
+		r.await("the replica refuses", func() error {
+			_, err := first.query(cql.One, insert(k, 2))
+			if e, ok := errors.AsType[*cql.Error](err); !ok || e.Code != cql.CodeWriteFailure {
+				return fmt.Errorf("a write at ONE ends with %w", err)
+			}
+			return nil
+		})
+		_, err := first.query(cql.Any, insert(k, 3))
+		r.must(err)
+		restart("")
+		r.await("the hint arrives", func() error {
+			rows, err := rowsOn(first, cql.One, "SELECT k, v FROM ks.t")
+			if err == nil && rows[k] != 3 {
+				err = fmt.Errorf("the row has %d", rows[k])
+			}
+			return err
+		})
+		for _, s := range []string{"ALTER TABLE ks.t ADD large text", fmt.Sprintf("UPDATE ks.t SET large = '%s' WHERE k = %d", strings.Repeat("x", 600<<10), k)} {
+			_, err = first.query(cql.Any, s)
+		}
+		if err == nil || !strings.Contains(err.Error(), "oversized mutation") {
+			t.Errorf("a write that no replica can take ends with %v", err)
+		}
 	})
-	for _, s := range []string{"ALTER TABLE ks.t ADD large text", fmt.Sprintf("UPDATE ks.t SET large = '%s' WHERE k = %d", strings.Repeat("x", 600<<10), k)} {
-		_, err = first.query(cql.Any, s)
-	}
-	if err == nil || !strings.Contains(err.Error(), "oversized mutation") {
-		t.Errorf("a write that no replica can take ends with %v", err)
-	}
 }
 
 // TestStartDuringMove copies an SSTable into the folder of a node that was stopped while it left the ring. The start must leave that
 // file alone, because the new replicas may have their copies already.
 func TestStartDuringMove(t *testing.T) {
 	t.Parallel()
-	r := newSmallRing(t, 1)
-	leaver := r.nodes[1]
-	r.toolOn(leaver, "flush")
-	r.moveSlowly(leaver, r.nodes[0], "decommission", "--force")
-	leaver.kill()
-	tables, err := folder.List(leaver.disk, dataDir)
-	r.must(err)
-	dir := lists.Filter(tables, func(f folder.Listed) bool { return f.Keyspace == "ks" })[0].Dir
-	live, err := sstable.List(leaver.disk, dir)
-	r.must(err)
-	components, err := sstable.Components(leaver.disk, dir, live[0])
-	r.must(err)
-	copied := live[0]
-	copied.ID = "999"
-	for _, c := range components {
-		r.must(leaver.disk.Link(path.Join(dir, live[0].File(c)), path.Join(dir, copied.File(c))))
-	}
-	r.must(leaver.start())
-	if _, err := leaver.disk.Stat(path.Join(dir, copied.File(sstable.CompData))); err != nil || !strings.Contains(leaver.log.String(), "are moving to or from this node") {
-		t.Errorf("the start has taken the SSTable in: %v", err)
-	}
+	harness.Bubble(t, func(t *testing.T) {
+		r := newSmallRing(t, 1)
+		leaver := r.nodes[1]
+		r.toolOn(leaver, "flush")
+		r.moveSlowly(leaver, r.nodes[0], "decommission", "--force")
+		leaver.kill()
+		tables, err := folder.List(leaver.disk, dataDir)
+		r.must(err)
+		dir := lists.Filter(tables, func(f folder.Listed) bool { return f.Keyspace == "ks" })[0].Dir
+		live, err := sstable.List(leaver.disk, dir)
+		r.must(err)
+		components, err := sstable.Components(leaver.disk, dir, live[0])
+		r.must(err)
+		copied := live[0]
+		copied.ID = "999"
+		for _, c := range components {
+			r.must(leaver.disk.Link(path.Join(dir, live[0].File(c)), path.Join(dir, copied.File(c))))
+		}
+		r.must(leaver.start())
+		if _, err := leaver.disk.Stat(path.Join(dir, copied.File(sstable.CompData))); err != nil || !strings.Contains(leaver.log.String(), "are moving to or from this node") {
+			t.Errorf("the start has taken the SSTable in: %v", err)
+		}
+	})
 }

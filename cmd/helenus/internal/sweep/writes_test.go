@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -56,6 +57,7 @@ func (f failure) String() string {
 // TestFailingWrites fails the n-th write, sync or rename of each kind of file on the first node. No answer may be wrong.
 // The node must then go on by itself, or have stopped serving and start again.
 func TestFailingWrites(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	eachScene(t, func(t *testing.T, base *rig) {
 		base.prepare()
@@ -266,6 +268,7 @@ func (r *rig) awaitOutOfService(n *node) {
 
 // TestFailingFirstStart fails each write of a node's first start in turn. The next start must succeed.
 func TestFailingFirstStart(t *testing.T) {
+	harness.Tier2(t)
 	t.Parallel()
 	for at, met := int64(1), true; met; at++ {
 		r := newRig(t, 1)
@@ -311,39 +314,43 @@ func (r *rig) fill(n *node) {
 // TestFullDiskInRing runs every kind of write at QUORUM through every node while the disk of one is full.
 func TestFullDiskInRing(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, 3)
-	r.prepare()
-	r.fill(r.nodes[0])
-	for i, n := range r.nodes {
-		for _, table := range tables {
-			r.must(r.put(n, cql.Quorum, table.name, 2*i))
+	harness.Bubble(t, func(t *testing.T) {
+		r := newRig(t, 3)
+		r.prepare()
+		r.fill(r.nodes[0])
+		for i, n := range r.nodes {
+			for _, table := range tables {
+				r.must(r.put(n, cql.Quorum, table.name, 2*i))
+			}
 		}
-	}
-	for _, n := range r.nodes {
-		r.await(n.String()+" answers", func() error { return r.check(n) })
-	}
-	r.nodes[0].disk.SetCapacity(0)
-	r.settle()
+		for _, n := range r.nodes {
+			r.await(n.String()+" answers", func() error { return r.check(n) })
+		}
+		r.nodes[0].disk.SetCapacity(0)
+		r.settle()
+	})
 }
 
 // TestViewOnFullDisk creates a view while writes are refused. It must be built when there is room again.
 func TestViewOnFullDisk(t *testing.T) {
 	t.Parallel()
-	r := newRig(t, 1)
-	n := r.nodes[0]
-	r.prepare()
-	r.must(r.write(0, 1))
-	_, err := n.query(cql.One, "DROP MATERIALIZED VIEW ks.by_group")
-	r.must(err)
-	r.fill(n)
-	_, err = n.query(cql.One, "CREATE MATERIALIZED VIEW ks.by_group AS SELECT * FROM ks.viewed WHERE g IS NOT NULL AND k IS NOT NULL PRIMARY KEY (g, k)")
-	r.must(err)
-	r.await("the build fails", func() error {
-		if !strings.Contains(n.log.String(), "Cannot build the materialized view") {
-			return errors.New("the log does not say so")
-		}
-		return nil
+	harness.Bubble(t, func(t *testing.T) {
+		r := newRig(t, 1)
+		n := r.nodes[0]
+		r.prepare()
+		r.must(r.write(0, 1))
+		_, err := n.query(cql.One, "DROP MATERIALIZED VIEW ks.by_group")
+		r.must(err)
+		r.fill(n)
+		_, err = n.query(cql.One, "CREATE MATERIALIZED VIEW ks.by_group AS SELECT * FROM ks.viewed WHERE g IS NOT NULL AND k IS NOT NULL PRIMARY KEY (g, k)")
+		r.must(err)
+		r.await("the build fails", func() error {
+			if !strings.Contains(n.log.String(), "Cannot build the materialized view") {
+				return errors.New("the log does not say so")
+			}
+			return nil
+		})
+		n.disk.SetCapacity(0)
+		r.settle()
 	})
-	n.disk.SetCapacity(0)
-	r.settle()
 }
