@@ -21,7 +21,7 @@ NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
 GOTEST ?= $(GO) test
-TEST    = TEST_TIER=$(TIER) $(GOTEST) -trimpath -vet=off -timeout $(word $(TIER),10m 25m 90m)
+TEST    = TEST_TIER=$(TIER) $(GOTEST) -trimpath -vet=off -timeout $(word $(TIER),15m 30m 90m)
 test-module test-smoke test-integration: export CGO_ENABLED = 0
 test-integration: export GOFLAGS += -trimpath
 

@@ -51,6 +51,7 @@ type elastic struct {
 	t       *testing.T
 	s       *gocql.Session
 	members []int
+	random  *rand.Rand
 	loads   []*mixed
 }
 
@@ -59,7 +60,7 @@ func newElastic(t *testing.T, nodes, tokens int) *elastic {
 	t.Setenv("HELENUS_MATERIALIZED_VIEWS_ENABLED", "true")
 	t.Setenv("HELENUS_NUM_TOKENS", strconv.Itoa(tokens))
 	r, err := start.NewRing(nodes)
-	e := &elastic{Ring: r, t: t, members: []int{0, 1, 2, 3}[:nodes]}
+	e := &elastic{Ring: r, t: t, random: harness.Rand(1), members: []int{0, 1, 2, 3}[:nodes]}
 	e.must(err)
 	t.Cleanup(func() {
 		e.must(r.Stop())
@@ -230,7 +231,7 @@ func (e *elastic) throttle(megabits string) {
 // streaming waits for a node that is in the middle of a stream. It returns -1 if done is closed first.
 func (e *elastic) streaming(done <-chan struct{}) int {
 	for {
-		i := e.members[rand.IntN(len(e.members))]
+		i := e.members[e.random.IntN(len(e.members))]
 		if out, _ := e.try(i, "netstats"); regexp.MustCompile(`Already \w+ \d+ files \(\S+\), [1-9]\d* bytes total \(\d?\d\.`).MatchString(out) {
 			return i
 		}
@@ -262,9 +263,9 @@ func TestChanges(t *testing.T) {
 }
 
 func changesWithSeed(t *testing.T, seed uint64) {
-	random := harness.Rand(seed)
 	t.Setenv("HELENUS_STREAM_ENTIRE_SSTABLES", "false") // one throttle is enough then
 	e := newElastic(t, 4, 16)
+	e.random = harness.Rand(seed)
 	e.loads = []*mixed{begin(t, e.s, 2, 30), begin(t, e.s, 3, 30)}
 	e.ballast("moves3")
 	changes, kills := number(t, "RING_CHANGES", 5), 0
@@ -272,7 +273,7 @@ func changesWithSeed(t *testing.T, seed uint64) {
 		if round%3 == 0 {
 			e.throttle("1")
 		}
-		old, kind := e.members[1+random.IntN(len(e.members)-1)], []string{"add", "decommission", "add", "replace", "removenode"}[round%5]
+		old, kind := e.members[1+e.random.IntN(len(e.members)-1)], []string{"add", "decommission", "add", "replace", "removenode"}[round%5]
 		change, done := e.prepare(kind, old), make(chan struct{})
 		var err error
 		go func() {

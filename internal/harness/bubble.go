@@ -7,6 +7,7 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -33,6 +34,9 @@ var networks sync.Map
 // Call t.Run and t.Parallel outside of the bubble.
 func Bubble(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
+	if Race {
+		defer onOneCore()()
+	}
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(Today))
 		network := new(memnet.Network)
@@ -44,6 +48,29 @@ func Bubble(t *testing.T, test func(t *testing.T)) {
 		})
 		test(t)
 	})
+}
+
+// oneCore counts the callers of onOneCore that have not ended, and keeps the number of cores from before the first of them.
+var oneCore struct {
+	sync.Mutex
+	callers, before int
+}
+
+// onOneCore limits the process to one core until the returned function is called. In Go 1.26 all timers of a bubble share one context of
+// the race detector, which crashes when two cores use that context at once (golang/go#78156). The detector finds races on one core too.
+func onOneCore() (end func()) {
+	oneCore.Lock()
+	defer oneCore.Unlock()
+	if oneCore.callers++; oneCore.callers == 1 {
+		oneCore.before = runtime.GOMAXPROCS(1)
+	}
+	return func() {
+		oneCore.Lock()
+		defer oneCore.Unlock()
+		if oneCore.callers--; oneCore.callers == 0 {
+			runtime.GOMAXPROCS(oneCore.before)
+		}
+	}
 }
 
 // Network returns the network of the test's bubble, or nil outside of a bubble.
