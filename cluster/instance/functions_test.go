@@ -39,7 +39,7 @@ func TestComputationsEndAtTimeout(t *testing.T) {
 		"CREATE FUNCTION ks.slow (x int) RETURNS NULL ON NULL INPUT RETURNS int LANGUAGE java AS "+
 			"'long t = System.currentTimeMillis(); while (System.currentTimeMillis() - t < 100) {} return x;'")
 	for i := range 100 {
-		s.Run(c, fmt.Sprintf("INSERT INTO ks.t (k, c) VALUES (1, %d)", i))
+		s.Run(c, fmt.Sprintf("INSERT INTO ks.t (k, c) VALUES (1, %d) USING TIMEOUT 60s", i))
 	}
 	batch := func(statement string) string {
 		return "BEGIN UNLOGGED BATCH " + strings.Repeat(statement, 500) + "APPLY BATCH"
@@ -47,7 +47,7 @@ func TestComputationsEndAtTimeout(t *testing.T) {
 	s.refused(c, "SELECT ks.slow(c) FROM ks.t WHERE k = 1", cql.CodeReadTimeout, "")
 	s.refused(c, batch("INSERT INTO ks.t (k, c) VALUES (2, ks.slow(1));"), cql.CodeWriteTimeout, "")
 	s.refused(c, batch("INSERT INTO ks.t (k, c, v) VALUES (2, 1, '"+strings.Repeat("a", 18)+"');"), cql.CodeWriteTimeout, "")
-	if rows := s.Run(c, "SELECT c FROM ks.t WHERE k = 2").Rows; len(rows) > 0 {
+	if rows := s.Run(c, "SELECT c FROM ks.t WHERE k = 2 USING TIMEOUT 60s").Rows; len(rows) > 0 {
 		t.Error("a batch that has timed out is written")
 	}
 }
