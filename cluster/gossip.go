@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/guardrail"
 	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/format"
 )
 
@@ -25,7 +25,7 @@ type gossipService struct {
 	// This flag is set by nodetool disablegossip on a standalone node. It has no effect, but operators' scripts set it and read it back.
 	off atomic.Bool
 	// This mutex is held while the schema version is published, so that an older version cannot overwrite a newer one.
-	announcing sync.Mutex
+	announcing longlock.Mutex
 	// pagesKnown is the time at which TakeCassandraPages last confirmed that all peers accept Cassandra's paging states. The time is
 	// counted from the node's start. 0 means that no check has succeeded yet.
 	pagesKnown atomic.Int64
