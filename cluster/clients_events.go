@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Reach is an event about another node that is sent to clients.
@@ -111,7 +111,7 @@ func (a *announcedNodes) gone(x *announcedNode) {
 }
 
 func (a *announcedNodes) find(id schema.UUID) *announcedNode {
-	return lists.Find(a.all, func(x *announcedNode) bool { return x.node.ID == id })
+	return sliceutil.Find(a.all, func(x *announcedNode) bool { return x.node.ID == id })
 }
 
 // eventNotifier sends node events to clients. All its work runs on one goroutine, the event loop.

@@ -13,7 +13,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // timers implements coordinator.Clock with the real monotonic clock.
@@ -109,7 +109,7 @@ func (cs *clockService) looked() {
 
 // clockWarnings returns the warnings about wrong clocks that nodetool status prints.
 func (cs *clockService) clockWarnings() (texts []string) {
-	return lists.Append(nil, cs.clock.Warnings(cs.clockPeers()), func(w clock.Warning) string { return w.Text })
+	return sliceutil.Append(nil, cs.clock.Warnings(cs.clockPeers()), func(w clock.Warning) string { return w.Text })
 }
 
 // AcceptClock implements admin.Timekeeper.

@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // HasPeers reports whether the cluster has other nodes.
@@ -83,7 +83,7 @@ func (n *core) distance(peer netip.AddrPort) messaging.Distance {
 
 // directory returns the internode addresses of all nodes.
 func (n *core) directory() []netip.AddrPort {
-	return lists.Map(n.nodes(), func(x *ring.Node) netip.AddrPort { return x.Internode })
+	return sliceutil.Map(n.nodes(), func(x *ring.Node) netip.AddrPort { return x.Internode })
 }
 
 // others returns the internode addresses of all other nodes.
@@ -93,7 +93,7 @@ func (n *core) others() []netip.AddrPort {
 
 // byID returns the node with the given id, or nil.
 func (n *core) byID(id schema.UUID) *ring.Node {
-	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.ID == id })
+	return sliceutil.Find(n.nodes(), func(x *ring.Node) bool { return x.ID == id })
 }
 
 // byAddress returns the node that has the given internode address, or nil. The address may be given with or without a port.
@@ -106,7 +106,7 @@ func (n *core) byAddress(text string) *ring.Node {
 		}
 		at = netip.AddrPortFrom(host, 0)
 	}
-	return lists.Find(n.nodes(), func(x *ring.Node) bool { return x.Internode == at || at.Port() == 0 && x.Internode.Addr() == at.Addr() })
+	return sliceutil.Find(n.nodes(), func(x *ring.Node) bool { return x.Internode == at || at.Port() == 0 && x.Internode.Addr() == at.Addr() })
 }
 
 // stateOf returns a node's state as nodetool status shows it.
@@ -167,7 +167,7 @@ func (n *core) rangeText(r token.Range) string {
 
 // Datacenters returns the names of all data centers.
 func (n *core) Datacenters() (names []string) {
-	names = lists.Append(nil, n.nodes(), func(x *ring.Node) string { return x.DC })
+	names = sliceutil.Append(nil, n.nodes(), func(x *ring.Node) string { return x.DC })
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/request"
@@ -33,14 +33,14 @@ func tablesOf(s *schema.Snapshot, keyspace string) (out []*schema.Table) {
 
 // ids returns the ids of tables.
 func ids(tables []*schema.Table) []schema.UUID {
-	return lists.Map(tables, func(t *schema.Table) schema.UUID { return t.ID })
+	return sliceutil.Map(tables, func(t *schema.Table) schema.UUID { return t.ID })
 }
 
 // withViews returns the ids of a table and its materialized views.
 func (n *core) withViews(table schema.UUID) []schema.UUID {
 	ids := []schema.UUID{table}
 	if t := n.Schema().ByID.At(table); t != nil {
-		ids = lists.Append(ids, t.Views, func(v *schema.Table) schema.UUID { return v.ID })
+		ids = sliceutil.Append(ids, t.Views, func(v *schema.Table) schema.UUID { return v.ID })
 	}
 	return ids
 }

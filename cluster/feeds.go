@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/loop"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 )
 
@@ -138,7 +138,7 @@ func (h *feedHost) change(ctx context.Context, plan func(feed.Site) (*metadata.F
 // DescribeFeeds implements session.Feeds.
 func (h *feedHost) DescribeFeeds() []schema.Description {
 	s := h.metadata()
-	return lists.Map(s.Feeds, func(f *metadata.Feed) schema.Description { return schema.DescribeFeed(f.Name, feed.Describe(s, f)) })
+	return sliceutil.Map(s.Feeds, func(f *metadata.Feed) schema.Description { return schema.DescribeFeed(f.Name, feed.Describe(s, f)) })
 }
 
 var errFeedsStopped = errors.New("the node is stopping")

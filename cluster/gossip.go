@@ -12,10 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 )
 
@@ -233,7 +233,7 @@ func (gs *gossipService) Phi() []admin.Phi {
 		return nil
 	}
 	phi := p.gossip.Phi()
-	return lists.Append(nil, slices.SortedFunc(maps.Keys(phi), netip.AddrPort.Compare), func(a netip.AddrPort) admin.Phi {
+	return sliceutil.Append(nil, slices.SortedFunc(maps.Keys(phi), netip.AddrPort.Compare), func(a netip.AddrPort) admin.Phi {
 		return admin.Phi{Address: a.Addr().String(), Port: int(a.Port()), Phi: phi[a]}
 	})
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // mode returns this node's state as nodetool netstats shows it. Source: StorageService.Mode.
@@ -134,7 +134,7 @@ func (mb *membership) Decommission(ctx context.Context, force bool) error {
 // replication factor. The parameter "force" turns the check off.
 func (mb *membership) checkReplicasRemain(force bool) error {
 	s := mb.state.Load()
-	near := lists.Count(s.topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.self.DC && len(x.Tokens) > 0 })
+	near := sliceutil.Count(s.topology.Nodes(), func(x *ring.Node) bool { return x.DC == mb.self.DC && len(x.Tokens) > 0 })
 	for name, p := range s.placements.All() {
 		if p.Strategy.Kind == ring.Local || p.Strategy.Kind == ring.Everywhere || schema.IsSystem(name) {
 			continue
@@ -226,7 +226,7 @@ func (mb *membership) Removal() string {
 		if m.Kind != metadata.Removing {
 			continue
 		}
-		missing := lists.Map(s.Awaited(m), func(x *ring.Node) string { return "/" + x.Internode.String() })
+		missing := sliceutil.Map(s.Awaited(m), func(x *ring.Node) string { return "/" + x.Internode.String() })
 		return fmt.Sprintf("Removing token (%s). Waiting for replication confirmation from [%s].", mb.opts.Partitioner.Format(m.Tokens[0].Before[0]),
 			strings.Join(missing, ","))
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -269,7 +269,7 @@ func (n *Node) logReplay(stats *storage.Stats) {
 		log.Warn("An SSTable was removed or replaced while the node was stopped", slog.String("files", gone))
 	}
 	for _, t := range slices.CompactFunc(slices.Clone(stats.Taken), func(a, b *schema.Table) bool { return a.ID == b.ID }) {
-		count := lists.Count(stats.Taken, func(x *schema.Table) bool { return x.ID == t.ID })
+		count := sliceutil.Count(stats.Taken, func(x *schema.Table) bool { return x.ID == t.ID })
 		log.Info("Loaded SSTables that were copied into a table's folder", slog.String("table", t.Keyspace+"."+t.Name), slog.Int("sstables", count))
 	}
 	for _, err := range stats.Left {

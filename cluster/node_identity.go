@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -123,7 +123,7 @@ func (o *Options) fits(s *metadata.State, known *ring.Node) error {
 
 // tokenTexts returns the tokens of a node as system.local shows them.
 func tokenTexts(p token.Partitioner, x *ring.Node) []string {
-	return lists.Map(x.Tokens, func(t token.Token) string { return p.Format(t) })
+	return sliceutil.Map(x.Tokens, func(t token.Token) string { return p.Format(t) })
 }
 
 // newRandom returns a generator seeded by the operating system.

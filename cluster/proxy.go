@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -130,7 +130,7 @@ func (px *proxy) Write(ctx context.Context, ms []request.Mutation, kind cql.Writ
 	defer func() {
 		// The error is replaced by "table does not exist" only if all tables of the write were dropped. Otherwise the write may have been
 		// applied to the remaining tables.
-		if t.end(err); err != nil && lists.All(ms, func(m request.Mutation) bool { return !px.engine.Serves(m.Table) }) {
+		if t.end(err); err != nil && sliceutil.All(ms, func(m request.Mutation) bool { return !px.engine.Serves(m.Table) }) {
 			err = px.orUnknown(ms[0].Table, err)
 		}
 	}()

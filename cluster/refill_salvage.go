@@ -8,11 +8,11 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/refill"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -103,7 +103,7 @@ func (s *salvager) alone(t *schema.Table) token.Ranges {
 	}
 	state := s.metadata()
 	return p.Ranges(s.opts.Partitioner, func(replicas []*ring.Node) bool {
-		return ring.Has(replicas, s.self.ID) && lists.All(replicas, func(n *ring.Node) bool { return n.ID == s.self.ID || state.IsLost(n.ID) })
+		return ring.Has(replicas, s.self.ID) && sliceutil.All(replicas, func(n *ring.Node) bool { return n.ID == s.self.ID || state.IsLost(n.ID) })
 	})
 }
 

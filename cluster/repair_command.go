@@ -16,9 +16,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -88,7 +88,7 @@ func contains(x, y token.Range) bool {
 }
 
 func (c *repairCommand) texts(ranges []token.Range) []string {
-	return lists.Map(ranges, c.rs.rangeText)
+	return sliceutil.Map(ranges, c.rs.rangeText)
 }
 
 // This method formats the repair's options as Cassandra does. Source: RepairOption.toString.
@@ -121,7 +121,7 @@ func (c *repairCommand) among(replicas []*ring.Node) ([]*ring.Node, error) {
 
 // This method filters the given replicas, and returns the ones that the repair's options select.
 func (c *repairCommand) chosen(replicas []*ring.Node) (out []*ring.Node) {
-	return lists.Filter(replicas, func(x *ring.Node) bool {
+	return sliceutil.Filter(replicas, func(x *ring.Node) bool {
 		return (len(c.o.DataCenters) == 0 || slices.Contains(c.o.DataCenters, x.DC)) &&
 			(len(c.o.Hosts) == 0 || slices.ContainsFunc(c.o.Hosts, func(h string) bool { return isNamed(x, h) }))
 	})

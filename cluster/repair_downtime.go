@@ -8,8 +8,8 @@ import (
 	"path"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -22,7 +22,7 @@ import (
 
 // writeStart records in parent_repair_history that a repair command has begun.
 func (c *repairCommand) writeStart(ctx context.Context) {
-	names := lists.Map(c.tables, func(t *schema.Table) string { return t.Name })
+	names := sliceutil.Map(c.tables, func(t *schema.Table) string { return t.Name })
 	c.rs.writeHistory(ctx, c.rs.historyRow("parent_repair_history", [][]byte{c.id[:]}, nil, map[string]any{
 		"keyspace_name": c.ks, "columnfamily_names": names, "requested_ranges": c.texts(c.ranges), "started_at": c.started, "options": map[string]string{
 			"parallelism": cmp.Or(c.o.Parallelism, "parallel"), "primaryRange": strconv.FormatBool(c.o.PrimaryRange), "incremental": strconv.FormatBool(!c.o.Full),

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // importRepairs runs the repair that a table needs after an import of SSTables, if the table has materialized views. Every replica of the

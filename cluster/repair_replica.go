@@ -19,9 +19,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -181,8 +181,8 @@ func (rs *repairService) keepRepaired(note *repairNote, ttl int32) error {
 	var tables, ranges [][]byte
 	var nodes []netip.Addr
 	var names []string
-	tables = lists.Append(tables, note.Tables, func(id schema.UUID) []byte { return id[:] })
-	ranges = lists.Append(ranges, note.Ranges, func(r token.Range) []byte { return rs.appendRange(nil, r) })
+	tables = sliceutil.Append(tables, note.Tables, func(id schema.UUID) []byte { return id[:] })
+	ranges = sliceutil.Append(ranges, note.Ranges, func(r token.Range) []byte { return rs.appendRange(nil, r) })
 	for _, a := range note.Participants {
 		nodes, names = append(nodes, a.Addr()), append(names, a.String())
 	}
@@ -256,7 +256,7 @@ func (c *repairCommand) notify(ctx context.Context, sessions []*repairSession, s
 // session in which only some of the replicas take part.
 func (c *repairCommand) ask(ctx context.Context, sessions []*repairSession, state int32) (replies [][]byte, err error) {
 	note := repairNote{ID: c.id, State: state, Begun: c.begun, Took: time.Since(c.started), Changed: slices.Collect(maps.Keys(c.since))}
-	note.Tables = lists.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
+	note.Tables = sliceutil.Append(note.Tables, c.tables, func(t *schema.Table) schema.UUID { return t.ID })
 	ranges, hosts := map[netip.AddrPort][]token.Range{}, map[netip.AddrPort]schema.UUID{}
 	for _, s := range sessions {
 		if s.partial {

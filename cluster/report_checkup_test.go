@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -25,7 +25,7 @@ func inspectorOf(n *Node) *Inspector {
 func awaitCheck(t *testing.T, in *Inspector, name string, verdict admin.Verdict, text string) {
 	t.Helper()
 	harness.AwaitSuccess(t, func() error {
-		check := lists.Filter(in.Checkup(t.Context()).Checks, func(c admin.Check) bool { return c.Name == name })[0]
+		check := sliceutil.Filter(in.Checkup(t.Context()).Checks, func(c admin.Check) bool { return c.Name == name })[0]
 		if check.Verdict != verdict || !strings.Contains(fmt.Sprint(check.Findings), text) {
 			return fmt.Errorf("want %s with %q, got %v", verdict, text, check)
 		}
@@ -41,7 +41,7 @@ func TestCheckupOfMachines(t *testing.T) {
 				o.FS, o.Wall = disk, func() time.Time { return time.Now().Add(time.Hour).Round(0) }
 			}
 		})
-		in := lists.Map(nodes, inspectorOf)[0]
+		in := sliceutil.Map(nodes, inspectorOf)[0]
 		third := nodes[2].self.Internode.String()
 		awaitCheck(t, in, "clocks", admin.Unsafe, third+" says: This node's clock is 60.0 minutes ahead")
 		for _, v := range in.Vitals(t.Context()).Nodes {

@@ -3,9 +3,9 @@ package cluster
 import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/system"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -15,7 +15,7 @@ import (
 // too, and partitions are assumed to be spread evenly over the node's ranges.
 func (s systemSource) Estimates() (out []system.Estimate) {
 	st := s.rep.state.Load()
-	near := lists.Filter(st.topology.Nodes(), func(x *ring.Node) bool { return x.DC == s.rep.self.DC })
+	near := sliceutil.Filter(st.topology.Nodes(), func(x *ring.Node) bool { return x.DC == s.rep.self.DC })
 	var local []token.Range
 	for _, r := range ring.New(near).Ranges() {
 		if r.Node.ID == s.rep.self.ID {

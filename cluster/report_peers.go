@@ -8,7 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/stream"
 	"github.com/helenusdb/helenus/cluster/system"
-	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/storage/table"
 )
 

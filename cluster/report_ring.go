@@ -10,13 +10,13 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Tokens implements admin.Ringer.
 func (rep *reporter) Tokens() []admin.RingToken {
-	return lists.Append(nil, rep.state.Load().topology.Ranges(), func(r ring.Owned) admin.RingToken {
+	return sliceutil.Append(nil, rep.state.Load().topology.Ranges(), func(r ring.Owned) admin.RingToken {
 		return admin.RingToken{Token: rep.opts.Partitioner.Format(r.End), HostID: uuidText(r.Node.ID)}
 	})
 }
@@ -31,7 +31,7 @@ func (rep *reporter) Ranges(keyspace string) ([]admin.RingRange, error) {
 	var out []admin.RingRange
 	for _, r := range s.topology.Ranges() {
 		x := admin.RingRange{Start: rep.opts.Partitioner.Format(r.Start), End: rep.opts.Partitioner.Format(r.End)}
-		x.Endpoints = lists.Append(x.Endpoints, p.Replicas(r.End), func(node *ring.Node) admin.Endpoint { return endpoint(s.meta.Shown(node)) })
+		x.Endpoints = sliceutil.Append(x.Endpoints, p.Replicas(r.End), func(node *ring.Node) admin.Endpoint { return endpoint(s.meta.Shown(node)) })
 		out = append(out, x)
 	}
 	return out, nil
@@ -92,6 +92,6 @@ func (rep *reporter) Replicas(t *schema.Table, key string) ([]admin.Endpoint, er
 	if err != nil {
 		return nil, err
 	}
-	out := lists.Append(nil, p.Replicas(rep.opts.Partitioner.Token(k)), func(x *ring.Node) admin.Endpoint { return endpoint(rep.metadata().Shown(x)) })
+	out := sliceutil.Append(nil, p.Replicas(rep.opts.Partitioner.Token(k)), func(x *ring.Node) admin.Endpoint { return endpoint(rep.metadata().Shown(x)) })
 	return out, nil
 }

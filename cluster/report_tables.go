@@ -7,7 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/system"
-	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/table"

@@ -7,13 +7,13 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/hint"
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/latency"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Vitals returns the figures of all nodes.
 func (in *Inspector) Vitals(ctx context.Context) admin.ClusterVitals {
-	return admin.ClusterVitals{Nodes: lists.Map(askAll[admin.Vitals](ctx, in, askVitals, vitalsTime), func(t told[admin.Vitals]) admin.NodeVitals {
+	return admin.ClusterVitals{Nodes: sliceutil.Map(askAll[admin.Vitals](ctx, in, askVitals, vitalsTime), func(t told[admin.Vitals]) admin.NodeVitals {
 		v := admin.NodeVitals{
 			Address: t.node.Internode.Addr().String(), HostID: uuidText(t.node.ID), Self: t.node.ID == in.rep.self.ID, Silence: t.silence, Vitals: t.answer,
 		}
@@ -41,7 +41,9 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 		// If the disk fails, its free space is reported as 0.
 		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir)
 	}
-	rep.hints.onHints(func(k *hint.Keeper) { v.Hints = lists.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes }) })
+	rep.hints.onHints(func(k *hint.Keeper) {
+		v.Hints = sliceutil.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes })
+	})
 	// The error is ignored. It means that the node keeps its data only in memory, and so has no compactions.
 	v.Compactions, _ = rep.tableOps.CompactionStats()
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // waitsEvery is how often a node checks which operations are waiting for other nodes. The node logs a wait only if two checks have found

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // modeWait is how long an ALTER TABLE waits for the change of its transactional_mode.
@@ -23,7 +23,7 @@ func (ss *schemaService) checkClosing(s *metadata.State, c schema.Change) error 
 		return nil
 	}
 	nodes := s.Topology.Nodes()
-	if up := lists.Count(nodes, func(x *ring.Node) bool { return ss.alive(x) || s.IsLost(x.ID) }); up < len(nodes) {
+	if up := sliceutil.Count(nodes, func(x *ring.Node) bool { return ss.alive(x) || s.IsLost(x.ID) }); up < len(nodes) {
 		return cql.UnavailableError(cql.All, "", len(nodes), up)
 	}
 	return nil
@@ -38,7 +38,7 @@ func changingTable(before *schema.Snapshot, c schema.Change) *schema.Table {
 	case *schema.PutTables:
 		tables = c.Tables
 	}
-	return lists.Find(tables, func(t *schema.Table) bool {
+	return sliceutil.Find(tables, func(t *schema.Table) bool {
 		old := before.ByID.At(t.ID)
 		return t.Options.Transactions.Changing && old != nil && old.Options.Transactions != t.Options.Transactions
 	})
@@ -72,7 +72,7 @@ func (ss *schemaService) turnOff(ctx context.Context, tables []*schema.Table) er
 		}
 	}
 	if ss.awaitMetadata(ctx, func(s *metadata.State) bool {
-		return lists.All(tables, func(t *schema.Table) bool {
+		return sliceutil.All(tables, func(t *schema.Table) bool {
 			now := s.Schema.ByID.At(t.ID)
 			return now == nil || !now.Transactional()
 		})

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/feed"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
@@ -29,14 +29,14 @@ func (ops *tableOps) Layout() admin.Layout {
 		Moving: !s.meta.AtRest(), Spans: map[string][]admin.Span{}, LateExpiry: ops.folder.Version() >= format.V7,
 		Encrypted: ops.encryption.Encrypts(),
 		Migrating: s.meta.Migration.Keyspaces, Switched: s.meta.Migration.Phase == metadata.Deciding,
-		Feeds: lists.Map(s.meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.meta, f) }),
+		Feeds: sliceutil.Map(s.meta.Feeds, func(f *metadata.Feed) admin.SavedFeed { return feed.Save(s.meta, f) }),
 	}
 	for _, x := range s.topology.Nodes() {
 		if len(x.Tokens) > 0 {
 			l.Nodes = append(l.Nodes, admin.LayoutNode{Host: x.ID, Address: x.Internode.Addr(), DC: x.DC, Up: ops.alive(x)})
 		}
 	}
-	l.Schema = lists.Append(l.Schema, s.snapshot.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
+	l.Schema = sliceutil.Append(l.Schema, s.snapshot.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	for name, p := range s.placements.All() {
 		if !schema.IsOwnSystem(name) {
 			l.Spans[name] = ops.ownSpans(p)

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -191,7 +191,7 @@ func (ops *tableOps) CompactionStats() (admin.CompactionStats, error) {
 	}
 	up := time.Since(ops.started)
 	out.Mean = float64(st.Completed) / max(up.Hours(), 1.0/3600)
-	recent := lists.Count(m.History(), func(e compaction.Entry) bool { return time.Since(e.At) < rateWindow })
+	recent := sliceutil.Count(m.History(), func(e compaction.Entry) bool { return time.Since(e.At) < rateWindow })
 	out.FifteenMinute = float64(recent) / min(rateWindow, max(up, time.Minute)).Minutes()
 	var left int64
 	for _, i := range append(m.Running(), ops.engine.Indexer().Running()...) {

@@ -14,10 +14,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/tableevents"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -163,7 +163,7 @@ func (ops *tableOps) snapshotParcel(t *schema.Table) ([]byte, error) {
 		return metadata.Save(ops.opts.FS, path.Join(ops.opts.Dir, metadataName), ops.folder, ops.self.ID, s)
 	case schemaCarrier(s.Schema).ID:
 		x := savedSchema{Epoch: s.Schema.Epoch}
-		x.Changes = lists.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
+		x.Changes = sliceutil.Append(x.Changes, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 		return json.Marshal(&x)
 	}
 	return nil, nil

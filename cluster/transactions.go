@@ -13,10 +13,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -42,7 +42,7 @@ func (h *transactionHost) voterOptions() transaction.Options {
 		},
 		Nodes: func() []*ring.Node {
 			s := h.metadata()
-			return lists.Filter(s.Topology.Nodes(), func(x *ring.Node) bool { return !s.IsLost(x.ID) })
+			return sliceutil.Filter(s.Topology.Nodes(), func(x *ring.Node) bool { return !s.IsLost(x.ID) })
 		},
 	}
 }

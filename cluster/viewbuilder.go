@@ -11,10 +11,10 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -42,7 +42,7 @@ type viewBuilder struct {
 	stop map[schema.UUID]context.CancelFunc
 	// The field "seen" holds the views of the last schema that the builder has processed. The field is nil until the first schema arrives,
 	// and becomes nil again when forgetViews resets a view.
-	seen *persistent.Map[schema.UUID, *schema.Table]
+	seen *immutable.Map[schema.UUID, *schema.Table]
 }
 
 func newViewBuilder(n *core, px *proxy) *viewBuilder {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -71,7 +71,7 @@ func (b *builder) selectStatement(s *selectStatement) *ast.Select {
 		b.hints(out, s.Hints)
 	}
 	out.Where = s.Where.list
-	out.GroupBy = lists.Append(out.GroupBy, s.GroupBy, func(g selector) ast.Expr { return g.Expr })
+	out.GroupBy = sliceutil.Append(out.GroupBy, s.GroupBy, func(g selector) ast.Expr { return g.Expr })
 	for _, o := range s.OrderBy {
 		order := ast.Order{Column: o.Column.Name, Desc: o.Desc}
 		if o.ANN != nil {
@@ -94,7 +94,7 @@ func intOrNil(v *intValue) ast.Expr {
 
 // names converts the grammar's identifiers to strings.
 func names(in []ident) []string {
-	return lists.Append(nil, in, func(n ident) string { return n.Name })
+	return sliceutil.Append(nil, in, func(n ident) string { return n.Name })
 }
 
 // insert returns the tree of INSERT.
@@ -139,7 +139,7 @@ func conditions(c *ifClause) (exists bool, out []ast.Condition) {
 	if c == nil {
 		return false, nil
 	}
-	out = lists.Append(out, c.Conditions, func(d condition) ast.Condition { return d.Condition })
+	out = sliceutil.Append(out, c.Conditions, func(d condition) ast.Condition { return d.Condition })
 	return c.Exists, out
 }
 
@@ -149,7 +149,7 @@ func (b *builder) delete(s *deleteStatement) *ast.Delete {
 	if out.Using.Timestamp = intOrNil(s.Timestamp); s.Using != nil {
 		out.Using = s.Using.tree()
 	}
-	out.Columns = lists.Append(out.Columns, s.Columns, func(d deletion) ast.Assignment { return d.Assignment })
+	out.Columns = sliceutil.Append(out.Columns, s.Columns, func(d deletion) ast.Assignment { return d.Assignment })
 	out.IfExists, out.If = conditions(s.If)
 	return out
 }
@@ -163,7 +163,7 @@ func (b *builder) batch(s *batchStatement) *ast.Batch {
 	case "COUNTER":
 		out.Kind = cql.CounterBatch
 	}
-	out.Statements = lists.Append(out.Statements, s.Statements, b.modification)
+	out.Statements = sliceutil.Append(out.Statements, s.Statements, b.modification)
 	return out
 }
 

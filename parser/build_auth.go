@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -77,7 +77,7 @@ func (s *listStatement) tree() ast.Statement {
 
 // This method returns the names of the listed permissions. For ALL, the result is empty.
 func (p *permissions) names() (out []string) {
-	return lists.Append(nil, p.List, func(one permission) string { return strings.ToUpper(one.Name + one.Others) })
+	return sliceutil.Append(nil, p.List, func(one permission) string { return strings.ToUpper(one.Name + one.Others) })
 }
 
 func (r *resource) tree() ast.Resource {
@@ -102,7 +102,7 @@ func (r *resource) tree() ast.Resource {
 		return of(ast.AllFunctions, "")
 	case r.Function != nil:
 		out := ast.Resource{Kind: ast.OneFunction, Name: r.Function.Name.Name}
-		out.Args = lists.Append(out.Args, r.Function.Args, func(t typeName) *ast.TypeName { return t.TypeName })
+		out.Args = sliceutil.Append(out.Args, r.Function.Args, func(t typeName) *ast.TypeName { return t.TypeName })
 		return out
 	case r.AllMBeans:
 		return of(ast.AllMBeans, "")
@@ -166,7 +166,7 @@ func (b *builder) roleOptions(in []roleOption) (out ast.RoleOptions) {
 
 // texts converts the grammar's string literals to strings. The result is never nil.
 func texts(in []text) []string {
-	return lists.Map(in, func(t text) string { return t.Text })
+	return sliceutil.Map(in, func(t text) string { return t.Text })
 }
 
 // This method records an error if none of the listed permissions applies to the resource. Source: Parser.g, filterPermissions, and

@@ -1,7 +1,7 @@
 package parser
 
 import (
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -33,5 +33,5 @@ func (s *droppedRoutine) tree(aggregate bool) *ast.DropFunction {
 
 // typeNames converts the grammar's types to the types of the syntax tree.
 func typeNames(list []typeName) (out []*ast.TypeName) {
-	return lists.Append(nil, list, func(t typeName) *ast.TypeName { return t.TypeName })
+	return sliceutil.Append(nil, list, func(t typeName) *ast.TypeName { return t.TypeName })
 }

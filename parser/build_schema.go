@@ -2,7 +2,7 @@ package parser
 
 import (
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -72,7 +72,7 @@ func (b *builder) createTable(s *createTable) *ast.CreateTable {
 
 // orderOf converts the grammar's clustering orders to the form of the syntax tree.
 func orderOf(list []clusteringOrder) []ast.ClusteringOrder {
-	return lists.Append(nil, list, func(o clusteringOrder) ast.ClusteringOrder {
+	return sliceutil.Append(nil, list, func(o clusteringOrder) ast.ClusteringOrder {
 		return ast.ClusteringOrder{Column: o.Column.Name, Desc: o.Desc}
 	})
 }
@@ -106,7 +106,7 @@ func maskOf(m *mask) *ast.Mask {
 	if m.Default {
 		return &ast.Mask{Default: true}
 	}
-	return &ast.Mask{Func: m.Func.Name, Args: lists.Append(nil, m.Args, func(t term) ast.Expr { return t.Expr })}
+	return &ast.Mask{Func: m.Func.Name, Args: sliceutil.Append(nil, m.Args, func(t term) ast.Expr { return t.Expr })}
 }
 
 // createIndex returns the tree of CREATE INDEX. It removes OPTIONS from the properties.
@@ -190,7 +190,7 @@ func (b *builder) alterTable(s *alterTable, text string) *ast.AlterTable {
 
 // renames converts the grammar's RENAME pairs to the form of the syntax tree.
 func renames(r *alterRename) []ast.Rename {
-	return lists.Append(nil, r.Renames, func(p renamePair) ast.Rename { return ast.Rename{From: p.From.Name, To: p.To.Name} })
+	return sliceutil.Append(nil, r.Renames, func(p renamePair) ast.Rename { return ast.Rename{From: p.From.Name, To: p.To.Name} })
 }
 
 // alterUserType returns the tree of ALTER TYPE.

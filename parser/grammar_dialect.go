@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -35,7 +35,7 @@ type deleteUsingPart struct {
 
 func (u *deleteUsing) tree() ast.Using {
 	var all usingClause
-	all.Parts = lists.Append(all.Parts, u.Parts, func(p deleteUsingPart) usingPart { return usingPart{Timestamp: p.Timestamp, Timeout: p.Timeout} })
+	all.Parts = sliceutil.Append(all.Parts, u.Parts, func(p deleteUsingPart) usingPart { return usingPart{Timestamp: p.Timestamp, Timeout: p.Timeout} })
 	return using(&all)
 }
 
@@ -69,7 +69,7 @@ func (b *builder) hints(out *ast.Select, s *indexHints) {
 			b.refuse(syntaxError("Multiple definitions for property '" + strings.ToLower(h.Kind[1:]) + "'"))
 			return
 		}
-		*into[h.Kind] = lists.Append(nil, h.Names, hintedIndex.tree)
+		*into[h.Kind] = sliceutil.Append(nil, h.Names, hintedIndex.tree)
 		delete(into, h.Kind)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -112,7 +112,7 @@ func (b *builder) parse(s *stream) (ast.Statement, error) {
 
 // literals returns the values of the literal tokens.
 func literals(text string, toks []Token) []Literal {
-	n := lists.Count(toks, func(t Token) bool { return t.Kind.isLiteral() })
+	n := sliceutil.Count(toks, func(t Token) bool { return t.Kind.isLiteral() })
 	if n == 0 {
 		return nil
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // Shape appends the shape of a statement to dst, and its literals to lits. The shape is the statement's text in a normal form, and is not

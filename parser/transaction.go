@@ -7,7 +7,7 @@ import (
 	"github.com/alecthomas/participle/v2"
 	"github.com/alecthomas/participle/v2/lexer"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -245,7 +245,7 @@ func (b *builder) transaction(s *transactionStatement, text string) *ast.Transac
 	if s.If == nil {
 		writes = s.Plain.Writes
 	} else {
-		out.If, writes = lists.Map(s.If.Tests, func(t test) ast.Test { return t.Test }), s.If.Writes
+		out.If, writes = sliceutil.Map(s.If.Tests, func(t test) ast.Test { return t.Test }), s.If.Writes
 	}
 	for _, w := range writes {
 		out.Writes = append(out.Writes, placed(b.modification(w.Write), &lines, w.Start))

@@ -4,9 +4,9 @@ import (
 	"cmp"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -136,8 +136,8 @@ func (s *scope) createTable(st *ast.CreateTable) (definition, error) {
 	if err == nil {
 		def.With, err = s.tableProperties(st.With)
 	}
-	def.Keys = lists.Append(def.Keys, st.Keys, func(k ast.PrimaryKey) schema.KeyDef { return schema.KeyDef(k) })
-	def.Order = lists.Append(def.Order, st.Order, func(o ast.ClusteringOrder) schema.OrderDef { return schema.OrderDef(o) })
+	def.Keys = sliceutil.Append(def.Keys, st.Keys, func(k ast.PrimaryKey) schema.KeyDef { return schema.KeyDef(k) })
+	def.Order = sliceutil.Append(def.Order, st.Order, func(o ast.ClusteringOrder) schema.OrderDef { return schema.OrderDef(o) })
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.CreateTable(n, e, def) }, err
 }
 
@@ -162,7 +162,7 @@ func (s *scope) alterTable(st *ast.AlterTable) (definition, error) {
 func (s *scope) createType(st *ast.CreateType) (definition, error) {
 	ks, name, err := s.qualify(st.Type)
 	def := schema.TypeDef{Keyspace: ks, Name: name, IfNotExists: st.IfNotExists, Fields: st.Fields}
-	def.Types = lists.Append(def.Types, st.Types, typeRef)
+	def.Types = sliceutil.Append(def.Types, st.Types, typeRef)
 	return func(n *schema.Snapshot, _ *schema.Env) (schema.Result, error) { return schema.CreateType(n, def) }, err
 }
 
@@ -181,7 +181,7 @@ func (s *scope) createIndex(st *ast.CreateIndex) (definition, error) {
 		Keyspace: ks, Table: name, Name: st.Name, IfNotExists: st.IfNotExists, Custom: st.Custom,
 		Using: st.Using, HasUsing: st.HasUsing, Options: st.Options,
 	}
-	def.Targets = lists.Append(def.Targets, st.Targets, func(t ast.IndexTarget) schema.TargetDef { return schema.TargetDef(t) })
+	def.Targets = sliceutil.Append(def.Targets, st.Targets, func(t ast.IndexTarget) schema.TargetDef { return schema.TargetDef(t) })
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) { return schema.CreateIndex(n, e, def) }, err
 }
 
@@ -198,7 +198,7 @@ func (s *scope) columnDefs(cols []ast.ColumnDef) ([]schema.ColumnDef, error) {
 }
 
 func renames(list []ast.Rename) []schema.Rename {
-	return lists.Map(list, func(r ast.Rename) schema.Rename { return schema.Rename(r) })
+	return sliceutil.Map(list, func(r ast.Rename) schema.Rename { return schema.Rename(r) })
 }
 
 func properties(list []ast.Property) []schema.Property {
@@ -221,7 +221,7 @@ func typeRef(t *ast.TypeName) *schema.TypeRef {
 		return nil
 	}
 	r := &schema.TypeRef{Keyspace: t.Keyspace, Name: t.Name, IsUser: t.IsUser, Frozen: t.Frozen, Dim: t.Dim, Class: t.Class}
-	r.Params = lists.Append(r.Params, t.Params, typeRef)
+	r.Params = sliceutil.Append(r.Params, t.Params, typeRef)
 	return r
 }
 

@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -107,12 +107,12 @@ func (s *scope) groupCall(p *SelectPlan, g *Grouping, x *callSelectable) (*schem
 	if err != nil {
 		return nil, err
 	}
-	columns := lists.Append(nil, b.used, func(i int) *schema.Column { return b.fetch[i].Column })
+	columns := sliceutil.Append(nil, b.used, func(i int) *schema.Column { return b.fetch[i].Column })
 	switch {
 	case len(columns) == 0:
 		return nil, cql.Invalidf("GROUP BY functions must have one clustering column name as parameter")
 	case len(columns) > 1:
-		names := lists.Map(columns, func(c *schema.Column) string { return types.QuoteIdent(c.Name) })
+		names := sliceutil.Map(columns, func(c *schema.Column) string { return types.QuoteIdent(c.Name) })
 		return nil, cql.Invalidf("GROUP BY functions accept only one clustering column as parameter, got: %s",
 			strings.Join(names, ","))
 	case columns[0].Kind != schema.Clustering:

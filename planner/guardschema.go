@@ -7,9 +7,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -181,7 +181,7 @@ func (c *schemaGuard) counts() (keyspaces, tables int) {
 // ignore. It must run before the other checks, because it overwrites c.err.
 func (c *schemaGuard) properties(with []ast.Property) []ast.Property {
 	var names, ignored []string
-	names = lists.Append(names, with, func(p ast.Property) string { return p.Name })
+	names = sliceutil.Append(names, with, func(p ast.Property) string { return p.Name })
 	ignored, c.err = c.g.Properties(names)
 	return slices.DeleteFunc(slices.Clone(with), func(p ast.Property) bool { return slices.Contains(ignored, p.Name) })
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -23,8 +23,8 @@ func (s *scope) indexHints(st *ast.Select) (h indexHints, err error) {
 	if h.excluded, err = s.indexesNamed(st.Excluded); err != nil {
 		return h, err
 	}
-	if both := lists.Filter(h.included, func(x *schema.Index) bool { return slices.Contains(h.excluded, x) }); len(both) > 0 {
-		names := lists.Map(both, func(x *schema.Index) string { return x.Name })
+	if both := sliceutil.Filter(h.included, func(x *schema.Index) bool { return slices.Contains(h.excluded, x) }); len(both) > 0 {
+		names := sliceutil.Map(both, func(x *schema.Index) string { return x.Name })
 		slices.Sort(names)
 		return h, cql.Invalidf("Indexes cannot be both included and excluded: %s", strings.Join(names, ","))
 	}
@@ -56,7 +56,7 @@ func (h indexHints) allowed(t *schema.Table) *schema.Table {
 // withIndexes returns a copy of t that has only the indexes that the callback "keep" accepts. The copy is only for planning.
 func withIndexes(t *schema.Table, keep func(*schema.Index) bool) *schema.Table {
 	copied := *t
-	copied.Indexes = lists.Filter(t.Indexes, keep)
+	copied.Indexes = sliceutil.Filter(t.Indexes, keep)
 	return &copied
 }
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
 )
@@ -56,7 +56,7 @@ func (s *scope) beginMasks() {
 func newMasker(k *schema.Keyspace, c *schema.Column) *masker {
 	m := &masker{args: c.Mask.Values}
 	args := []function.Arg{typedArg(c.Type)}
-	args = lists.Append(args, c.Mask.Types, typedArg)
+	args = sliceutil.Append(args, c.Mask.Types, typedArg)
 	m.fn, m.err = function.Resolve(c.Mask.Keyspace, c.Mask.Name, args, c.Type, usersOf(k, c.Mask.Keyspace, c.Mask.Name)...)
 	if m.err != nil || m.fn == nil || m.fn.IsAggregate() || m.fn.Return.String() != c.Type.String() {
 		m.fn, m.err = nil, cql.Invalidf("Unable to find masking function for %s, no declared function matches the signature %s", c.Name, c.Mask)

@@ -6,11 +6,11 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
 )
@@ -78,7 +78,7 @@ type Plan struct {
 func (p *Plan) InnerTables() []*schema.Table {
 	switch body := p.Body.(type) {
 	case *BatchPlan:
-		return lists.Map(body.Statements, func(m *ModificationPlan) *schema.Table { return m.Table })
+		return sliceutil.Map(body.Statements, func(m *ModificationPlan) *schema.Table { return m.Table })
 	case *TransactionPlan:
 		return body.Tables
 	}

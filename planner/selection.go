@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 )
 
@@ -286,7 +286,7 @@ func (s *scope) selectableList(items []ast.Expr) ([]selectable, error) {
 
 // namesOf joins the names of the items.
 func namesOf(list []selectable) string {
-	return strings.Join(lists.Map(list, selectable.name), ", ")
+	return strings.Join(sliceutil.Map(list, selectable.name), ", ")
 }
 
 func columnsOf(f func(*schema.Column), lists ...[]selectable) {

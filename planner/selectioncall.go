@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
 )
@@ -110,7 +110,7 @@ func (s *scope) callSelectable(e *ast.Call) (selectable, error) {
 // resolveSelection returns the function for a call in a selection.
 func (s *scope) resolveSelection(ks, name string, args []selectable) (*function.Function, error) {
 	var refused error
-	list := lists.Map(args, func(x selectable) function.Arg { return s.functionArg(x, &refused) })
+	list := sliceutil.Map(args, func(x selectable) function.Arg { return s.functionArg(x, &refused) })
 	for _, a := range list {
 		if a.Type != nil && a.Type.Kind == types.Vector {
 			listsBecomeVectors(args, list, a.Type.Elems[0])

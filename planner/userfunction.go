@@ -6,9 +6,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
 )
@@ -47,7 +47,7 @@ func functionNeed(p auth.Permission, f *schema.Function) auth.Need {
 }
 
 func typeRefs(list []*ast.TypeName) []*schema.TypeRef {
-	return lists.Map(list, typeRef)
+	return sliceutil.Map(list, typeRef)
 }
 
 func (s *scope) routine(n ast.Name, orReplace, ifNotExists bool, args []*ast.TypeName) (schema.RoutineDef, error) {

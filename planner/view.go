@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner/function"
 )
@@ -35,7 +35,7 @@ func (s *scope) createView(st *ast.CreateView) (definition, error) {
 		}
 		def.Columns = append(def.Columns, c)
 	}
-	def.Order = lists.Append(def.Order, st.Order, func(o ast.ClusteringOrder) schema.OrderDef { return schema.OrderDef(o) })
+	def.Order = sliceutil.Append(def.Order, st.Order, func(o ast.ClusteringOrder) schema.OrderDef { return schema.OrderDef(o) })
 	env := s.env
 	return func(n *schema.Snapshot, e *schema.Env) (schema.Result, error) {
 		def := def

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -203,7 +203,7 @@ func lastRestriction(list []*restriction) *restriction {
 // Classic indexes support only equality, CONTAINS, CONTAINS KEY and map entries. Source: SecondaryIndexManager,
 // CassandraIndex.supportsExpression.
 func (r *Restrictions) supporting(x *restriction) *schema.Index {
-	if index := lists.Find(r.Table.Indexes, x.servedBy); index != nil {
+	if index := sliceutil.Find(r.Table.Indexes, x.servedBy); index != nil {
 		return index
 	}
 	return r.attachedTo(x)

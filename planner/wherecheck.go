@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -81,7 +81,7 @@ func (r *Restrictions) searchesVector() bool {
 
 // otherNames returns the names of the restricted columns outside of the primary key.
 func (r *Restrictions) otherNames() string {
-	return strings.Join(lists.Map(r.sortedOther(), func(x *restriction) string { return x.columns[0].Name }), ", ")
+	return strings.Join(sliceutil.Map(r.sortedOther(), func(x *restriction) string { return x.columns[0].Name }), ", ")
 }
 
 // sortedOther returns the restrictions outside of the primary key, sorted by column name. Source: RestrictionSet.

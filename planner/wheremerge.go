@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // mergeAt adds the restriction x to a list that is indexed by column position. It first merges x with any restrictions that its columns
@@ -107,5 +107,5 @@ func mergeBounds(m, old, x *restriction, name func() string) error {
 
 // inCommon returns the columns that both restrictions have.
 func inCommon(a, b *restriction) []*schema.Column {
-	return lists.Filter(a.columns, func(c *schema.Column) bool { return slices.Contains(b.columns, c) })
+	return sliceutil.Filter(a.columns, func(c *schema.Column) bool { return slices.Contains(b.columns, c) })
 }

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -316,13 +316,13 @@ func (s *scope) tokenRelation(rel *ast.Relation) (*restriction, error) {
 
 // columnList joins the names of columns.
 func columnList(columns []*schema.Column, separator string) string {
-	return strings.Join(lists.Map(columns, func(c *schema.Column) string { return c.Name }), separator)
+	return strings.Join(sliceutil.Map(columns, func(c *schema.Column) string { return c.Name }), separator)
 }
 
 // relationText returns a relation as printed in error messages. Source: toString of SingleColumnRelation and similar
 // classes.
 func relationText(rel *ast.Relation) string {
-	left := strings.Join(lists.Map(rel.Columns, types.QuoteIdent), ", ")
+	left := strings.Join(sliceutil.Map(rel.Columns, types.QuoteIdent), ", ")
 	switch {
 	case rel.Token:
 		left = "token(" + left + ")"
@@ -337,7 +337,7 @@ func relationText(rel *ast.Relation) string {
 	case rel.Op == ast.Between:
 		right = termText(rel.Values[0]) + " AND " + termText(rel.Values[1])
 	case rel.Values != nil:
-		right = "(" + strings.Join(lists.Map(rel.Values, termText), ", ") + ")"
+		right = "(" + strings.Join(sliceutil.Map(rel.Values, termText), ", ") + ")"
 	case rel.Value != nil:
 		right = termText(rel.Value)
 	case rel.Op == ast.IsNotNull:

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -38,7 +38,7 @@ func errLike(rel *ast.Relation) error {
 
 // likeIndexes returns the SASI indexes on column c that can serve LIKE. Each of them may support only some kinds of pattern.
 func likeIndexes(t *schema.Table, c *schema.Column) (list []*schema.Index) {
-	return lists.Filter(t.Indexes, func(x *schema.Index) bool {
+	return sliceutil.Filter(t.Indexes, func(x *schema.Index) bool {
 		return x.Column == c && x.SASI != nil && x.SASI.Literal && c.Type.IsString()
 	})
 }

@@ -6,8 +6,8 @@ import (
 	"path"
 	"testing"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -53,7 +53,7 @@ func TestDecidedWriteLargerThanSegment(t *testing.T) {
 			t.Fatal(err)
 		}
 		restored, _ := mustOpen(t, "/new", Options{FS: mem, SegmentSize: minSegment}, table)
-		if _, err := restored.Restore(t.Context(), math.MaxInt64, named(lists.Map(names, func(name string) string { return path.Join("/backup", name) }))); err != nil {
+		if _, err := restored.Restore(t.Context(), math.MaxInt64, named(sliceutil.Map(names, func(name string) string { return path.Join("/backup", name) }))); err != nil {
 			t.Fatal(err)
 		}
 		if got := readAll(t, restored, everythingOf(table)); got != rows+2 {

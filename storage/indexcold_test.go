@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -299,7 +299,7 @@ func TestIndexesShareDescriptors(t *testing.T) {
 	if n := countRows(t, e, rd); n != 160 || disk.open.Load() > 2 {
 		t.Errorf("%d rows, with %d open index files", n, disk.open.Load())
 	}
-	searched := lists.Map(e.tables.Get(s.ID).Current().Files(), (*table.File).Indexes)
+	searched := sliceutil.Map(e.tables.Get(s.ID).Current().Files(), (*table.File).Indexes)
 	it, err := e.Read(t.Context(), rd)
 	if err = errors.Join(err, e.RebuildIndex(t.Context(), s.ID, s.Indexes[0].Name)); err != nil {
 		t.Fatal(err)

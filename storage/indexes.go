@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/table"
@@ -20,7 +20,7 @@ func (e *Engine) IndexTables(id schema.UUID) []*schema.Table {
 	if st == nil {
 		return nil
 	}
-	return lists.Append(nil, st.Current().IndexStores(), (*table.Store).Schema)
+	return sliceutil.Append(nil, st.Current().IndexStores(), (*table.Store).Schema)
 }
 
 // BuildIndex fills a new classic (not storage-attached) secondary index from the table's data, and returns when reads can use the index.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/invariant"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/invariant"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/table"
 )
@@ -124,7 +124,7 @@ func (e *Engine) checkMemory() int64 {
 	var active, frozen int64
 	for _, st := range e.tables.Busy() {
 		v := st.Current()
-		frozen += lists.Sum(v.Frozen, (*table.Memtable).Size)
+		frozen += sliceutil.Sum(v.Frozen, (*table.Memtable).Size)
 		if n, dirty := v.Active(); dirty {
 			active += n
 			list = append(list, sized{st, n})
@@ -164,7 +164,7 @@ func (e *Engine) checkLog() {
 	if seq == 0 {
 		return
 	}
-	stores := lists.Filter(e.tables.Busy(), func(st *table.Store) bool {
+	stores := sliceutil.Filter(e.tables.Busy(), func(st *table.Store) bool {
 		first := st.Current().Mem.First()
 		return first != 0 && first <= seq
 	})

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/table"
@@ -94,7 +94,7 @@ func (e *Engine) discard(list []*table.Store) {
 		for _, st := range list {
 			e.transfers.Abandon(st)
 		}
-		e.root.RemoveDropped(lists.Map(list, func(st *table.Store) string { return st.Dir })...)
+		e.root.RemoveDropped(sliceutil.Map(list, func(st *table.Store) string { return st.Dir })...)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // Root and the user that runs the node need no login, so the server has to recognize these two users. The owner of a TCP connection proves

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // sendProfile serves a profile in the same way as net/http/pprof. That package is not imported, because it would add its handlers to the

@@ -6,7 +6,7 @@ import (
 	"runtime/pprof"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // ProfileVerb takes a CPU profile of the process. It needs no method of the node.

@@ -2,7 +2,7 @@
 // unsafe and how to fix it. The package does no I/O and keeps no state. docs/production.md lists the checks.
 //
 // Within this module, the package may import only cluster/admin, cluster/ring, cluster/internal/stuck, cql, cql/guardrail, and small
-// utilities such as cql/lists.
+// utilities such as internal/sliceutil.
 package checkup
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Cluster holds what the node that runs the checkup has collected about the cluster.
@@ -127,7 +127,7 @@ const (
 // Judge runs all checks.
 func Judge(c *Cluster) admin.Checkup {
 	out := admin.Checkup{Verdict: admin.Safe}
-	silent := addresses(lists.Filter(c.Nodes, func(n Node) bool { return n.Facts == nil }))
+	silent := addresses(sliceutil.Filter(c.Nodes, func(n Node) bool { return n.Facts == nil }))
 	for _, check := range checks {
 		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 {
 			continue
@@ -166,13 +166,13 @@ func unsafe(problem, fix, command string) admin.Finding {
 
 // answered returns the nodes that have reported their facts.
 func (c *Cluster) answered() []Node {
-	return lists.Filter(c.Nodes, func(n Node) bool { return n.Facts != nil })
+	return sliceutil.Filter(c.Nodes, func(n Node) bool { return n.Facts != nil })
 }
 
 // onNodes returns a single finding that covers all nodes for which isUnsafe returns true, or nil if there are no such nodes. The parameter
 // "problem" is a format string, with one %s for the addresses of the nodes.
 func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, fix, command string) []admin.Finding {
-	nodes := lists.Filter(c.answered(), func(n Node) bool { return isUnsafe(n.Facts) })
+	nodes := sliceutil.Filter(c.answered(), func(n Node) bool { return isUnsafe(n.Facts) })
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (c *Cluster) onNodes(isUnsafe func(*Facts) bool, problem, fix, command stri
 }
 
 func addresses(nodes []Node) []string {
-	return lists.Map(nodes, func(n Node) string { return n.Address })
+	return sliceutil.Map(nodes, func(n Node) string { return n.Address })
 }
 
 // inWords joins names in the form "a, b and c". A list with more than maxNames entries is shortened. The list must not be empty.

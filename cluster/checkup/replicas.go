@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // RolesKeyspace holds the roles and their permissions.
@@ -115,7 +115,7 @@ func crowdedRack(p *ring.Placement, dc string) (rack string, held, of int) {
 
 // owners returns the nodes of a data center that have tokens.
 func owners(t *ring.Topology, dc string) []*ring.Node {
-	return lists.Filter(t.Nodes(), func(x *ring.Node) bool { return x.DC == dc && len(x.Tokens) > 0 })
+	return sliceutil.Filter(t.Nodes(), func(x *ring.Node) bool { return x.DC == dc && len(x.Tokens) > 0 })
 }
 
 func byRack(nodes []*ring.Node) map[string]int {
@@ -133,8 +133,8 @@ const changeReplication = "Change the replication. The nodes then copy the rows 
 // statement lists all data centers.
 func alter(keyspace string, p *ring.Placement) string {
 	s, t := p.Strategy, p.Topology
-	centers := lists.Filter(t.DataCenters(), func(dc string) bool { return s.PerDC[dc] > 0 })
-	if keyspace == RolesKeyspace || lists.Sum(centers, func(dc string) int { return len(owners(t, dc)) }) < min(enough, t.Size()) {
+	centers := sliceutil.Filter(t.DataCenters(), func(dc string) bool { return s.PerDC[dc] > 0 })
+	if keyspace == RolesKeyspace || sliceutil.Sum(centers, func(dc string) int { return len(owners(t, dc)) }) < min(enough, t.Size()) {
 		centers = t.DataCenters()
 	}
 	var factors strings.Builder

@@ -2,7 +2,7 @@
 // node runs. Tests and helenus demo use it. The package also offers Pipes, which connects clients to a server in the same process without
 // any network.
 //
-// Within this module, the package may import only small utilities such as cql/lists.
+// Within this module, the package may import only small utilities such as internal/sliceutil.
 package faultnet
 
 import (

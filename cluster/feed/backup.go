@@ -7,8 +7,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Save returns the definition of a feed for a backup.
@@ -26,7 +26,7 @@ func PlanRestore(s *metadata.State, saved admin.SavedFeed, at Site) (*metadata.F
 		return nil, nil
 	}
 	d := &schema.FeedDef{Name: saved.Name, Sink: saved.Sink}
-	d.Tables = lists.Map(saved.Tables, func(t [2]string) schema.FeedTable { return schema.FeedTable{Keyspace: t[0], Name: t[1]} })
+	d.Tables = sliceutil.Map(saved.Tables, func(t [2]string) schema.FeedTable { return schema.FeedTable{Keyspace: t[0], Name: t[1]} })
 	for name, value := range saved.Options {
 		if name != "datacenter" || slices.ContainsFunc(s.Topology.Nodes(), func(n *ring.Node) bool { return n.DC == value }) {
 			d.With = append(d.With, schema.Property{Name: name, Value: value})

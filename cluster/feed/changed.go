@@ -6,8 +6,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
@@ -79,7 +79,7 @@ func (x *round) changedPartitions() ([]job, error) {
 			return nil, err
 		}
 	}
-	return lists.Map(all, func(c *changed) job {
+	return sliceutil.Map(all, func(c *changed) job {
 		slices.SortFunc(c.rows, c.compare)
 		c.rows = slices.CompactFunc(c.rows, func(a, b [][]byte) bool { return c.compare(a, b) == 0 })
 		c.ranges = slices.DeleteFunc(c.ranges, func(r deletedRange) bool { return r.IsEmpty(c.table) })
@@ -103,7 +103,7 @@ func (c *changed) next(*round) (*request.Read, ring.Token) {
 			rd.Slices[0].Start = row.Bound{Values: c.after}
 		}
 	case len(c.table.Clustering) > 0:
-		rd.Slices = lists.Append([]row.Slice{}, c.rows[:min(len(c.rows), rowsPerRead)], func(clustering [][]byte) row.Slice {
+		rd.Slices = sliceutil.Append([]row.Slice{}, c.rows[:min(len(c.rows), rowsPerRead)], func(clustering [][]byte) row.Slice {
 			at := row.Bound{Values: clustering, Inclusive: true}
 			return row.Slice{Start: at, End: at}
 		})

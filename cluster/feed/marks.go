@@ -6,8 +6,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // markEvery is how often a runner begins a resolved mark.
@@ -48,14 +48,14 @@ type marks struct {
 func (ms *marks) observe(x *round) *mark {
 	level, m := x.markLevel(), ms.pending
 	sameRun := func(n *ring.Node) bool { return m.ends[n.ID] != nil && m.ends[n.ID].Life == x.answers[n.ID].Life }
-	if m != nil && (level != m.level || len(m.ends) != len(x.nodes) || !lists.All(x.nodes, sameRun)) {
+	if m != nil && (level != m.level || len(m.ends) != len(x.nodes) || !sliceutil.All(x.nodes, sameRun)) {
 		m, ms.pending = nil, nil
 	}
 	ms.hurries = slices.ContainsFunc(leavers(x.state), func(id schema.UUID) bool { return x.answers[id] != nil && !slices.Contains(x.feed.Cleared, id) })
 	switch {
 	case m == nil && level != "" && (ms.hurries || x.env.Now().Sub(ms.began) >= markEvery):
 		ms.pending, ms.began = &mark{at: x.began, level: level, state: x.state, ends: x.answers}, x.env.Now()
-	case m == nil || !lists.All(x.nodes, func(n *ring.Node) bool { return x.peers[n.ID].delivered.Covers(m.ends[n.ID].End) }):
+	case m == nil || !sliceutil.All(x.nodes, func(n *ring.Node) bool { return x.peers[n.ID].delivered.Covers(m.ends[n.ID].End) }):
 	case !m.second:
 		m.second, m.ends = true, x.answers
 	default:
@@ -93,7 +93,7 @@ func leavers(s *metadata.State) (out []schema.UUID) {
 func (ms *marks) delivered(r *runner, m *mark) {
 	ms.pending, ms.resolved = nil, m.at.Unix()
 	r.report.Resolved, r.report.Level = m.at.UnixMilli(), m.level
-	ms.cleared = lists.Filter(leavers(m.state), func(id schema.UUID) bool { return m.ends[id] != nil })
+	ms.cleared = sliceutil.Filter(leavers(m.state), func(id schema.UUID) bool { return m.ends[id] != nil })
 	if m.level == levelAll {
 		ms.complete, ms.settled = ms.resolved, m.state.EndedMoves()
 	}

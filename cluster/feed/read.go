@@ -9,7 +9,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -96,7 +96,7 @@ func (x *round) read(rd *request.Read, at ring.Token, done func(*answer.Answer, 
 		later(nil, errStaleTerm)
 		return
 	}
-	nodes := lists.Filter(p.Writers(at), func(n *ring.Node) bool { return !x.lacks(n) })
+	nodes := sliceutil.Filter(p.Writers(at), func(n *ring.Node) bool { return !x.lacks(n) })
 	// The majorities are checked again, because the ring may have changed since the round began.
 	err := cmp.Or(x.checkMajority(rd.Table, p.Replicas(at)), x.checkMajority(rd.Table, cmp.Or(p.Other(), p).Replicas(at)))
 	if len(ring.InDC(p.Replicas(at), x.feed.Home)) == 0 {

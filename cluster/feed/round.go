@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/notice"
 )
 
@@ -38,9 +38,9 @@ type round struct {
 
 func (r *runner) newRound(state *metadata.State) *round {
 	f := state.Feed(r.name)
-	r.budget.batch = cmp.Or(r.opts.Batch, usualBatch) / lists.Count(r.watches, func(w *watch) bool { return w.runner != nil })
+	r.budget.batch = cmp.Or(r.opts.Batch, usualBatch) / sliceutil.Count(r.watches, func(w *watch) bool { return w.runner != nil })
 	return &round{
-		runner: r, state: state, feed: f, tables: lists.Map(f.Tables, r.opts.Table), began: r.opts.Trusted(),
+		runner: r, state: state, feed: f, tables: sliceutil.Map(f.Tables, r.opts.Table), began: r.opts.Trusted(),
 		answers: map[schema.UUID]*fetched{}, scanned: map[schema.UUID]scanPlace{},
 	}
 }
@@ -72,14 +72,14 @@ func (x *round) fetch() {
 		x.fail(errStaleTerm) // the feed and a table have just been dropped
 		return
 	}
-	asked := lists.Filter(x.state.HomeOf(x.feed), func(n *ring.Node) bool {
+	asked := sliceutil.Filter(x.state.HomeOf(x.feed), func(n *ring.Node) bool {
 		if x.peers[n.ID] == nil {
 			x.peers[n.ID] = new(peer)
 		}
 		return x.opts.Alive(n) && !x.state.IsLost(n.ID) && !x.env.Now().Before(x.peers[n.ID].benched)
 	})
 	x.ask(messaging.FeedFetch, asked, fetchTime, x.take, func() {
-		x.nodes = lists.Filter(asked, func(n *ring.Node) bool { return x.answers[n.ID] != nil })
+		x.nodes = sliceutil.Filter(asked, func(n *ring.Node) bool { return x.answers[n.ID] != nil })
 		if err := x.checkMajorities(); err != nil {
 			x.fail(err)
 			return
@@ -142,7 +142,7 @@ func (x *round) checkMajorities() error {
 // checkMajority returns an error unless a majority of those replicas that are in the feed's home has answered.
 func (x *round) checkMajority(t *schema.Table, set []*ring.Node) error {
 	replicas := ring.InDC(set, x.feed.Home)
-	if missing := lists.Filter(replicas, x.lacks); len(missing) > 0 && 2*len(missing) >= len(replicas) {
+	if missing := sliceutil.Filter(replicas, x.lacks); len(missing) > 0 && 2*len(missing) >= len(replicas) {
 		return fmt.Errorf("no majority of the replicas of %s.%s answers: %w", t.Keyspace, t.Name, x.whyMissing(missing[0]))
 	}
 	return nil
@@ -269,7 +269,7 @@ func (x *round) flush(then func()) {
 				x.sinkFailed(err)
 				return
 			}
-			x.report.Sent += int64(lists.Count(x.batch, func(m envelope.Message) bool { return m.Op != envelope.Resolved }))
+			x.report.Sent += int64(sliceutil.Count(x.batch, func(m envelope.Message) bool { return m.Op != envelope.Resolved }))
 			x.batch, x.bytes = nil, 0
 			then()
 		})

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/feed/envelope"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/private"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -122,7 +122,7 @@ func (r *runner) fail(err error) {
 		r.bench(r.peers[x.Node.ID], err)
 	}
 	if r.sent.clear(); r.report.Error == "" && !errors.Is(err, coordinator.ErrTruncating) {
-		r.opts.Log.WarnContext(private.Quoting(waitsText+" nodetool feeds tells why"), waitsText, slog.String("feed", r.name), slog.Any("reason", err))
+		r.opts.Log.WarnContext(redact.Quoting(waitsText+" nodetool feeds tells why"), waitsText, slog.String("feed", r.name), slog.Any("reason", err))
 	}
 	r.report.Error, r.report.LastError = err.Error(), err.Error()
 	r.after(r.retry.Next())

@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/request"
@@ -147,7 +147,7 @@ func (s *Service) Look() {
 		if w.term != f.Term {
 			w.term, w.heard = f.Term, s.env.Now()
 		}
-		if progress := fmt.Sprint(f.Resolved, lists.Map(f.Scans, scanText)); progress != w.progress {
+		if progress := fmt.Sprint(f.Resolved, sliceutil.Map(f.Scans, scanText)); progress != w.progress {
 			w.progress, w.progressed = progress, s.env.Now()
 		}
 		s.failIfLate(w, f)
@@ -167,7 +167,7 @@ func scanText(x metadata.Scan) string {
 }
 
 func (s *Service) watchOf(name string) *watch {
-	return lists.Find(s.watches, func(w *watch) bool { return w.name == name })
+	return sliceutil.Find(s.watches, func(w *watch) bool { return w.name == name })
 }
 
 func (w *watch) stop() {
@@ -212,7 +212,7 @@ func (s *Service) takeOverIfFree(w *watch, f *metadata.Feed, state *metadata.Sta
 	if f.State != metadata.FeedRunning || w.runner != nil || w.proposing || !s.opts.Serving() {
 		return
 	}
-	rank := slices.IndexFunc(lists.Filter(state.HomeOf(f), s.opts.Alive), func(n *ring.Node) bool { return n.ID == s.opts.Self })
+	rank := slices.IndexFunc(sliceutil.Filter(state.HomeOf(f), s.opts.Alive), func(n *ring.Node) bool { return n.ID == s.opts.Self })
 	patience := takeOverAfter + time.Duration(min(rank, maxRank))*tickEvery
 	if rank < 0 || f.Runner != s.opts.Self && s.env.Now().Sub(w.heard) < patience {
 		return

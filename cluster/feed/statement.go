@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Site is what a statement about a feed needs to know of the node that runs it.
@@ -161,14 +161,14 @@ func setOption(f *metadata.Feed, p schema.Property) (err error) {
 
 // tablesOf returns the keyspace and the name of each of a feed's tables.
 func tablesOf(s *metadata.State, f *metadata.Feed) [][2]string {
-	return lists.Map(f.Tables, func(id schema.UUID) [2]string {
+	return sliceutil.Map(f.Tables, func(id schema.UUID) [2]string {
 		t := s.Schema.ByID.At(id)
 		return [2]string{t.Keyspace, t.Name}
 	})
 }
 
 func tableNames(s *metadata.State, f *metadata.Feed) []string {
-	return lists.Map(tablesOf(s, f), func(t [2]string) string { return cql.QuoteIdent(t[0]) + "." + cql.QuoteIdent(t[1]) })
+	return sliceutil.Map(tablesOf(s, f), func(t [2]string) string { return cql.QuoteIdent(t[0]) + "." + cql.QuoteIdent(t[1]) })
 }
 
 // Describe returns the statement that creates a feed.

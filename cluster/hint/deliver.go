@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 func (k *Keeper) deliverLater() {
@@ -182,7 +182,7 @@ func (k *Keeper) Pending() []Pending {
 		p.Bytes += f.size - f.read
 		p.Newest = at
 	}
-	return lists.Map(sortedIDs(kept), func(id schema.UUID) Pending { return *kept[id] })
+	return sliceutil.Map(sortedIDs(kept), func(id schema.UUID) Pending { return *kept[id] })
 }
 
 // Counts returns how many hints were stored and how many were delivered.

@@ -13,7 +13,7 @@
 // version. Integers are little-endian. Mutations are encoded by request.EncodeMutations.
 //
 // Within this module, the package may import only cluster/messaging, cql/schema, storage/format, storage/vfs, and small utilities such as
-// cql/lists. Source: org.apache.cassandra.hints.
+// internal/sliceutil. Source: org.apache.cassandra.hints.
 package hint
 
 import (

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster"
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // authLook is how often a node compares the replication of system_auth with the size of the ring.

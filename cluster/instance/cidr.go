@@ -8,7 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql/auth"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/access"
 )
 
@@ -34,7 +34,7 @@ func (g cidrGroups) list(ctx context.Context, a admin.CIDRGroup) (r admin.CIDRLi
 	if a.Name == "" {
 		r.Items = slices.Sorted(maps.Keys(groups))
 	}
-	r.Items = lists.Append(r.Items, groups[a.Name], access.PrefixText)
+	r.Items = sliceutil.Append(r.Items, groups[a.Name], access.PrefixText)
 	return r, err
 }
 

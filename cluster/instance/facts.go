@@ -7,9 +7,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/system"
 
 	"github.com/helenusdb/helenus/cql/auth"
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/server"
+	"github.com/helenusdb/helenus/internal/latency"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
 )
@@ -37,7 +37,7 @@ func clientFacts(clients []server.Client) []system.Client {
 
 // preparedFacts returns the rows of system.prepared_statements.
 func preparedFacts(h *session.Handler) []system.Prepared {
-	return lists.Append(nil, h.PreparedStatements(), func(p session.PreparedStatement) system.Prepared {
+	return sliceutil.Append(nil, h.PreparedStatements(), func(p session.PreparedStatement) system.Prepared {
 		return system.Prepared{ID: p.ID[:], Keyspace: p.Keyspace, Query: p.Text}
 	})
 }

@@ -13,10 +13,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const withSASI = "sasi_indexes_enabled: true\n"
@@ -45,7 +45,7 @@ func pages[T any](s *testSite, c *client.Conn, level cql.Consistency, size int32
 	if err != nil {
 		s.T.Fatalf("%s: %v", text, err)
 	}
-	return lists.Append(nil, rows, format)
+	return sliceutil.Append(nil, rows, format)
 }
 
 // pagedInts returns the first column of all pages.

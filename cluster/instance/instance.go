@@ -23,7 +23,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/migration"
-	"github.com/helenusdb/helenus/cql/private"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -160,7 +160,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	if h, ok := log.Handler().(*logHandler); ok {
 		t.levels = h.levels
 	}
-	log = t.recent.tap(slog.New(private.Hide(log.Handler(), func() bool { return t.disk.Load().Keys().KeyName() != "" })))
+	log = t.recent.tap(slog.New(redact.Hide(log.Handler(), func() bool { return t.disk.Load().Keys().KeyName() != "" })))
 	t.log = log
 	if t.open == nil {
 		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,

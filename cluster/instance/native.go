@@ -12,10 +12,10 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cluster/migration"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner/access"
 	"github.com/helenusdb/helenus/planner/session"
 	"github.com/helenusdb/helenus/storage/crypt"

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -33,7 +33,7 @@ func onDataRead(f func()) func(*localring.Options) {
 // sendAll sends statements without waiting between them, and calls answered with the place of each.
 func sendAll(t *testing.T, c *client.Conn, texts []string, answered func(i int)) {
 	t.Helper()
-	requests := lists.Map(texts, func(text string) client.Request {
+	requests := sliceutil.Map(texts, func(text string) client.Request {
 		q := wire.Query{Text: []byte(text), QueryParams: wire.QueryParams{Consistency: cql.One}}
 		return client.Request{Op: wire.OpQuery, Body: q.Append(nil, c.Version())}
 	})

@@ -1,7 +1,7 @@
 // Package linear checks whether a History of reads and compare-and-set operations on registers is linearizable.
 //
 // Only tests use the package. The library Porcupine does the search. Within this module, the package may import only small utilities such
-// as cql/lists.
+// as internal/sliceutil.
 package linear
 
 import (

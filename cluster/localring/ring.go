@@ -3,7 +3,7 @@
 // The main types are Ring and Node.
 //
 // Within this module, the package may import only cluster/instance, cluster/instance/config, cluster/faultnet, storage/vfs, and small
-// utilities such as cql/lists.
+// utilities such as internal/sliceutil.
 package localring
 
 import (
@@ -19,7 +19,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/storage/vfs"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/socket"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/socket"
 )
 
 // accept takes connections from l until the messenger is closed.

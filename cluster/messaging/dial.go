@@ -7,7 +7,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/helenusdb/helenus/cql/socket"
+	"github.com/helenusdb/helenus/internal/socket"
 )
 
 // errNotStarted is returned before Start.

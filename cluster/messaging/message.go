@@ -6,7 +6,7 @@
 //
 // Real nodes use a Messenger. For tests, cluster/internal/simulator has a Host with the same methods.
 //
-// Within this module, the package may import only cql, cql/certs, cql/latency, cql/socket, and small utilities such as cql/lists. Source:
+// Within this module, the package may import only cql, cql/certs, internal/latency, internal/socket, and small utilities such as internal/sliceutil. Source:
 // org.apache.cassandra.net.
 package messaging
 

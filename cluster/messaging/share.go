@@ -1,6 +1,6 @@
 package messaging
 
-import "github.com/helenusdb/helenus/cql/workers"
+import "github.com/helenusdb/helenus/internal/workers"
 
 // One goroutine reads all requests from a peer, and another reads all replies from that peer. A busy peer sends more than one core can
 // handle. So each time these goroutines read from the socket, they collect the messages that read or write data, and share that work with

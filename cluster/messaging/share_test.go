@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 // meeting finds out whether two goroutines call wait at the same time.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/latency"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 // Tally counts messages and the bytes of their bodies.

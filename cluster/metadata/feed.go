@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // FeedState says whether a change feed sends messages.
@@ -122,7 +122,7 @@ func (f *Feed) OrderAll(kind ScanKind) {
 
 // Feed returns the feed with the given name, or nil.
 func (s *State) Feed(name string) *Feed {
-	return lists.Find(s.Feeds, func(f *Feed) bool { return f.Name == name })
+	return sliceutil.Find(s.Feeds, func(f *Feed) bool { return f.Name == name })
 }
 
 // CheckFeeds returns the refusal that a change of the schema would meet because of a feed, or nil.
@@ -139,7 +139,7 @@ func (s *State) CheckFeeds(c schema.Change) error {
 
 // HomeOf returns the nodes of a feed's home.
 func (s *State) HomeOf(f *Feed) []*ring.Node {
-	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return n.DC == f.Home })
+	return sliceutil.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return n.DC == f.Home })
 }
 
 // EndedMoves returns the id up to which all moves have ended.
@@ -173,14 +173,14 @@ func (c *FeedChange) apply(s *State) error {
 	if old == nil && c.Base != 0 || old != nil && old.Version != c.Base {
 		return &refusal{"the feed has changed meanwhile", true}
 	}
-	s.Feeds = lists.Filter(s.Feeds, func(f *Feed) bool { return f != old })
+	s.Feeds = sliceutil.Filter(s.Feeds, func(f *Feed) bool { return f != old })
 	if c.Next == nil {
 		return nil
 	}
 	f := c.Next.Clone()
 	if f.Version = s.Epoch; old == nil || old.ID != f.ID {
 		f.Epoch, f.Begun, f.Cleared, f.Settled = s.Epoch, false, nil, s.EndedMoves()
-		f.Absent = lists.Map(s.HomeOf(f), func(n *ring.Node) schema.UUID { return n.ID })
+		f.Absent = sliceutil.Map(s.HomeOf(f), func(n *ring.Node) schema.UUID { return n.ID })
 	}
 	s.Feeds = append(s.Feeds, f)
 	slices.SortFunc(s.Feeds, func(a, b *Feed) int { return strings.Compare(a.Name, b.Name) })

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 )
 
@@ -30,7 +30,7 @@ func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 	if v <= max(state.Format, format.V1) {
 		return nil, nil
 	}
-	peers := lists.Append(nil, step.missing(state), func(n *ring.Node) netip.AddrPort { return n.Internode })
+	peers := sliceutil.Append(nil, step.missing(state), func(n *ring.Node) netip.AddrPort { return n.Internode })
 	for _, d := range s.discover(ctx, peers) {
 		if n := state.Node(d.Host); n != nil && d.Format < v {
 			return nil, fmt.Errorf("node %v runs an earlier version of Helenus: upgrade it first", n.Internode.Addr())
@@ -46,7 +46,7 @@ func (s *Service) StepTo(ctx context.Context, v format.Version) (*Step, error) {
 // missing returns the nodes that have not confirmed that they support the step's format. Lost nodes are left out, because they never come
 // back.
 func (step *Step) missing(s *State) (nodes []*ring.Node) {
-	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !slices.Contains(step.Ready, n.ID) && !s.IsLost(n.ID) })
+	return sliceutil.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !slices.Contains(step.Ready, n.ID) && !s.IsLost(n.ID) })
 }
 
 func (step *Step) apply(s *State) error {

@@ -16,8 +16,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/internal/seeds"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // largeRing is a simulated cluster as the Helm chart makes it: each node is a seed, and is given by name. Beside its log, each node runs
@@ -33,7 +33,7 @@ type largeRing struct {
 // start starts node i, or restarts it. addWatchers must follow once the node is a member.
 func (r *largeRing) start(i int) {
 	r.restart(i, func(o *Options) {
-		o.Seeds = lists.Map(r.nodes[:i+1], func(n *node) netip.AddrPort { return n.host.Addr() })
+		o.Seeds = sliceutil.Map(r.nodes[:i+1], func(n *node) netip.AddrPort { return n.host.Addr() })
 		o.Up = func(x *ring.Node) bool { return r.detectors[i] == nil || r.detectors[i].Alive(x.Internode) }
 	})
 	r.detectors[i] = nil
@@ -44,7 +44,7 @@ func (r *largeRing) start(i int) {
 func (r *largeRing) addWatchers(i int) {
 	n := r.nodes[i]
 	peers := func() []netip.AddrPort {
-		return lists.Map(n.machine.View().Topology.Nodes(), func(x *ring.Node) netip.AddrPort { return x.Internode })
+		return sliceutil.Map(n.machine.View().Topology.Nodes(), func(x *ring.Node) netip.AddrPort { return x.Internode })
 	}
 	detector := gossip.NewDetector(n.host, gossip.DetectorOptions{Self: n.host.Addr(), Peers: peers})
 	r.detectors[i] = detector
@@ -62,7 +62,7 @@ func (r *largeRing) addWatchers(i int) {
 	n.machine.opts.Seeds = list.Resolve(r.t.Context())
 	var refresh func()
 	refresh = func() {
-		if !lists.All(peers(), detector.Alive) {
+		if !sliceutil.All(peers(), detector.Alive) {
 			n.machine.opts.Seeds = list.Refresh(r.t.Context(), detector.Alive)
 		}
 		n.host.AfterFunc(time.Second, refresh)
@@ -76,7 +76,7 @@ type traffic struct{ messages, lookups float64 }
 // bound runs a phase, and fails if a node sends more messages or looks up more names than the limit allows.
 func (r *largeRing) bound(phase string, limit traffic, run func()) {
 	r.t.Helper()
-	began, sent := r.world.Now(), lists.Map(r.nodes, func(n *node) int { return n.host.Sent() })
+	began, sent := r.world.Now(), sliceutil.Map(r.nodes, func(n *node) int { return n.host.Sent() })
 	for i := range r.lookups {
 		r.lookups[i].Store(0)
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/invariant"
 )
 
 // Phase is how far a Move has come. In every phase, a write must meet its consistency level both among the old replicas and among the new

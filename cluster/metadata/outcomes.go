@@ -1,8 +1,8 @@
 package metadata
 
 import (
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/immutable"
 )
 
 // maxOutcomes limits how many outcomes of commands are remembered. A proposer stops retrying a command long before this many other
@@ -11,8 +11,8 @@ const maxOutcomes = 1024
 
 // outcomes holds the outcomes of the most recent commands. It is immutable.
 type outcomes struct {
-	byCommand persistent.Map[schema.UUID, *Outcome]
-	byNumber  persistent.Map[int, *Outcome]
+	byCommand immutable.Map[schema.UUID, *Outcome]
+	byNumber  immutable.Map[int, *Outcome]
 	// next is the number that the next outcome gets in byNumber.
 	next int
 }

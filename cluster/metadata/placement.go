@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // replication returns the replication that now determines where a keyspace's data are. After an ALTER KEYSPACE, that is the old
@@ -162,7 +162,7 @@ func (s *State) independent() bool {
 		}
 		first, last := s.shifts(m, func(*Move) bool { return false }), s.shifts(m, func(*Move) bool { return true })
 		for name := range first {
-			ranges := lists.Append(nil, slices.Concat(first[name], last[name]), func(x ring.Shift) token.Range { return x.Range })
+			ranges := sliceutil.Append(nil, slices.Concat(first[name], last[name]), func(x ring.Shift) token.Range { return x.Range })
 			if len(token.Union(s.partitioner, ranges...).Within(taken[name])) > 0 {
 				return false
 			}

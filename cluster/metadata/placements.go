@@ -6,9 +6,9 @@ import (
 	"maps"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/immutable"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Placements holds the replica placement of every keyspace in one State, and is immutable. Keyspaces with equal replication share one
@@ -17,7 +17,7 @@ type Placements struct {
 	state    *State
 	distinct []*ring.Placement
 	// The values of byKeyspace and byReplication are positions in Placements.distinct. They count from 1, so that 0 means no entry.
-	byKeyspace    persistent.Map[string, int]
+	byKeyspace    immutable.Map[string, int]
 	byReplication map[string]int
 }
 
@@ -25,10 +25,10 @@ type Placements struct {
 // parameter "old" holds earlier placements, which are reused if they are still valid. It may be the zero value.
 func (s *State) Placements(self *ring.Node, old Placements) (Placements, error) {
 	p := Placements{state: s, byReplication: map[string]int{}}
-	var known persistent.Map[string, *schema.Keyspace]
+	var known immutable.Map[string, *schema.Keyspace]
 	if o := old.state; o != nil && o.Topology == s.Topology && o.AtRest() && s.AtRest() {
 		known, p.byKeyspace, p.byReplication = o.Schema.Keyspaces, old.byKeyspace, maps.Clone(old.byReplication)
-		p.distinct = lists.Append(p.distinct, old.distinct, s.renewed)
+		p.distinct = sliceutil.Append(p.distinct, old.distinct, s.renewed)
 	}
 	for was, is := range s.Schema.Keyspaces.Diff(known) {
 		if is == nil {

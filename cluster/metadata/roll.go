@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // These constants control the roll call, by which the members of a cluster find each other.
@@ -398,7 +398,7 @@ func (r *roll) follow(old, next *State) {
 
 // addresses returns the addresses at which other nodes of the cluster may be, sorted.
 func (r *roll) addresses() (at []netip.AddrPort) {
-	at = lists.Append(nil, r.others(), func(n *ring.Node) netip.AddrPort { return n.Internode })
+	at = sliceutil.Append(nil, r.others(), func(n *ring.Node) netip.AddrPort { return n.Internode })
 	for _, p := range r.found {
 		at = append(at, p.Internode)
 	}

@@ -12,9 +12,9 @@ import (
 	"net/netip"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/format"
 )
 
@@ -66,7 +66,7 @@ type Outcome struct {
 
 // Node returns the node with the given host id, or nil.
 func (s *State) Node(id schema.UUID) *ring.Node {
-	return lists.Find(s.Topology.Nodes(), func(n *ring.Node) bool { return n.ID == id })
+	return sliceutil.Find(s.Topology.Nodes(), func(n *ring.Node) bool { return n.ID == id })
 }
 
 // Precedes reports whether s is older than the given state.
@@ -123,7 +123,7 @@ func (r *NodeRecord) node(p token.Partitioner) (*ring.Node, error) {
 
 func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 	r := NodeRecord{ID: n.ID, Internode: n.Internode, Native: n.Native, DC: n.DC, Rack: n.Rack}
-	r.Tokens = lists.Append(r.Tokens, n.Tokens, func(t token.Token) string { return p.Format(t) })
+	r.Tokens = sliceutil.Append(r.Tokens, n.Tokens, func(t token.Token) string { return p.Format(t) })
 	return r
 }
 
@@ -131,8 +131,8 @@ func recordOf(n *ring.Node, p token.Partitioner) NodeRecord {
 func (s *State) encode() ([]byte, error) {
 	r := stateRecord{Epoch: s.Epoch, Generation: s.Generation, Cluster: s.Cluster, SchemaEpoch: s.Schema.Epoch, Outcomes: s.outcomes.all(), Motion: s.Motion, Reused: s.Reused}
 	r.Format, r.Migration, r.Feeds = s.Format, s.Migration, s.Feeds
-	r.Nodes = lists.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
-	r.Schema = lists.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
+	r.Nodes = sliceutil.Append(r.Nodes, s.Topology.Nodes(), func(n *ring.Node) NodeRecord { return recordOf(n, s.partitioner) })
+	r.Schema = sliceutil.Append(r.Schema, s.Schema.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	return json.Marshal(&r)
 }
 

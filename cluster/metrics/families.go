@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/latency"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Write writes all metrics of a node in Prometheus's text format. If "jmx" is true, it uses the metric names of the JMX exporter.
@@ -39,7 +39,7 @@ func One(b bool) int64 {
 
 func (w *writer) node(n *Node) {
 	var load, pending int64
-	up := lists.Sum(n.Endpoints, func(e Endpoint) int64 { return One(e.Up) })
+	up := sliceutil.Sum(n.Endpoints, func(e Endpoint) int64 { return One(e.Up) })
 	for i := range n.Tables {
 		load, pending = load+n.Tables[i].LiveDiskSpaceUsed, pending+n.Tables[i].PendingCompactions
 	}

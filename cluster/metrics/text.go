@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/internal/latency"
 )
 
 // ContentType is the HTTP content type of the output of Write.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // errForeign is returned if other clients may have written to the origin directly, judging by the origin's counts of writes.
@@ -76,14 +76,14 @@ func (r *run) takeCensus(ctx context.Context, m *metadata.Migration) (*metadata.
 	if err != nil {
 		return nil, err
 	}
-	if lists.Sum(before, func(a answer) int64 { return a.Sent.Ended }) != lists.Sum(after, func(a answer) int64 { return a.Sent.Begun }) {
+	if sliceutil.Sum(before, func(a answer) int64 { return a.Sent.Ended }) != sliceutil.Sum(after, func(a answer) int64 { return a.Sent.Begun }) {
 		return nil, errors.New("a correction of a row was written to the origin while its writes were counted: try again")
 	}
 	c := &metadata.Census{Pass: m.Pass, Starts: counts.Starts, Paxos: counts.Paxos, Foreign: map[string]int64{}}
-	c.Rounds = lists.Sum(after, func(a answer) int64 { return a.Sent.Rounds })
+	c.Rounds = sliceutil.Sum(after, func(a answer) int64 { return a.Sent.Rounds })
 	for _, t := range tablesOf(r.node.Schema(), m.Keyspaces) {
 		name := nameOf(t)
-		if n := counts.Writes[name] - lists.Sum(after, func(a answer) int64 { return a.Sent.Writes[name] }); n != 0 {
+		if n := counts.Writes[name] - sliceutil.Sum(after, func(a answer) int64 { return a.Sent.Writes[name] }); n != 0 {
 			c.Foreign[name] = n
 		}
 		c.Truncated = max(c.Truncated, counts.Truncated[t.ID])
@@ -146,7 +146,7 @@ func doubtOf(was, now *metadata.Census, ignoreConditional bool) string {
 		return "a node of the origin has restarted, joined or left, so its count of writes is lost"
 	case !maps.Equal(was.Foreign, now.Foreign):
 		tables := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(was.Foreign)), maps.Keys(now.Foreign)))))
-		tables = lists.Filter(tables, func(name string) bool { return was.Foreign[name] != now.Foreign[name] })
+		tables = sliceutil.Filter(tables, func(name string) bool { return was.Foreign[name] != now.Foreign[name] })
 		return "the origin has counted other writes to " + strings.Join(tables, ", ") + " than it has confirmed to this cluster"
 	case was.Paxos != now.Paxos && was.Rounds == now.Rounds && !ignoreConditional:
 		return "the origin has run a conditional write or a SERIAL read for another client (if those go to other keyspaces, give --ignore-conditional)"

@@ -15,9 +15,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -44,7 +44,7 @@ func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *met
 		return nil, nil, err
 	}
 	keyspaces := slices.DeleteFunc(theirs.KeyspaceNames(), schema.IsSystem)
-	if missing := lists.Filter(a.Keyspaces, func(name string) bool { return !slices.Contains(keyspaces, name) }); len(keyspaces) == 0 || missing != nil {
+	if missing := sliceutil.Filter(a.Keyspaces, func(name string) bool { return !slices.Contains(keyspaces, name) }); len(keyspaces) == 0 || missing != nil {
 		return nil, nil, fmt.Errorf("the origin has no keyspace %s", cmp.Or(strings.Join(missing, ", "), "of its own"))
 	}
 	tables := tablesOf(theirs, keyspaces)
@@ -57,7 +57,7 @@ func (s *Service) check(ctx context.Context, a *admin.MigrationStep) (first *met
 		}
 	}
 	notes = []string{fmt.Sprintf("The origin runs version %s. Tables to move: %d, in %s.", c.Release, len(tables), strings.Join(keyspaces, ", "))}
-	notes = lists.Append(notes, left, func(what string) string { return "Left out: " + what })
+	notes = sliceutil.Append(notes, left, func(what string) string { return "Left out: " + what })
 	limits, err := s.limits(ctx, c.Cluster, tables)
 	if err != nil {
 		return nil, nil, err
@@ -117,7 +117,7 @@ func (s *Service) checkCluster(ctx context.Context, c liveOrigin) error {
 	}
 	state, _ := s.port.State()
 	nodes := c.Nodes()
-	centers := slices.Compact(slices.Sorted(slices.Values(lists.Map(nodes, func(n *ring.Node) string { return n.DC }))))
+	centers := slices.Compact(slices.Sorted(slices.Values(sliceutil.Map(nodes, func(n *ring.Node) string { return n.DC }))))
 	for _, n := range members(state) {
 		if ring.Has(nodes, n.ID) {
 			return errors.New("the origin is this cluster")
@@ -281,12 +281,12 @@ func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schem
 		"Exact: helenus migrate copy --from-snapshots, which needs the files of the origin's nodes.",
 		"Not seen: SSTables that are loaded or imported at the origin from verify on. Their rows are lost, unless you run mirror again before the switch.",
 	}
-	if plain := lists.Filter(tables, func(t *schema.Table) bool { return !t.Counter }); len(plain) > 0 {
-		notes = append(notes, fmt.Sprintf("Not exact by CQL: %s. %s.", strings.Join(lists.Map(plain, nameOf), ", "), consequence))
+	if plain := sliceutil.Filter(tables, func(t *schema.Table) bool { return !t.Counter }); len(plain) > 0 {
+		notes = append(notes, fmt.Sprintf("Not exact by CQL: %s. %s.", strings.Join(sliceutil.Map(plain, nameOf), ", "), consequence))
 	}
-	if counters := lists.Filter(tables, func(t *schema.Table) bool { return t.Counter }); len(counters) > 0 {
+	if counters := sliceutil.Filter(tables, func(t *schema.Table) bool { return t.Counter }); len(counters) > 0 {
 		notes = append(notes, fmt.Sprintf("Not exact by CQL: %s. A counter that was deleted at the origin counts from 0 again here.",
-			strings.Join(lists.Map(counters, nameOf), ", ")))
+			strings.Join(sliceutil.Map(counters, nameOf), ", ")))
 	}
 	if !c.ExactExpiry() {
 		notes = append(notes, "Not exact: the origin speaks protocol v4 and counts TTLs by its own clock, so expiries may differ by a second and by the error of the clocks.")
@@ -306,9 +306,9 @@ func (s *Service) limits(ctx context.Context, c *origin.Cluster, tables []*schem
 			return nil, err
 		}
 		name := nameOf(t)
-		if columns := lists.Filter(t.AllColumns(), func(c *schema.Column) bool { return unstamped[c.ID] }); columns != nil {
+		if columns := sliceutil.Filter(t.AllColumns(), func(c *schema.Column) bool { return unstamped[c.ID] }); columns != nil {
 			notes = append(notes, fmt.Sprintf("Not exact by CQL: this version hides the timestamps and TTLs of %s (%s). Copied elements never expire.",
-				name, strings.Join(lists.Map(columns, func(c *schema.Column) string { return c.Name }), ", ")))
+				name, strings.Join(sliceutil.Map(columns, func(c *schema.Column) string { return c.Name }), ", ")))
 		}
 		if len(t.Regular) == 0 {
 			notes = append(notes, fmt.Sprintf("Not exact by CQL: the rows of %s have only a key. They get the table's default TTL, and any DELETE removes them, however old.", name))

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 const (

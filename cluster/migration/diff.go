@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/internal/origin"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -48,7 +48,7 @@ func (j judge) sameColumn(c *schema.Column, a, b *row.Row) bool {
 
 // This method reports whether two live rows count as equal. A nil row stands for a row that does not exist.
 func (j judge) equal(sc scope, a, b *row.Row) bool {
-	return (a == nil) == (b == nil) && lists.All(sc.columns(), func(c *schema.Column) bool { return j.sameColumn(c, a, b) })
+	return (a == nil) == (b == nil) && sliceutil.All(sc.columns(), func(c *schema.Column) bool { return j.sameColumn(c, a, b) })
 }
 
 // This method compares the column c in two rows, and calls f for each cell path at which they differ. If one row lacks the cell, f gets

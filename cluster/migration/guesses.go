@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A row that is copied by CQL is called a guess. Its values, timestamps and TTLs are right, but its row marker and the tombstones around
@@ -94,7 +94,7 @@ func (r *run) announceGuesses(ctx context.Context) {
 func DescribeGuesses(counts map[string]int64) string {
 	const most = 20
 	names := slices.Sorted(maps.Keys(counts))
-	parts := lists.Map(names[:min(len(names), most)], func(name string) string { return fmt.Sprintf("%d in %s", counts[name], name) })
+	parts := sliceutil.Map(names[:min(len(names), most)], func(name string) string { return fmt.Sprintf("%d in %s", counts[name], name) })
 	if len(names) > most {
 		parts = append(parts, fmt.Sprintf("and others in %d more tables", len(names)-most))
 	}

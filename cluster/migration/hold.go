@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 const (

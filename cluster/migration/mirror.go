@@ -10,9 +10,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/origin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/request"
@@ -111,7 +111,7 @@ func (p *passage) Write(ctx context.Context, w *exec.Mirrored, here func() error
 	// Before the switch, a counter increment goes only to the origin. This cluster later copies the counter's total from the origin, so
 	// applying the increment here too could count it twice. A deletion of counters does go to both clusters. It could not be copied later,
 	// because CQL does not show tombstones.
-	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !lists.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
+	oneSided := p.originDecides && w.Kind == cql.WriteCounter && !sliceutil.All(w.Statements, func(s exec.Statement) bool { return s.Verb == planner.Delete })
 	err := first()
 	if origin.Rejected(err) && w.Kind != cql.WriteCAS && w.Kind != cql.WriteCounter {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/origin"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"

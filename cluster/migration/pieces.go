@@ -11,16 +11,16 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
 // members returns the nodes that take part in the migration, which are all nodes of the ring that are not lost.
 func members(s *metadata.State) []*ring.Node {
-	return lists.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !s.IsLost(n.ID) })
+	return sliceutil.Filter(s.Topology.Nodes(), func(n *ring.Node) bool { return !s.IsLost(n.ID) })
 }
 
 // ringHash returns a hash of the ring. It changes whenever a node joins or leaves, and whenever a move of ranges begins or ends.
@@ -37,7 +37,7 @@ func ringHash(s *metadata.State) uint64 {
 func tablesOf(s *schema.Snapshot, keyspaces []string) (out []*schema.Table) {
 	for _, name := range keyspaces {
 		if k := s.Keyspaces.At(name); k != nil {
-			out = append(out, lists.Filter(k.SortedTables(), func(t *schema.Table) bool { return t.View == nil })...)
+			out = append(out, sliceutil.Filter(k.SortedTables(), func(t *schema.Table) bool { return t.View == nil })...)
 		}
 	}
 	return out

@@ -6,9 +6,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/origin"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/row"
@@ -102,8 +102,8 @@ func (m *reconciler) lacking(ours, theirs *row.Row) (out []exec.Statement) {
 		// Remove the origin's elements by value. Deleting the whole list would also hide the elements that are then written with their old
 		// timestamps.
 		if old := cellsOf(theirs, col); len(old) > 0 {
-			at := max(now, slices.Max(lists.Map(old, func(c row.Cell) int64 { return c.Timestamp })))
-			values := elements(lists.Map(old, func(c row.Cell) []byte { return c.Value })...)
+			at := max(now, slices.Max(sliceutil.Map(old, func(c row.Cell) int64 { return c.Timestamp })))
+			values := elements(sliceutil.Map(old, func(c row.Cell) []byte { return c.Value })...)
 			out = append(out, m.statement(planner.Update, at, row.NoLocal, exec.Assignment{Kind: planner.OpDiscardList, Column: col, Value: values}))
 		}
 		for _, c := range cellsOf(ours, col) {

@@ -8,8 +8,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/origin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -139,7 +139,7 @@ func (x *roleCopy) wasCopied(sc scope, r *row.Row) bool {
 			names = append(names, string(r.Cell(col.ID).Value))
 		}
 	}
-	return len(names) > 0 && lists.All(names, func(name string) bool {
+	return len(names) > 0 && sliceutil.All(names, func(name string) bool {
 		_, found := slices.BinarySearch(x.was.Names, name)
 		return found
 	})

@@ -20,11 +20,11 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
 )
@@ -435,7 +435,7 @@ func (m *move) changeRing(leaver *host) {
 		nodes = append(slices.Clone(nodes), joiner.self)
 	} else {
 		leaver.crash()
-		nodes = lists.Filter(nodes, func(n *ring.Node) bool { return n.ID != leaver.self.ID })
+		nodes = sliceutil.Filter(nodes, func(n *ring.Node) bool { return n.ID != leaver.self.ID })
 	}
 	m.commit(func(s *metadata.State) { s.Topology, s.LastMove = ring.New(nodes), s.LastMove+1 })
 	if joiner != nil {
@@ -456,7 +456,7 @@ func (m *move) judgeChange(was, next *metadata.Migration) {
 	for _, t := range []*schema.Table{m.rows, m.counts, m.register, m.racers.visits} {
 		if here, there := m.here.answers(t, m.now().Unix()), m.there.answers(t, m.now().Unix()); !slices.Equal(here, there) {
 			only := func(a, b []string) string {
-				return strings.Join(lists.Filter(a, func(line string) bool { return !slices.Contains(b, line) }), "\n")
+				return strings.Join(sliceutil.Filter(a, func(line string) bool { return !slices.Contains(b, line) }), "\n")
 			}
 			m.Errorf("%s, the answers change. Here:\n%s\nAt the origin:\n%s", step, only(here, there), only(there, here))
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A copy from snapshots is exact, because SSTables contain the tombstones and row markers that CQL hides. The code in this file only
@@ -74,7 +74,7 @@ func (r *run) copyFromSnapshots(ctx context.Context) ([]string, error) {
 }
 
 func hostIDs(nodes []*ring.Node) []schema.UUID {
-	return lists.Map(nodes, func(n *ring.Node) schema.UUID { return n.ID })
+	return sliceutil.Map(nodes, func(n *ring.Node) schema.UUID { return n.ID })
 }
 
 func unsent(c *metadata.SnapshotCopy) []string { return slices.Sorted(maps.Values(c.Unsent)) }

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // defaultRate is how many bytes per second a node reads from the origin by default. It equals Cassandra's default streaming rate.
@@ -234,7 +234,7 @@ func (s *Service) checkCopied(m *metadata.Migration) error {
 	case c != nil && !c.Complete():
 		return fmt.Errorf("the copy has not ended: helenus migrate copy --from-snapshots says what is left to do on %s",
 			cmp.Or(strings.Join(unsent(c), ", "), "the origin's nodes"))
-	case c == nil && !lists.All(members(state), func(n *ring.Node) bool { return m.Copied[n.ID].Done }):
+	case c == nil && !sliceutil.All(members(state), func(n *ring.Node) bool { return m.Copied[n.ID].Done }):
 		return errors.New("the copy has not ended: wait for helenus migrate copy")
 	}
 	return nil
@@ -300,10 +300,10 @@ func (s *Service) describeLosses(ctx context.Context) []string {
 	const lost = "their last increments of counters, conditional writes, changes of lists and failed writes"
 	// The error is ignored, because a node that does not answer counts as not done.
 	all, _ := s.askAll(ctx, question{Ask: askStatus})
-	if !lists.All(all, func(a answer) bool { return a.Node.Done == 1 }) {
+	if !sliceutil.All(all, func(a answer) bool { return a.Node.Done == 1 }) {
 		return []string{"The comparison had not ended. All rows are copied, but they may lack " + lost + ", and lists may have elements twice."}
 	}
-	open := lists.Sum(all, func(a answer) int64 { return a.Node.OpenKeys })
+	open := sliceutil.Sum(all, func(a answer) int64 { return a.Node.OpenKeys })
 	return []string{fmt.Sprintf("All rows were compared. Rows or partitions that may lack %s: %d.", lost, open)}
 }
 

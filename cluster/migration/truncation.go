@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/metadata"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A TRUNCATE at the origin leaves no tombstones there. An ordinary comparison would find the rows missing, and would delete them in this
@@ -24,7 +24,7 @@ var errTruncated = errors.New("the origin has truncated a table")
 // a stamp has changed, noteTruncations changes m so that the table is copied or compared again, and returns errTruncated.
 func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int64) error {
 	tables := tablesOf(s.node.Schema(), m.Keyspaces)
-	truncated := lists.Filter(tables, func(t *schema.Table) bool { return m.Truncations != nil && m.Truncations[t.ID] != now[t.ID] })
+	truncated := sliceutil.Filter(tables, func(t *schema.Table) bool { return m.Truncations != nil && m.Truncations[t.ID] != now[t.ID] })
 	m.Truncations = truncationsOf(tables, now)
 	if len(truncated) == 0 {
 		return nil
@@ -40,7 +40,7 @@ func (s *Service) noteTruncations(m *metadata.Migration, now map[schema.UUID]int
 	default:
 		copyAgain(m, truncated)
 	}
-	return fmt.Errorf("%w: %s. %s", errTruncated, strings.Join(lists.Map(truncated, nameOf), ", "), next)
+	return fmt.Errorf("%w: %s. %s", errTruncated, strings.Join(sliceutil.Map(truncated, nameOf), ", "), next)
 }
 
 // truncationsOf returns a copy of the map with only the entries of the given tables. The result is never nil.
@@ -60,8 +60,8 @@ func nameOf(t *schema.Table) string { return t.Keyspace + "." + t.Name }
 // snapshots for that. Otherwise the next comparison pass copies the rows.
 func copyAgain(m *metadata.Migration, tables []*schema.Table) {
 	with := func(ids []schema.UUID) []schema.UUID {
-		more := lists.Filter(tables, func(t *schema.Table) bool { return !slices.Contains(ids, t.ID) })
-		return lists.Append(slices.Clone(ids), more, func(t *schema.Table) schema.UUID { return t.ID })
+		more := sliceutil.Filter(tables, func(t *schema.Table) bool { return !slices.Contains(ids, t.ID) })
+		return sliceutil.Append(slices.Clone(ids), more, func(t *schema.Table) schema.UUID { return t.ID })
 	}
 	m.Emptying, m.Pass, m.Held, m.Census = with(m.Emptying), m.Pass+1, false, nil
 	if c := m.Snapshots; c != nil {
@@ -148,7 +148,7 @@ func (r *run) emptyTables(ctx context.Context, state *metadata.State) {
 				return err
 			}
 		}
-		tables := lists.Filter(tablesOf(state.Schema, m.Keyspaces), func(t *schema.Table) bool { return slices.Contains(m.Emptying, t.ID) })
+		tables := sliceutil.Filter(tablesOf(state.Schema, m.Keyspaces), func(t *schema.Table) bool { return slices.Contains(m.Emptying, t.ID) })
 		for _, t := range tables {
 			if err := ctx.Err(); err != nil {
 				return err

@@ -2,7 +2,7 @@
 // and how many replicas a consistency level needs. It does no I/O and its values are immutable: a change of the cluster makes a new
 // Topology.
 //
-// Within this module, the package may import only cql, cql/schema, cql/token, and small utilities such as cql/lists. Source:
+// Within this module, the package may import only cql, cql/schema, cql/token, and small utilities such as internal/sliceutil. Source:
 // org.apache.cassandra.locator; db.ConsistencyLevel.
 package ring
 
@@ -12,9 +12,9 @@ import (
 	"sort"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Token is a position on the ring.
@@ -54,7 +54,7 @@ type owner struct {
 // the node with the smaller id gets it, so that all observers agree.
 func New(nodes []*Node) *Topology {
 	t := &Topology{nodes: nodes, racks: map[string]int{}, sizes: map[string]int{}, placed: map[string]*Placement{}}
-	seen, tokens := map[[2]string]bool{}, lists.Sum(nodes, func(n *Node) int { return len(n.Tokens) })
+	seen, tokens := map[[2]string]bool{}, sliceutil.Sum(nodes, func(n *Node) int { return len(n.Tokens) })
 	t.ring = make([]owner, 0, tokens)
 	for _, n := range nodes {
 		if len(n.Tokens) == 0 {
@@ -66,7 +66,7 @@ func New(nodes []*Node) *Topology {
 			seen[k] = true
 			t.racks[n.DC]++
 		}
-		t.ring = lists.Append(t.ring, n.Tokens, func(tok token.Token) owner { return owner{tok, n} })
+		t.ring = sliceutil.Append(t.ring, n.Tokens, func(tok token.Token) owner { return owner{tok, n} })
 	}
 	slices.SortFunc(t.ring, func(a, b owner) int {
 		if c := a.token.Compare(b.token); c != 0 {

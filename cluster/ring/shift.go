@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Has reports whether a node is in a list.
@@ -16,7 +16,7 @@ func Has(nodes []*Node, id schema.UUID) bool {
 
 // This function returns the nodes that are in "list" but not in "others".
 func without(list, others []*Node) (out []*Node) {
-	return lists.Filter(list, func(n *Node) bool { return !Has(others, n.ID) })
+	return sliceutil.Filter(list, func(n *Node) bool { return !Has(others, n.ID) })
 }
 
 func sameNodes(a, b []*Node) bool {

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/transfer"
 )
 
@@ -78,7 +78,7 @@ func (s *Service) trackLocked(id schema.UUID, plan Plan, peer netip.AddrPort, se
 func (s *Service) Sessions() (out []Progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return lists.Append(out, s.history, (*tracker).get)
+	return sliceutil.Append(out, s.history, (*tracker).get)
 }
 
 func (t *tracker) get() Progress {
@@ -97,7 +97,7 @@ func (t *tracker) update(change func(*Progress)) {
 // prepared records which files the session will transfer, and returns their total size.
 func (t *tracker) prepared(tables [][]transfer.Part) (bytes int64) {
 	parts := slices.Concat(tables...)
-	bytes = lists.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })
+	bytes = sliceutil.Sum(parts, func(p transfer.Part) int64 { return p.Bytes })
 	t.update(func(p *Progress) { p.Files, p.Bytes = int64(len(parts)), bytes })
 	return bytes
 }

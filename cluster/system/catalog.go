@@ -6,9 +6,9 @@ import (
 	"sort"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -37,7 +37,7 @@ type catalogIterator struct {
 func (t *Tables) readCatalog(c *schema.Catalog, r *request.Read) row.Iterator {
 	it := &catalogIterator{read: r, catalog: c, schema: t.source.Schema()}
 	if r.Keys != nil {
-		it.ahead = lists.Append(it.ahead, keysLeft(r), func(key []byte) partition { return partition{key: key, token: t.ring.Token(key)} })
+		it.ahead = sliceutil.Append(it.ahead, keysLeft(r), func(key []byte) partition { return partition{key: key, token: t.ring.Token(key)} })
 		return it
 	}
 	it.ahead = t.keyspaces.sorted(it.schema, t.ring, r.Table)

@@ -6,10 +6,10 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -53,7 +53,7 @@ func NewIterator(p token.Partitioner, rows []Row, r *request.Read) row.Iterator 
 				return
 			}
 		}
-		kept := lists.Filter(part.rows, func(one *row.Row) bool { return wanted(r, part.key, one, position) })
+		kept := sliceutil.Filter(part.rows, func(one *row.Row) bool { return wanted(r, part.key, one, position) })
 		if len(kept) > 0 {
 			if r.Reversed {
 				slices.Reverse(kept)

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/tuning"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -74,7 +74,7 @@ func (t *Tables) Rows(ctx context.Context, table *schema.Table) ([]Row, error) {
 }
 
 func asRows(rows [][][]byte) []Row {
-	return lists.Map(rows, func(r [][]byte) Row { return r })
+	return sliceutil.Map(rows, func(r [][]byte) Row { return r })
 }
 
 // record holds the values of a row by column name. A column that is missing is null.

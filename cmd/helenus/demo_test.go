@@ -18,8 +18,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // demoTalk is a demo that a test talks to.
@@ -115,7 +115,7 @@ func TestDemoAsInReadme(t *testing.T) {
 	d := startDemo(t, 3)
 	first, console := strings.Fields(d.say("", "node 1"))[3], strings.Fields(d.say("", "Console:"))[1]
 	loaded := func(s admin.Status) bool {
-		return len(s.Members) == 3 && lists.All(s.Members, func(m admin.Member) bool { return m.Load > 0 })
+		return len(s.Members) == 3 && sliceutil.All(s.Members, func(m admin.Member) bool { return m.Load > 0 })
 	}
 	awaitConsole(t, console, "cluster", loaded)
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/localring"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/cqlsh"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // demoHelp is the text that the demo's help command prints.
@@ -197,7 +197,7 @@ func (d *demo) state(x *localring.Node) string {
 	}
 	// Nodes that share an address come in the order of their ports, which are random.
 	others := slices.SortedFunc(slices.Values(d.ring.Reached(x)), func(a, b *localring.Node) int { return a.Number - b.Number })
-	reached := lists.Append(nil, others, func(other *localring.Node) string { return strconv.Itoa(other.Number) })
+	reached := sliceutil.Append(nil, others, func(other *localring.Node) string { return strconv.Itoa(other.Number) })
 	if len(reached) == 0 {
 		return state + ", reaches no other"
 	}

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // runInitScript runs a shell script. Any cqlsh that the script calls connects to the node at the given address. The script need not be

@@ -11,7 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cql/audit"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -46,7 +46,7 @@ func keySources(cmd *cobra.Command, cfg *config.Config) ([]keysource.Source, err
 		}
 	}
 	// The node's own keys come first, because a tool that writes uses the first key.
-	return lists.Append(slices.Clone(cfg.Keys), files, func(name string) keysource.Source { return keysource.Source{File: name} }), nil
+	return sliceutil.Append(slices.Clone(cfg.Keys), files, func(name string) keysource.Source { return keysource.Source{File: name} }), nil
 }
 
 // decryptingFS returns the file system for a command that only reads. Without keys it still recognises an encrypted file, and names its key.

@@ -14,8 +14,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/migration"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 func migrationStatus(ctx context.Context, c *nodetool.Client) (st admin.MigrationStatus, err error) {
@@ -25,7 +25,7 @@ func migrationStatus(ctx context.Context, c *nodetool.Client) (st admin.Migratio
 
 // waits returns one line of text for each problem that blocks a live migration.
 func waits(st *admin.MigrationStatus) []string {
-	lines := lists.Append(slices.Clone(st.Problems), st.Clients, func(c string) string { return "Still at the origin: " + c })
+	lines := sliceutil.Append(slices.Clone(st.Problems), st.Clients, func(c string) string { return "Still at the origin: " + c })
 	if len(st.Unsent) > 0 {
 		lines = append(lines, fmt.Sprintf("Snapshot %s has not come from: %s", st.Snapshot, strings.Join(st.Unsent, ", ")))
 	}
@@ -34,7 +34,7 @@ func waits(st *admin.MigrationStatus) []string {
 			lines = append(lines, fmt.Sprintf("Node %s waits: %s", n.Address, n.Problem))
 		}
 	}
-	return lists.Map(lines, nodetool.Printable)
+	return sliceutil.Map(lines, nodetool.Printable)
 }
 
 // awaitNodes shows the progress until all nodes have copied or compared their rows.
@@ -53,7 +53,7 @@ func awaitNodes(ctx context.Context, c *nodetool.Client, out io.Writer, step str
 		if step == "verify" && st.Phase == "copy" {
 			return errors.New("the origin has truncated a table, which must be copied again: run helenus migrate copy --from-snapshots")
 		}
-		if lists.All(st.Nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
+		if sliceutil.All(st.Nodes, func(n admin.MigrationNode) bool { return n.Done == 1 && n.Problem == "" }) {
 			bar.Close()
 			return printMigration(out, &st)
 		}

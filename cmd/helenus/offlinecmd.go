@@ -21,7 +21,7 @@ import (
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -253,7 +253,7 @@ func utilCommand() *cobra.Command {
 			o.printf("Cleaning up...")
 			return o.Exchange(nil)
 		}
-		final := lists.Append(nil, o.chosen, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
+		final := sliceutil.Append(nil, o.chosen, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
 		list, ok := map[string][]sstable.Descriptor{"final": final, "tmp": o.Obsolete(), "all": slices.Concat(final, o.Obsolete())}[strings.ToLower(kind)]
 		if !ok {
 			return fmt.Errorf("--type is all, final or tmp, not %q", kind)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // This file has the checks that helenus shrink makes before it lets a StatefulSet change.
@@ -33,7 +33,7 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	dc := v.pods[v.last].DataCenter
 	leaves := func(m admin.Member) bool { return n.numberOf(m) >= n.keep }
 	staying := slices.DeleteFunc(slices.Clone(v.members), leaves)
-	near := lists.Filter(staying, func(m admin.Member) bool { return m.DataCenter == dc })
+	near := sliceutil.Filter(staying, func(m admin.Member) bool { return m.DataCenter == dc })
 	for _, k := range cluster.Keyspaces {
 		nodes, option := len(near), dc
 		if k.Class == "SimpleStrategy" {
@@ -47,7 +47,7 @@ func (n *numbered) checkFinalSize(ctx context.Context, v *ringView) error {
 	if err := n.call(ctx, v.through, admin.VitalsVerb.Spec, admin.Nothing{}, &vitals); err != nil {
 		return err
 	}
-	moved := lists.Sum(lists.Filter(v.members, leaves), func(m admin.Member) int64 { return max(m.Load, 0) })
+	moved := sliceutil.Sum(sliceutil.Filter(v.members, leaves), func(m admin.Member) int64 { return max(m.Load, 0) })
 	// Add a margin of 50%, because the data are spread unevenly, and compacting the received data needs space too.
 	share := moved / int64(max(len(near), 1)) * 3 / 2
 	for _, x := range vitals.Nodes {
@@ -109,5 +109,5 @@ func (v *ringView) downBelowUp() int {
 }
 
 func (v *ringView) upCount() int {
-	return lists.Count(v.members, func(m admin.Member) bool { return m.Up })
+	return sliceutil.Count(v.members, func(m admin.Member) bool { return m.Up })
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -182,7 +182,7 @@ func findTables(cmd *cobra.Command, args []string) ([]tableFile, error) {
 		if len(descs) == 0 {
 			return out, fmt.Errorf("%s: there are no tables in this folder", arg)
 		}
-		out = lists.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{fsys, vfs.Slashed(arg), d} })
+		out = sliceutil.Append(out, descs, func(d sstable.Descriptor) tableFile { return tableFile{fsys, vfs.Slashed(arg), d} })
 	}
 	return out, nil
 }

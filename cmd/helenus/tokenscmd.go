@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Limits of helenus tokens.
@@ -35,7 +35,7 @@ func tokensCommand() *cobra.Command {
 		if len(racks) == 0 {
 			racks = []int{nodes}
 		}
-		sum := lists.Sum(racks, func(n int) int { return n })
+		sum := sliceutil.Sum(racks, func(n int) int { return n })
 		p, err := token.ByClass(class)
 		switch {
 		case min(nodes, tokens, rf, slices.Min(racks)) < 1:

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // Env is what a log needs from its node.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 const (

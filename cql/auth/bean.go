@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // beans lists the names of Cassandra's JMX beans, one per line, except the beans for metrics and tables. This server has no
@@ -89,7 +89,7 @@ func (p bean) covers(b bean) bool {
 	if !matches(p.domain, b.domain) || !p.more && len(p.properties) != len(b.properties) {
 		return false
 	}
-	return lists.All(p.properties, func(want string) bool {
+	return sliceutil.All(p.properties, func(want string) bool {
 		return slices.ContainsFunc(b.properties, func(has string) bool { return matches(want, has) })
 	})
 }

@@ -3,7 +3,7 @@ package auth
 import (
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Permission is an action that a role can be allowed to perform on a resource.
@@ -71,5 +71,5 @@ func (s Permissions) List() (out []Permission) {
 
 // String returns the names, separated by commas.
 func (s Permissions) String() string {
-	return strings.Join(lists.Map(s.List(), Permission.String), ", ")
+	return strings.Join(sliceutil.Map(s.List(), Permission.String), ", ")
 }

@@ -3,8 +3,8 @@ package auth
 import (
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Resource is an object on which permissions are granted. Its value is the object's name in system_auth.role_permissions, such as
@@ -37,7 +37,7 @@ func FunctionsIn(ks string) Resource { return AllFunctions + Resource("/"+ks) }
 
 // Function returns the resource of a function or aggregate.
 func Function(ks, name string, args []*types.Type) Resource {
-	return FunctionsIn(ks) + Resource("/"+name+"["+strings.Join(lists.Map(args, (*types.Type).JavaName), "^")+"]")
+	return FunctionsIn(ks) + Resource("/"+name+"["+strings.Join(sliceutil.Map(args, (*types.Type).JavaName), "^")+"]")
 }
 
 // Function returns the name and the argument types of the function that r stands for. The result ok is false if r is not a function.
@@ -144,7 +144,7 @@ func (r Resource) String() string {
 		return "<all mbeans>"
 	case kind == AllFunctions && name != "":
 		name, args, _ := r.Function()
-		return "<function " + ks + "." + name + "(" + strings.Join(lists.Map(args, (*types.Type).String), ", ") + ")>"
+		return "<function " + ks + "." + name + "(" + strings.Join(sliceutil.Map(args, (*types.Type).String), ", ") + ")>"
 	case kind == AllFunctions && ks != "":
 		return "<all functions in " + ks + ">"
 	case kind == AllFunctions:

@@ -16,9 +16,9 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/wake"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/dialer"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 const pemBegin = "-----BEGIN "

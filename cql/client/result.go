@@ -3,8 +3,8 @@ package client
 import (
 	"errors"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Result is an answer.
@@ -58,7 +58,7 @@ func (res *Result) read(e wire.Envelope) error {
 	res.Prepared, res.Statement = r.Prepared.ID, r.Prepared
 	res.Metadata, res.PagingState = r.Metadata, r.PagingState
 	if r.Metadata != nil {
-		res.Columns = lists.Append(res.Columns, r.Metadata.Columns, func(c wire.ColumnSpec) string { return c.Name })
+		res.Columns = sliceutil.Append(res.Columns, r.Metadata.Columns, func(c wire.ColumnSpec) string { return c.Name })
 	}
 	if r.Columns <= 0 || r.RowCount == 0 {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Client is the sender of a request.
@@ -171,7 +171,7 @@ var valuesTexts = [...]string{
 func (g *Guard) values(r Rule, given []string) (ignored []string, err error) {
 	for _, l := range [...]level{fail, ignore, warn} {
 		listed := g.config.values[r][l].words
-		found := lists.Filter(given, func(v string) bool { return slices.Contains(listed, v) && !slices.Contains(ignored, v) })
+		found := sliceutil.Filter(given, func(v string) bool { return slices.Contains(listed, v) && !slices.Contains(ignored, v) })
 		if len(found) == 0 || g.client.Exempt() {
 			continue
 		}

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // parse converts the text of a setting. Source: org.apache.cassandra.config.GuardrailsOptions.
@@ -98,5 +98,5 @@ func (s Setting) parseList(text string) (value, error) {
 // levelNames sorts consistency levels and returns their names, each once.
 func levelNames(levels []cql.Consistency) (names []string) {
 	slices.Sort(levels)
-	return lists.Append(names, slices.Compact(levels), cql.Consistency.String)
+	return sliceutil.Append(names, slices.Compact(levels), cql.Consistency.String)
 }

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/private"
+	"github.com/helenusdb/helenus/internal/redact"
 )
 
 // Rails holds the guardrails in force on a node. It is safe for concurrent use.
@@ -100,7 +100,7 @@ func (r *Rails) logViolation(rule Rule, l level, text string) {
 	if !allowed {
 		return
 	}
-	ctx := private.Quoting("Guardrail " + cmp.Or(rules[rule].name, rules[rule].stem) + " violated")
+	ctx := redact.Quoting("Guardrail " + cmp.Or(rules[rule].name, rules[rule].stem) + " violated")
 	if l == fail {
 		r.log.ErrorContext(ctx, text)
 	} else {

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // AlterTable executes ALTER TABLE.
@@ -62,7 +62,7 @@ func AlterTable(s *Snapshot, env *Env, d TableAlter) (Result, error) {
 	}
 	if views := a.alterViews(); len(views) > 0 {
 		r.Change = &PutTables{append([]*Table{a.t}, views...)}
-		r.Events = lists.Append(r.Events, views, func(v *Table) Event { return event("UPDATED", "TABLE", v.Keyspace, v.Name) })
+		r.Events = sliceutil.Append(r.Events, views, func(v *Table) Event { return event("UPDATED", "TABLE", v.Keyspace, v.Name) })
 	}
 	return r, err
 }

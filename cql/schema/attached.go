@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Attached holds the properties of a storage-attached index. Source:
@@ -79,7 +79,7 @@ func (x *Index) IsLiteral() bool {
 
 // AttachedOn returns the storage-attached index on a column with the given target, or nil.
 func (t *Table) AttachedOn(c *Column, target IndexTarget) *Index {
-	return lists.Find(t.Indexes, func(x *Index) bool { return x.Attached != nil && x.Column == c && x.Target == target })
+	return sliceutil.Find(t.Indexes, func(x *Index) bool { return x.Attached != nil && x.Column == c && x.Target == target })
 }
 
 // vectorWarning is returned by statements that create a vector index, or a table with one. Source:
@@ -126,7 +126,7 @@ func attach(t *Table, x *Index, d *IndexDef, e *Env) error {
 	}
 	analysis, vector := given(analyzerOptions), given(vectorOptions)
 	if x.Column.IsPrimaryKey() && len(analysis) > 0 {
-		list := lists.Map(slices.Sorted(maps.Keys(analysis)), func(name string) string { return fmt.Sprintf("'%s': '%s'", name, analysis[name]) })
+		list := sliceutil.Map(slices.Sorted(maps.Keys(analysis)), func(name string) string { return fmt.Sprintf("'%s': '%s'", name, analysis[name]) })
 		return cql.Invalidf("Analysis options are not supported on primary key columns, but found {%s}", strings.Join(list, ", "))
 	}
 	if err := checkAttached(x, analysis, vector); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const compactionPackage = "org.apache.cassandra.db.compaction."
@@ -96,7 +96,7 @@ func checkCompaction(m map[string]string) error {
 	if c.err != nil {
 		return c.err
 	}
-	unknown := lists.Filter(sortedKeys(m), func(k string) bool { return !listed(compactions[m["class"]], k) })
+	unknown := sliceutil.Filter(sortedKeys(m), func(k string) bool { return !listed(compactions[m["class"]], k) })
 	if len(unknown) > 0 {
 		return cql.Configf("Properties specified %s are not understood by %s", list(unknown), name)
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // CopyDef is a CREATE TABLE ... LIKE statement. The fields Keyspace and Name give the new table, and the fields FromKeyspace and From give
@@ -90,7 +90,7 @@ func copyColumns(from *Table, k *Keyspace, name string) (*Table, error) {
 		usedTypes(c.Type, used)
 		if m := c.Mask; m != nil {
 			n.Mask = NewMask(m.Keyspace, m.Name, nil, m.Values)
-			n.Mask.Types = lists.Append(n.Mask.Types, m.Types, func(arg *types.Type) *types.Type { return movedType(arg, k.Name) })
+			n.Mask.Types = sliceutil.Append(n.Mask.Types, m.Types, func(arg *types.Type) *types.Type { return movedType(arg, k.Name) })
 			if m.Keyspace != "system" && m.Keyspace != k.Name {
 				err = cql.Invalidf("Masking function %s doesn't belong to the same keyspace as the table %s.%s", m, k.Name, name)
 			}

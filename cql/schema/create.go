@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // quote returns s as a CQL string.
@@ -16,13 +16,13 @@ func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'
 
 // mapLiteral returns m as CQL: {'a': 'b', 'c': 'd'}.
 func mapLiteral(m map[string]string) string {
-	entries := lists.Map(sortedKeys(m), func(k string) string { return quote(k) + ": " + quote(m[k]) })
+	entries := sliceutil.Map(sortedKeys(m), func(k string) string { return quote(k) + ": " + quote(m[k]) })
 	return "{" + join(entries) + "}"
 }
 
 // names prints column names, quoted if necessary.
 func names(columns []*Column) string {
-	s := lists.Map(columns, func(c *Column) string { return types.QuoteIdent(c.Name) })
+	s := sliceutil.Map(columns, func(c *Column) string { return types.QuoteIdent(c.Name) })
 	return join(s)
 }
 
@@ -176,7 +176,7 @@ func (t *Table) columnsToPrint(internals bool) []*Column {
 		}
 	}
 	if internals {
-		all = lists.Append(all, t.allDropped(), func(d DroppedColumn) *Column { return d.Column })
+		all = sliceutil.Append(all, t.allDropped(), func(d DroppedColumn) *Column { return d.Column })
 	}
 	return all
 }
@@ -186,7 +186,7 @@ func (t *Table) columnsToPrint(internals bool) []*Column {
 func (t *Table) allDropped() []DroppedColumn {
 	all := make([]DroppedColumn, 0, len(t.Dropped)+len(t.Readded))
 	for _, m := range []map[string]DroppedColumn{t.Dropped, t.Readded} {
-		all = lists.Append(all, sortedKeys(m), func(n string) DroppedColumn { return m[n] })
+		all = sliceutil.Append(all, sortedKeys(m), func(n string) DroppedColumn { return m[n] })
 	}
 	buckets := 1
 	for buckets*3 < len(all)*4+3 {
@@ -230,7 +230,7 @@ func (t *Table) propertiesToPrint(internals bool) []string {
 		return append(p, comment)
 	}
 	memtable := cmp.Or(o.Memtable, "default")
-	extensions := lists.Map(sortedKeys(o.Extensions), func(k string) string { return quote(k) + ": 0x" + hex.EncodeToString(o.Extensions[k]) })
+	extensions := sliceutil.Map(sortedKeys(o.Extensions), func(k string) string { return quote(k) + ": 0x" + hex.EncodeToString(o.Extensions[k]) })
 	p = append(p,
 		"additional_write_policy = "+quote(o.AdditionalWritePolicy),
 		fmt.Sprintf("allow_auto_snapshot = %t", !isFalse(o.AllowAutoSnapshot)),

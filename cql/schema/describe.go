@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // DescribeDef is a DESCRIBE statement. The flags Full, Only and Internals stand for the keywords FULL SCHEMA, ONLY KEYSPACE and WITH
@@ -222,7 +222,7 @@ func (w *describer) keyspace(k *Keyspace) {
 
 func (w *describer) table(k *Keyspace, t *Table) {
 	w.row(k, "table", t.Name, func() string { return w.printTable(t) })
-	names := lists.Map(t.Indexes, func(x *Index) string { return x.Name })
+	names := sliceutil.Map(t.Indexes, func(x *Index) string { return x.Name })
 	for _, n := range ignoringCase(names) {
 		w.index(k, t, t.Index(n))
 	}
@@ -254,7 +254,7 @@ func (w *describer) index(k *Keyspace, t *Table, x *Index) {
 
 // sortedKeyspaces returns all keyspaces in the order of DESCRIBE.
 func (s *Snapshot) sortedKeyspaces() []*Keyspace {
-	return lists.Append(nil, ignoringCase(s.KeyspaceNames()), s.Keyspaces.At)
+	return sliceutil.Append(nil, ignoringCase(s.KeyspaceNames()), s.Keyspaces.At)
 }
 
 // ignoringCase sorts names in place, ignoring case, and returns them.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Record is a row of a system_schema table: values by column name, without nulls.
@@ -152,7 +152,7 @@ func (f *fromRecords) parse(ks, text string) (*types.Type, error) {
 // types creates the user types, each after those that it uses.
 func (f *fromRecords) types() error {
 	f.udts = map[[2]string]*UserType{}
-	waiting := lists.Filter(f.r["types"], func(u Record) bool { return !IsSystem(u.text("keyspace_name")) })
+	waiting := sliceutil.Filter(f.r["types"], func(u Record) bool { return !IsSystem(u.text("keyspace_name")) })
 	for len(waiting) > 0 {
 		var later []Record
 		var last error
@@ -259,7 +259,7 @@ func (f *fromRecords) view(r Record) (string, error) {
 
 // This method returns the rows that describe t in the named table of system_schema.
 func (f *fromRecords) of(table string, t *Table) []Record {
-	return lists.Filter(f.r[table], func(r Record) bool { return r.text("keyspace_name") == t.Keyspace && r.text("table_name") == t.Name })
+	return sliceutil.Filter(f.r[table], func(r Record) bool { return r.text("keyspace_name") == t.Keyspace && r.text("table_name") == t.Name })
 }
 
 func (f *fromRecords) options(r Record) (Options, error) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Function is a user function or a user aggregate. It is immutable. The collections and user types in its signature are not frozen.
@@ -92,7 +92,7 @@ func (f *Function) kind() string {
 }
 
 func printEach[T any](list []T, print func(T) string) []string {
-	return lists.Map(list, print)
+	return sliceutil.Map(list, print)
 }
 
 // bareType prints a tuple without frozen<>.
@@ -129,7 +129,7 @@ func (k *Keyspace) Overloads(name string) (all []*Function) {
 
 // Function returns a function or aggregate, or nil. k may be nil.
 func (k *Keyspace) Function(name string, args []*types.Type) *Function {
-	return lists.Find(k.Overloads(name), func(f *Function) bool { return f.takes(args) })
+	return sliceutil.Find(k.Overloads(name), func(f *Function) bool { return f.takes(args) })
 }
 
 // Parts returns the state function of an aggregate, and its final function or nil.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // legacyIndex is Cassandra's name for the classic secondary index. CREATE INDEX uses it unless the setting default_secondary_index names
@@ -122,7 +122,7 @@ func (x *Index) target() string {
 }
 
 func (d *IndexDef) targetNames() string {
-	return strings.Join(lists.Map(d.Targets, func(target TargetDef) string { return types.QuoteIdent(target.Column) }), ", ")
+	return strings.Join(sliceutil.Map(d.Targets, func(target TargetDef) string { return types.QuoteIdent(target.Column) }), ", ")
 }
 
 // checkCustom validates an index that has a class.

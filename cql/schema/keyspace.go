@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // The maximum lengths of names. Source: org.apache.cassandra.schema.SchemaConstants.
@@ -161,8 +161,8 @@ func DropKeyspace(s *Snapshot, d DropDef) (Result, error) {
 	for _, f := range slices.Backward(k.FunctionsInOrder()) {
 		r.Events = append(r.Events, f.Event("DROPPED"))
 	}
-	r.Events = lists.Append(r.Events, k.TableNames(), func(n string) Event { return event("DROPPED", "TABLE", k.Name, n) })
-	r.Events = lists.Append(r.Events, k.TypeNames(), func(n string) Event { return event("DROPPED", "TYPE", k.Name, n) })
+	r.Events = sliceutil.Append(r.Events, k.TableNames(), func(n string) Event { return event("DROPPED", "TABLE", k.Name, n) })
+	r.Events = sliceutil.Append(r.Events, k.TypeNames(), func(n string) Event { return event("DROPPED", "TYPE", k.Name, n) })
 	r.Events = append(r.Events, r.Answer)
 	return r, nil
 }

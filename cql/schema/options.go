@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // tableOptions are the properties of CREATE and ALTER TABLE.
@@ -183,7 +183,7 @@ func parseReadRepair(v string) (string, error) {
 
 // parseCaching normalises the caching option. Source: org.apache.cassandra.schema.CachingParams.fromMap.
 func parseCaching(m map[string]string) (map[string]string, error) {
-	unknown := lists.Filter(sortedKeys(m), func(k string) bool { return k != "keys" && k != "rows_per_partition" })
+	unknown := sliceutil.Filter(sortedKeys(m), func(k string) bool { return k != "keys" && k != "rows_per_partition" })
 	if len(unknown) > 0 {
 		return nil, cql.Configf("Invalid caching sub-options %s: only 'keys' and 'rows_per_partition' are allowed", list(unknown))
 	}

@@ -3,8 +3,8 @@ package schema
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 func keyspaceRows(k *Keyspace) [][][]byte {
@@ -113,13 +113,13 @@ func droppedRows(k *Keyspace, t *Table) (rows [][][]byte) {
 }
 
 func indexRows(k *Keyspace, t *Table) (rows [][][]byte) {
-	return lists.Append(nil, t.Indexes, func(x *Index) [][]byte {
+	return sliceutil.Append(nil, t.Indexes, func(x *Index) [][]byte {
 		return [][]byte{[]byte(k.Name), []byte(t.Name), []byte(x.Name), []byte(x.Kind), types.AppendTextMap(nil, x.Options)}
 	})
 }
 
 func typeRows(k *Keyspace, t *UserType) (rows [][][]byte) {
-	fields := lists.Append(nil, t.Elems, (*types.Type).String)
+	fields := sliceutil.Append(nil, t.Elems, (*types.Type).String)
 	return append(rows, [][]byte{[]byte(k.Name), []byte(t.Name), types.AppendTexts(nil, t.Fields), types.AppendTexts(nil, fields)})
 }
 

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/immutable"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // UUID is a UUID as 16 bytes, as in the protocol.
@@ -182,7 +182,7 @@ func (t *Table) HasStatics() bool { return len(t.Static) > 0 }
 
 // Index returns the index that has the given name, or nil.
 func (t *Table) Index(name string) *Index {
-	return lists.Find(t.Indexes, func(x *Index) bool { return x.Name == name })
+	return sliceutil.Find(t.Indexes, func(x *Index) bool { return x.Name == name })
 }
 
 // UserType is a user-defined type. Its Kind is UDT, and it is not frozen.
@@ -194,7 +194,7 @@ type Keyspace struct {
 	DurableWrites bool
 	// Replication is the map as shown in system_schema: the full name of the class, then the strategy's options.
 	Replication map[string]string
-	Tables      persistent.Map[string, *Table]
+	Tables      immutable.Map[string, *Table]
 	Types       map[string]*UserType
 	// Functions holds the user functions and aggregates, sorted by name and types of arguments.
 	Functions []*Function
@@ -217,11 +217,11 @@ type Snapshot struct {
 	Epoch   uint64
 	Version UUID
 	// Keyspaces contains all keyspaces, including system and virtual ones.
-	Keyspaces persistent.Map[string, *Keyspace]
+	Keyspaces immutable.Map[string, *Keyspace]
 	// ByID maps table ids to tables.
-	ByID persistent.Map[UUID, *Table]
+	ByID immutable.Map[UUID, *Table]
 
-	byTrait   persistent.Map[trait, tableSet]
+	byTrait   immutable.Map[trait, tableSet]
 	digest    digest
 	whole     lazy[UUID]
 	described atomic.Pointer[described]

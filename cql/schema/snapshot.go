@@ -9,8 +9,8 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // NewSnapshot returns the schema of epoch 0 with the given keyspaces, which it does not copy.
@@ -68,10 +68,10 @@ func (s *Snapshot) ChangesOf(keyspace string) []Change {
 	if isReplicatedSystem(keyspace) {
 		return all
 	}
-	all = lists.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
-	all = lists.Append(all, k.SortedTables(), func(t *Table) Change { return &PutTable{t} })
-	all = lists.Append(all, k.FunctionsInOrder(), func(f *Function) Change { return &PutFunction{f} })
-	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
+	all = sliceutil.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
+	all = sliceutil.Append(all, k.SortedTables(), func(t *Table) Change { return &PutTable{t} })
+	all = sliceutil.Append(all, k.FunctionsInOrder(), func(f *Function) Change { return &PutFunction{f} })
+	return sliceutil.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
 // Restore applies the changes to the snapshot "base", which is the schema of a new node. The resulting snapshot has the given epoch.

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // maxStored limits the size of the encoded schema, in bytes. The limit is checked when a user type changes. It is needed because the
@@ -29,7 +29,7 @@ func CheckStorable(s *Snapshot, c Change) error {
 		return err
 	}
 	changes := next.Keyspaces.At(put.Type.Keyspace).restChanges()
-	changes = lists.Append(changes, next.usersOf(put.Type), func(t *Table) Change { return &PutTable{t} })
+	changes = sliceutil.Append(changes, next.usersOf(put.Type), func(t *Table) Change { return &PutTable{t} })
 	for _, x := range changes {
 		for _, t := range typesOf(x) {
 			if t.ReferencesUserType(put.Type.Keyspace, put.Type.Name) && depthOf(t) > maxTypeDepth {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/immutable"
 )
 
 // trait is a property of a table, such as being a view. A Snapshot indexes its tables by their traits, so that it finds the tables with a
@@ -29,7 +29,7 @@ const (
 )
 
 // tableSet holds tables by id.
-type tableSet = persistent.Map[UUID, *Table]
+type tableSet = immutable.Map[UUID, *Table]
 
 // traits returns the set of traits that t has.
 func (t *Table) traits() map[trait]bool {
@@ -88,7 +88,7 @@ func sortedTables(tables iter.Seq[*Table]) []*Table {
 }
 
 // Views returns the materialized views by id. The result stays equal (==) as long as no view changes.
-func (s *Snapshot) Views() persistent.Map[UUID, *Table] { return s.byTrait.At(trait{kind: isView}) }
+func (s *Snapshot) Views() immutable.Map[UUID, *Table] { return s.byTrait.At(trait{kind: isView}) }
 
 // MaskedTables yields the tables with masked columns, unordered.
 func (s *Snapshot) MaskedTables() iter.Seq[*Table] {

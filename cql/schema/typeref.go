@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // maxTypeNodes is the maximum number of nested types in one type. User types count with all their fields, because files and messages spell
@@ -34,7 +34,7 @@ func (r *TypeRef) String() string {
 		name = r.Keyspace + "." + name
 	}
 	if len(r.Params) > 0 {
-		params := lists.Map(r.Params, (*TypeRef).String)
+		params := sliceutil.Map(r.Params, (*TypeRef).String)
 		if r.isVector() {
 			params = append(params, strconv.Itoa(r.Dim))
 		}

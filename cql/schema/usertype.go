@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 func join(names []string) string { return strings.Join(names, ", ") }
@@ -170,7 +170,7 @@ func qualified(t *types.Type) string {
 	if len(t.Elems) == 0 {
 		return t.String()
 	}
-	parts := lists.Map(t.Elems, qualified)
+	parts := sliceutil.Map(t.Elems, qualified)
 	s := t.Kind.String() + "<" + join(parts) + ">"
 	if t.Kind == types.Vector {
 		return t.String()

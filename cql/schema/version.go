@@ -4,7 +4,7 @@ import (
 	"crypto/md5"
 	"encoding/binary"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // digest is a hash of the part of the schema on which all nodes must agree. That part is every keyspace except the virtual keyspaces and
@@ -66,9 +66,9 @@ func (k *Keyspace) restChanges() []Change {
 		return nil
 	}
 	all := []Change{&PutKeyspace{k.Name, k.DurableWrites, k.Replication}}
-	all = lists.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
-	all = lists.Append(all, k.Functions, func(f *Function) Change { return &PutFunction{f} })
-	return lists.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
+	all = sliceutil.Append(all, k.TypeNames(), func(n string) Change { return &PutType{k.Types[n]} })
+	all = sliceutil.Append(all, k.Functions, func(f *Function) Change { return &PutFunction{f} })
+	return sliceutil.Append(all, k.NoteChanges(), func(n *PutNote) Change { return n })
 }
 
 // WholeVersion returns the schema version as earlier releases compute it, which is a single hash over the whole schema. The first call

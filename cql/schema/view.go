@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // View holds the additional properties of a table that is a materialized view. Its columns have the same ids as those
@@ -402,7 +402,7 @@ func (a *alteration) alterViews() (changed []*Table) {
 
 // column returns the column that has the given id, or nil. Unlike the map Table.ByID, it works before Table.Finish has been called.
 func (t *Table) column(id ColumnID) *Column {
-	return lists.Find(t.AllColumns(), func(c *Column) bool { return c.ID == id })
+	return sliceutil.Find(t.AllColumns(), func(c *Column) bool { return c.ID == id })
 }
 
 // whereText prints a view's WHERE clause with the current column names of its base table.

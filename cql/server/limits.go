@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // Limits restricts the resources that clients can use. A zero field means its default. Sizes are in bytes.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/faultnet"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // partOf returns the first bytes of a message of size bytes, in segments that are small but decompress to their full

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // Request is a message that must be answered exactly once. It belongs to the goroutine that answers it, and only one goroutine may use it

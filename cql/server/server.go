@@ -18,10 +18,10 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/socket"
 	"github.com/helenusdb/helenus/cql/wire"
-	"github.com/helenusdb/helenus/cql/workers"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/socket"
+	"github.com/helenusdb/helenus/internal/workers"
 )
 
 // Options configure a Server.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/wire"
-	"github.com/helenusdb/helenus/cql/workers"
+	"github.com/helenusdb/helenus/internal/workers"
 )
 
 // Most drivers open one connection to each node. So that such a client can use more than one core, a connection that receives many

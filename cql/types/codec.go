@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // errCollection is returned for a collection whose bytes end too early. Validate has its own error, which names the
@@ -120,7 +120,7 @@ func Texts(v []byte) (texts []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return lists.Append(nil, elems, func(e []byte) string { return string(e) }), nil
+	return sliceutil.Append(nil, elems, func(e []byte) string { return string(e) }), nil
 }
 
 // TextMap returns the entries of a map<text, text>. If v is malformed, TextMap returns an error along with the entries that it has decoded

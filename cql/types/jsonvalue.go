@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // FromJSON converts a decoded JSON value (see DecodeJSON) to a value of type t, and returns nil for null. A native type also accepts a
@@ -339,7 +339,7 @@ func javaString(decoded any) string {
 	case float64:
 		return string(appendFloat(nil, x, 64))
 	case []any:
-		return "[" + strings.Join(lists.Map(x, javaString), ", ") + "]"
+		return "[" + strings.Join(sliceutil.Map(x, javaString), ", ") + "]"
 	case *JSONObject:
 		var b strings.Builder
 		for i, key := range x.Keys {

@@ -1,6 +1,6 @@
 package types
 
-import "github.com/helenusdb/helenus/cql/ram"
+import "github.com/helenusdb/helenus/internal/ram"
 
 // Measure estimates the memory needed to take a value apart or to print it, so that the memory can be charged in advance. The sizes are
 // capped at ram.Huge.

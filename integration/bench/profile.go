@@ -79,7 +79,7 @@ var background = part{"flushes and compactions", []string{"storage/compaction.",
 
 // parts take the other samples. The innermost function that one of them has decides.
 var parts = []part{
-	{"sockets", []string{"cql/socket."}},
+	{"sockets", []string{"internal/socket."}},
 	{"protocol", []string{"cql/server.", "cql/wire.", "planner/session."}},
 	{"statement", []string{"parser", "planner"}},
 	{"coordinator", []string{"cluster"}},

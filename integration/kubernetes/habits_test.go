@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // The ring of TestHabits has three or four nodes, and three replicas.

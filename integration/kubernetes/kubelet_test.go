@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // kubelet stands in for the kubelets of three machines in three zones.

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // pod runs the init containers of a pod, and then its one container.

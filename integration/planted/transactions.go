@@ -17,7 +17,7 @@ var transactionBugs = []bug{
 		"x.recoverIntent(x.proposed.intent)", "x.proposed = nil\nx.attempt()", replica, histories},
 	{"transaction: a partition that is only read gets no mark", transaction + "attempt.go",
 		"x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions}",
-		"replicaSets = lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })\n" +
+		"replicaSets = sliceutil.Filter(replicaSets, func(s replicaSet) bool { return s.written })\n" +
 			"x.proposed = &proposal{&intent{id: x.ballot, epoch: x.epoch, partitions: x.partitions[:len(replicaSets)]}", replica, histories},
 	{"transaction: a request reads past a mark", transaction + "attempt.go", "m := p.top(i); m != nil {", "m := p.top(i); m != nil && x.request == nil {", replica, histories},
 	{"transaction: one that may be committed is buried", transaction + "recovery.go", "case whole:", "case whole && x.isOwn(m):", replica, histories},

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // printer writes a syntax tree as CQL. Parsing the output gives the same tree, except that Literal.Slot may differ.
@@ -136,7 +136,7 @@ func (t *TypeName) String() string {
 		s = t.Name
 	}
 	if len(t.Params) > 0 {
-		params := lists.Map(t.Params, (*TypeName).String)
+		params := sliceutil.Map(t.Params, (*TypeName).String)
 		if t.Name == "vector" {
 			params = append(params, strconv.Itoa(t.Dim))
 		}

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser"
 )
 
@@ -95,7 +95,7 @@ func (p *place) accepted(words []string) []string {
 	if !viable(p.text + " " + anyName) {
 		return slices.DeleteFunc(words, func(w string) bool { return !viable(p.text + " " + w) })
 	}
-	sequels := lists.Filter([]string{anyName, "INDEX", "BY"}, func(s string) bool { return !viable(p.text + " " + anyName + " " + s) })
+	sequels := sliceutil.Filter([]string{anyName, "INDEX", "BY"}, func(s string) bool { return !viable(p.text + " " + anyName + " " + s) })
 	return slices.DeleteFunc(words, func(w string) bool {
 		if cql.IsReserved(w) || p.wantsType() && isType(w) {
 			return !viable(p.text + " " + w)

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/helenusdb/helenus/cql/auth"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // cache keeps what was read from system_auth, by name. A hit takes no lock. It is safe for concurrent use. Source:

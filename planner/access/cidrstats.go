@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/internal/latency"
 )
 
 // cidrStats counts the checks of addresses.

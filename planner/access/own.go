@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -108,7 +108,7 @@ func (o *own) prepare(text string) (*ownPlan, error) {
 		return nil, err
 	}
 	p := &ownPlan{plan: plan}
-	p.literals = lists.Append(p.literals, parsed.Literals, func(l parser.Literal) string { return l.Text })
+	p.literals = sliceutil.Append(p.literals, parsed.Literals, func(l parser.Literal) string { return l.Text })
 	o.plans[text] = p
 	return p, nil
 }

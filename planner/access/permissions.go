@@ -7,9 +7,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
@@ -53,7 +53,7 @@ func (m *Manager) grantedOn(ctx context.Context, role string, on auth.Resource) 
 
 // names encodes permissions as a set<text>.
 func names(p auth.Permissions) []byte {
-	list := lists.Append(nil, p.List(), auth.Permission.String)
+	list := sliceutil.Append(nil, p.List(), auth.Permission.String)
 	slices.Sort(list)
 	return types.AppendTexts(nil, list)
 }
@@ -214,7 +214,7 @@ func (c *call) listPermissions(st *ast.ListPermissions, p *planner.AccessPlan, s
 			return cmp.Or(err, error(cql.Invalidf("%s doesn't exist", auth.RoleNamed(*st.Of))))
 		}
 		roles = nil
-		roles = lists.Append(roles, list, func(r role) string { return r.name })
+		roles = sliceutil.Append(roles, list, func(r role) string { return r.name })
 	}
 	switch {
 	case !c.o.Authorize:
@@ -271,7 +271,7 @@ func covers(on, r auth.Resource, above bool) bool {
 
 // specs returns the descriptions of result columns with the given names, all of type text.
 func specs(table string, names ...string) []planner.Spec {
-	return lists.Map(names, func(name string) planner.Spec {
+	return sliceutil.Map(names, func(name string) planner.Spec {
 		return planner.Spec{Keyspace: "system_auth", Table: table, Name: name, Type: types.TText}
 	})
 }

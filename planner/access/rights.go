@@ -7,10 +7,10 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/immutable"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // role is a row of system_auth.roles.
@@ -99,7 +99,7 @@ func (m *Manager) mayHaveMember(ctx context.Context, role, member string) (bool,
 		if err != nil {
 			return false, err
 		}
-		below = lists.Append(below, rows, func(x [][]byte) string { return string(x[0]) })
+		below = sliceutil.Append(below, rows, func(x [][]byte) string { return string(x[0]) })
 	}
 	return false, nil
 }
@@ -117,7 +117,7 @@ type profile struct {
 type grantSet struct {
 	// roles holds the roles whose permissions are included.
 	roles map[string]bool
-	on    persistent.Map[auth.Resource, auth.Permissions]
+	on    immutable.Map[auth.Resource, auth.Permissions]
 }
 
 // rights says what a role may do.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/latency"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 )
 
@@ -197,6 +197,6 @@ func plural(n int) string {
 
 // tableNames prints tables in the iteration order of a Java HashSet, like Cassandra.
 func tableNames(tables []*schema.Table) string {
-	names := lists.Map(tables, func(t *schema.Table) string { return t.Keyspace + "." + t.Name })
+	names := sliceutil.Map(tables, func(t *schema.Table) string { return t.Keyspace + "." + t.Name })
 	return "[" + strings.Join(cql.HashSetOrder(names), ", ") + "]"
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -173,7 +173,7 @@ func (c *casRequest) add(p *planner.ModificationPlan, env *planner.Env) error {
 	}
 	c.statements[len(c.statements)-1].target = &t
 	if p.NeedsRead() {
-		c.reads = lists.Append(c.reads, t.clusterings, row.CloneValues)
+		c.reads = sliceutil.Append(c.reads, t.clusterings, row.CloneValues)
 	}
 	if !p.If.Any() {
 		return nil
@@ -263,7 +263,7 @@ func (c *casRequest) Read() *request.Read {
 		return rd
 	}
 	clusterings := slices.Clone(c.reads)
-	clusterings = lists.Append(clusterings, c.rows, func(r *rowCondition) [][]byte { return r.clustering })
+	clusterings = sliceutil.Append(clusterings, c.rows, func(r *rowCondition) [][]byte { return r.clustering })
 	compare := func(a, b [][]byte) int { return row.CompareClustering(c.table, a, b) }
 	slices.SortFunc(clusterings, compare)
 	clusterings = slices.CompactFunc(clusterings, func(a, b [][]byte) bool { return compare(a, b) == 0 })

@@ -3,8 +3,8 @@ package exec
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -40,7 +40,7 @@ func (c *casRequest) foundRows(columns []*schema.Column) [][][]byte {
 			found = nil
 		}
 	}
-	rows := lists.Append(nil, found, func(r *row.Row) [][]byte { return c.values(columns, r) })
+	rows := sliceutil.Append(nil, found, func(r *row.Row) [][]byte { return c.values(columns, r) })
 	if len(rows) == 0 && c.showsStatic() {
 		rows = append(rows, c.values(columns, nil))
 	}

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -302,9 +302,9 @@ func (c *casRequest) atOrigin(ctx context.Context, to Mirror, w *Mirrored, sink 
 	if len(rows) == 0 || len(names) == 0 || len(rows[0][0]) != 1 {
 		return cql.Serverf("The origin of the migration has not said whether the write was applied")
 	}
-	columns := lists.Map(names[1:], func(name string) *schema.Column { return c.table.ByName[name] })
+	columns := sliceutil.Map(names[1:], func(name string) *schema.Column { return c.table.ByName[name] })
 	if i := slices.Index(columns, nil); i >= 0 {
 		return cql.Serverf("The origin of the migration has a column %s, which is unknown here", names[i+1])
 	}
-	return c.send(types.Bool(rows[0][0]), columns, lists.Map(rows, func(r [][]byte) [][]byte { return r[1:] }), sink)
+	return c.send(types.Bool(rows[0][0]), columns, sliceutil.Map(rows, func(r [][]byte) [][]byte { return r[1:] }), sink)
 }

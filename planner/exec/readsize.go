@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -69,7 +69,7 @@ func (s *selecting) tokensText() string {
 		}
 		return "token range: (" + bound(s.read.Range.Start) + ", " + bound(s.read.Range.End) + ")"
 	}
-	tokens := lists.Append(nil, s.keys, func(key []byte) string { return p.Format(p.Token(key)) })
+	tokens := sliceutil.Append(nil, s.keys, func(key []byte) string { return p.Format(p.Token(key)) })
 	if len(tokens) == 1 {
 		return "token: " + tokens[0]
 	}

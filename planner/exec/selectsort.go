@@ -3,7 +3,7 @@ package exec
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // sortRow is a copy of a row that is to be sorted.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -320,7 +320,7 @@ func (t *transaction) checkOverlap() error {
 	writers := map[writtenCell]cellWriter{}
 	for i := range t.writes {
 		w := &t.writes[i]
-		rows := lists.Map(w.clusterings, func(c [][]byte) string { return string(row.AppendValues(nil, c)) })
+		rows := sliceutil.Map(w.clusterings, func(c [][]byte) string { return string(row.AppendValues(nil, c)) })
 		for _, key := range w.keys {
 			at := partitionID{w.plan.Table.ID, string(key)}
 			if uses[at] < 2 {

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Added looks up a name among the functions that only the dialect 6.0 has. It returns the overloads with that name, which the caller
@@ -22,7 +22,7 @@ func Added(ks, name string, args []Arg, receiver *types.Type) ([]*Function, erro
 	case "length":
 		return []*Function{measure(name, types.TText, Length)}, nil
 	case "octet_length":
-		all := lists.Append(nil, measured, func(t *types.Type) *Function { return measure(name, t, func(v []byte) int { return len(v) }) })
+		all := sliceutil.Append(nil, measured, func(t *types.Type) *Function { return measure(name, t, func(v []byte) int { return len(v) }) })
 		if len(args) == 1 && args[0].Type == types.TTinyint {
 			// A hex constant such as 0x0102 has the default type tinyint, so this code cannot distinguish it from a real tinyint. The
 			// overload for blob accepts both.

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // factory creates functions whose types depend on the arguments. Source: FunctionFactory, FunctionParameter.
@@ -50,7 +50,7 @@ func fixedParam(name string, t *types.Type) param {
 
 // signature returns the factory as printed in messages, such as system.mask_hash(any, [text]).
 func (f *factory) signature(name string) string {
-	return "system." + types.QuoteIdent(name) + "(" + strings.Join(lists.Map(f.params, func(p param) string { return p.name }), ", ") + ")"
+	return "system." + types.QuoteIdent(name) + "(" + strings.Join(sliceutil.Map(f.params, func(p param) string { return p.name }), ", ") + ")"
 }
 
 // create determines the argument types and creates the function.

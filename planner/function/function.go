@@ -8,8 +8,8 @@ package function
 import (
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // Env holds the services of the node that functions need. The function now() and its relatives need Timeuuid and NowMillis, and uuid()

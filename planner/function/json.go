@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // jsonFactories returns to_json and from_json. Source: ToJsonFct, FromJsonFct.

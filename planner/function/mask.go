@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // maskFactories returns the functions that mask values. Source: org.apache.cassandra.cql3.functions.masking.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner/internal/java"
 )
 

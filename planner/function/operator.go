@@ -5,8 +5,8 @@ import (
 	"math/big"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // This type implements a binary arithmetic operator, with one function for each kind of number. The function in the field "decimal" can
@@ -69,7 +69,7 @@ func operatorFunctions() []*Function {
 	for i := range arithmetics {
 		op := &arithmetics[i]
 		for _, a := range numbers {
-			all = lists.Append(all, numbers, func(b *types.Type) *Function { return op.function(a, b, resultType(a, b)) })
+			all = sliceutil.Append(all, numbers, func(b *types.Type) *Function { return op.function(a, b, resultType(a, b)) })
 		}
 	}
 	for _, t := range numbers {
@@ -84,7 +84,7 @@ func operatorFunctions() []*Function {
 		}))
 	}
 	for name, sign := range map[string]int64{"_add": 1, "_substract": -1} {
-		all = lists.Append(all, list(types.TTimestamp, types.TDate), func(t *types.Type) *Function { return temporal(name, sign, t) })
+		all = sliceutil.Append(all, list(types.TTimestamp, types.TDate), func(t *types.Type) *Function { return temporal(name, sign, t) })
 	}
 	return all
 }

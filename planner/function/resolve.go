@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Arg describes an argument of a call whose value is not known yet.
@@ -158,11 +158,11 @@ func ofReceiver(fitting []*Function, args []Arg, receiver *types.Type) *Function
 	if receiver == nil || args[0].Marker || args[1].Marker {
 		return nil
 	}
-	return lists.Find(fitting, func(f *Function) bool { return f.Args[0].Equal(receiver) && f.Args[1].Equal(receiver) })
+	return sliceutil.Find(fitting, func(f *Function) bool { return f.Args[0].Equal(receiver) && f.Args[1].Equal(receiver) })
 }
 
 // signatures joins the signatures of functions for an error message. It does not imitate Cassandra's order, because that order changes
 // with each start of Cassandra.
 func signatures(functions []*Function) string {
-	return strings.Join(lists.Map(functions, (*Function).String), ", ")
+	return strings.Join(sliceutil.Map(functions, (*Function).String), ", ")
 }

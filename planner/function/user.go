@@ -8,9 +8,9 @@ import (
 	"weak"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/internal/java"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
@@ -153,7 +153,7 @@ func CheckBody(k *schema.Keyspace, f *schema.Function) error {
 
 // Users returns the user-defined functions and aggregates with the given name in the keyspace k, which may be nil.
 func Users(k *schema.Keyspace, name string) (all []*Function) {
-	return lists.Append(nil, k.Overloads(name), func(f *schema.Function) *Function {
+	return sliceutil.Append(nil, k.Overloads(name), func(f *schema.Function) *Function {
 		return &Function{Name: f.Name, Args: f.Args, Return: f.Returns, User: load(k, f)}
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 // cache holds statements up to a total size in bytes, and evicts the least recently used. It is safe for concurrent use. The order of

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
 )
@@ -51,7 +51,7 @@ func (k *call) write(ctx context.Context, body planner.Body) (exec.Result, error
 	for i := 0; body == nil && i < len(k.items); i++ {
 		plans = appendModifications(plans, k.items[i].Plan.Body)
 	}
-	moving := lists.Count(plans, func(p *planner.ModificationPlan) bool { return k.h.o.Migration.Moves(p.Table.Keyspace) })
+	moving := sliceutil.Count(plans, func(p *planner.ModificationPlan) bool { return k.h.o.Migration.Moves(p.Table.Keyspace) })
 	if moving == 0 {
 		return k.modify(ctx, body)
 	}

@@ -18,12 +18,12 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/audit"
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/server"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/access"
@@ -341,7 +341,7 @@ func (h *Handler) prepare(snap *schema.Snapshot, keyspace, text string, tab *ram
 		st.keyspace = keyspace
 	}
 	st.id = preparedID(keyspace, text, st.qualified)
-	st.literals = lists.Append(st.literals, p.Literals, func(l parser.Literal) string { return l.Text })
+	st.literals = sliceutil.Append(st.literals, p.Literals, func(l parser.Literal) string { return l.Text })
 	return st, nil
 }
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner"
 )
 

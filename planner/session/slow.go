@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/helenusdb/helenus/cql/private"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/planner"
 )
 
@@ -63,7 +63,7 @@ func (k *call) logIfSlow(p *planner.SelectPlan, err error) {
 	if n := h.slow.skipped.Swap(0); n > 0 {
 		attrs = append(attrs, slog.Int64("not_logged", n))
 	}
-	h.o.Log.LogAttrs(private.Quoting("Slow query"), slog.LevelInfo, "Slow query", attrs...)
+	h.o.Log.LogAttrs(redact.Quoting("Slow query"), slog.LevelInfo, "Slow query", attrs...)
 }
 
 func (l *slowLog) keep(r SlowRead) {

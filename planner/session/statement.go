@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/audit"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/ast"
 	"github.com/helenusdb/helenus/planner"
 )
@@ -83,7 +83,7 @@ func (s *statement) weigh(text, literals int) int {
 
 // columnSpecs converts the planner's description of columns to the protocol's.
 func columnSpecs(specs []planner.Spec) []wire.ColumnSpec {
-	return lists.Map(specs, func(s planner.Spec) wire.ColumnSpec {
+	return sliceutil.Map(specs, func(s planner.Spec) wire.ColumnSpec {
 		return wire.ColumnSpec{Keyspace: s.Keyspace, Table: s.Table, Name: s.Name, Type: s.Type, Reversed: s.Desc}
 	})
 }
@@ -117,9 +117,9 @@ func isQualified(st ast.Statement) bool {
 	case *ast.Truncate:
 		return st.Table.Keyspace != ""
 	case *ast.Transaction:
-		return lists.All(st.Statements(), isQualified)
+		return sliceutil.All(st.Statements(), isQualified)
 	case *ast.Batch:
-		return len(st.Statements) > 0 && lists.All(st.Statements, isQualified)
+		return len(st.Statements) > 0 && sliceutil.All(st.Statements, isQualified)
 	}
 	return false
 }

@@ -2,9 +2,9 @@ package session
 
 import (
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/latency"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/latency"
+	"github.com/helenusdb/helenus/internal/percore"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // counters counts executions. Source: org.apache.cassandra.metrics.CQLMetrics.
@@ -19,7 +19,7 @@ type PreparedStatement struct {
 // PreparedStatements returns all cached prepared statements.
 func (h *Handler) PreparedStatements() []PreparedStatement {
 	sts, _ := h.prepared.all()
-	return lists.Map(sts, func(st *statement) PreparedStatement {
+	return sliceutil.Map(sts, func(st *statement) PreparedStatement {
 		return PreparedStatement{st.id, st.keyspace, withoutSecret(st.text)}
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/planner/function"
 )
 

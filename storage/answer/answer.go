@@ -10,9 +10,9 @@ import (
 
 	"github.com/spaolacci/murmur3"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/storage/row"
 )
 

@@ -3,9 +3,9 @@ package answer
 import (
 	"bytes"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // Cursor reads an encoded answer partition by partition. With it, a coordinator decodes a partition only once if several replicas returned

@@ -10,8 +10,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/notice"
@@ -79,7 +79,7 @@ func readRestored(fsys vfs.FS, name string) (marks []string, err error) {
 }
 
 func writeRestored(fsys vfs.FS, name string, marks []string) error {
-	records := lists.Append(nil, slices.Concat([]string{restoredFence}, marks, []string{restoredFence}), func(r string) []byte { return []byte(r) })
+	records := sliceutil.Append(nil, slices.Concat([]string{restoredFence}, marks, []string{restoredFence}), func(r string) []byte { return []byte(r) })
 	journal, err := commitlog.ReplaceJournal(fsys, name, format.V1, records)
 	if err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // ErrUnusable marks an error which means that an index file must be rebuilt.
@@ -157,8 +157,8 @@ type Segment struct {
 
 // Segments returns the segments of an index in this file, and the size in bytes of the data that all indexes of the file share.
 func (f *File) Segments(x *Index) (list []Segment, shared int64) {
-	list = lists.Append(nil, f.Indexes[x.signature], func(p part) Segment { return Segment{int64(p.First), int64(p.End) - 1, int64(p.Count), p.size()} })
-	return list, lists.Sum(f.Rows, func(p part) int64 { return p.size() })
+	list = sliceutil.Append(nil, f.Indexes[x.signature], func(p part) Segment { return Segment{int64(p.First), int64(p.End) - 1, int64(p.Count), p.size()} })
+	return list, sliceutil.Sum(f.Rows, func(p part) int64 { return p.size() })
 }
 
 // blobs returns the addresses of all blobs of a part.
@@ -196,7 +196,7 @@ func (p part) clone() part {
 }
 
 func (p *part) size() (n int64) {
-	return lists.Sum(p.blobs(), func(b *blob) int64 { return b[1] })
+	return sliceutil.Sum(p.blobs(), func(b *blob) int64 { return b[1] })
 }
 
 type number interface {

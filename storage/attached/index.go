@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -74,7 +74,7 @@ func signatureOf(def *schema.Index) string {
 
 // partsOf counts the types nested in a type. The count grows when a user-defined type gets a new field.
 func partsOf(t *types.Type) int {
-	return len(t.Elems) + lists.Sum(t.Elems, partsOf)
+	return len(t.Elems) + sliceutil.Sum(t.Elems, partsOf)
 }
 
 // Find returns the index with the given name, or nil if the list has none.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -85,12 +85,12 @@ func (k termKind) spans(r *request.Read, f *request.Filter) [][]span {
 		values = f.Values
 	}
 	if f.Op == request.OpIN || len(values) == 0 {
-		either := lists.Map(values, func(v []byte) span { return k.spansOfValue(v, how)[0] })
+		either := sliceutil.Map(values, func(v []byte) span { return k.spansOfValue(v, how)[0] })
 		return [][]span{either}
 	}
 	var each [][]span
 	for _, v := range values {
-		each = lists.Append(each, k.spansOfValue(v, how), func(s span) []span { return []span{s} })
+		each = sliceutil.Append(each, k.spansOfValue(v, how), func(s span) []span { return []span{s} })
 	}
 	return each[:min(len(each), maxProbes)]
 }

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -164,12 +164,12 @@ func (s *Search) findWindows() {
 }
 
 func (s *Search) windowRows() (n int) {
-	return lists.Sum(s.windows, func(w [2]uint32) int { return int(w[1] - w[0]) })
+	return sliceutil.Sum(s.windows, func(w [2]uint32) int { return int(w[1] - w[0]) })
 }
 
 // count estimates how many index entries the lookup p finds in the memtables, and in those parts of the index files that the read covers.
 func (s *Search) count(p *probe) {
-	p.count += lists.Sum(s.sources.Memtables, func(m *Memtable) int { return s.termMemory(m, p).count(p.spans) })
+	p.count += sliceutil.Sum(s.sources.Memtables, func(m *Memtable) int { return s.termMemory(m, p).count(p.spans) })
 	for i, f := range s.sources.Files {
 		parts, w := f.Indexes[p.index.signature], s.windows[i]
 		s.guard(f, func() {

@@ -12,8 +12,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -87,7 +87,7 @@ func (w *writer) blob(b []byte) blob {
 
 // copyParts copies parts of the old file.
 func (w *writer) copyParts(parts []part) (list []part, err error) {
-	list = lists.Map(parts, part.clone)
+	list = sliceutil.Map(parts, part.clone)
 	err = w.Old.guard(func() {
 		old := w.Old.window(building)
 		for i := range list {
@@ -163,7 +163,7 @@ func (b *Build) Write(to io.Writer) error {
 // whole partition use the partition's first id.
 func (w *writer) scan(d *directory, indexes []*Index) error {
 	rows := rowWriter{writer: w}
-	writers := lists.Map(indexes, func(x *Index) partWriter { return x.kind.newWriter(w) })
+	writers := sliceutil.Map(indexes, func(x *Index) partWriter { return x.kind.newWriter(w) })
 	src := w.Rows()
 	defer src.Close()
 	// head represents the current partition as a whole, until that partition has been given a row id.
@@ -209,7 +209,7 @@ func (w *writer) scan(d *directory, indexes []*Index) error {
 
 // relieve flushes the writer that holds the most memory, if all writers together hold more than w.Memory.
 func (w *writer) relieve(writers []partWriter) {
-	sum := lists.Sum(writers, partWriter.held)
+	sum := sliceutil.Sum(writers, partWriter.held)
 	if sum > w.Memory {
 		slices.MaxFunc(writers, func(a, b partWriter) int { return a.held() - b.held() }).flush()
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -417,7 +417,7 @@ func (l *Log) end(f *file) error {
 
 // closeAll closes the segments of a failed log.
 func closeAll(files []file) error {
-	return errors.Join(lists.Map(files, file.Close)...)
+	return errors.Join(sliceutil.Map(files, file.Close)...)
 }
 
 // fill writes zeros into the current segment, at least up to the given offset. It extends the zeros in growing steps.

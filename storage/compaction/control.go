@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // SetThroughput limits the bytes that tasks read per second; 0 means no limit. It applies to running tasks at once.

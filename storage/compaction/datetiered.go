@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // dateTiered merges SSTables whose oldest write falls into the same time window; windows grow with age. Cassandra 5.0
@@ -66,7 +66,7 @@ func (s *dateTiered) windows(v *Inventory, candidates []*Table) (out [][]*Table,
 	}
 	unit := max(1, s.o.baseSeconds*s.o.ticksPerSecond)
 	first = target{unit, now / unit, s.o.maxWindow * s.o.ticksPerSecond}
-	young := lists.Filter(candidates, func(t *Table) bool {
+	young := sliceutil.Filter(candidates, func(t *Table) bool {
 		return s.o.maxAgeTicks == 0 || t.MaxTimestamp >= now-s.o.maxAgeTicks || now < math.MinInt64+s.o.maxAgeTicks
 	})
 	slices.SortFunc(young, func(a, b *Table) int {

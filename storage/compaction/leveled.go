@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Limits of the levels. Source: org.apache.cassandra.db.compaction.LeveledManifest.
@@ -208,7 +208,7 @@ func span(tables []*Table) (first, last token.Token) {
 // the overlapping SSTables of level 1. That merge is not possible while it would overlap an SSTable that is being compacted or is
 // suspected of damage.
 func (s *leveled) pickL0(v *Inventory, l *levels) []*Table {
-	busy := lists.Filter(l[0], func(t *Table) bool { return v.Running[t.ID] })
+	busy := sliceutil.Filter(l[0], func(t *Table) bool { return v.Running[t.ID] })
 	running := newOverlapIndex(busy)
 	picked := oldestL0((&Inventory{Tables: l[0], Running: v.Running}).free(), running)
 	size := totalSize(picked)

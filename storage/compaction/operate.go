@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // ErrUnknownStore is returned for a table that is not registered.
@@ -93,7 +93,7 @@ func (m *Manager) claimPlan(table schema.UUID, exclusive bool, p plan) ([]*Task,
 		return nil, nil, context.Cause(m.ctx)
 	}
 	tasks := p(m.inventoryLocked(st), m.strategiesLocked(st))
-	return tasks, lists.Map(tasks, func(t *Task) *Job { return m.claimLocked(st, t) }), nil
+	return tasks, sliceutil.Map(tasks, func(t *Task) *Job { return m.claimLocked(st, t) }), nil
 }
 
 // inSlot waits for a slot and runs a claimed task in it.
@@ -200,7 +200,7 @@ func (m *Manager) GarbageCollect(ctx context.Context, table schema.UUID, by Prov
 // This function returns one task for each SSTable that is neither being compacted nor damaged. The callback "want", unless nil, selects
 // among these SSTables. The callback "order" sorts the SSTables, and the callback "edit" adjusts each task.
 func singles(v *Inventory, s *Strategies, kind Kind, order func(a, b *Table) int, want func(*Table) bool, edit func(*Task)) []*Task {
-	tables := lists.Filter(v.free(), func(t *Table) bool { return want == nil || want(t) })
+	tables := sliceutil.Filter(v.free(), func(t *Table) bool { return want == nil || want(t) })
 	slices.SortFunc(tables, order)
 	tasks := s.Singles(v, tables, kind)
 	for _, t := range tasks {

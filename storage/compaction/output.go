@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -61,7 +61,7 @@ func newOutput(fs vfs.FS, s Store, t *Task, inputs []Live, base sstable.WriterOp
 		size += in.Size
 	}
 	if keys > exactKeys && len(inputs) > 1 {
-		keys = sstable.DistinctKeys(lists.Map(inputs, func(in Live) *sstable.Reader { return in.Reader }))
+		keys = sstable.DistinctKeys(sliceutil.Map(inputs, func(in Live) *sstable.Reader { return in.Reader }))
 	}
 	if parts := int64(len(t.Bounds) + 1); t.MaxSize == 0 && parts > 1 {
 		keys = keys/parts + 1
@@ -199,12 +199,12 @@ func (o *output) finishAll() error {
 
 // outputs returns the SSTables written.
 func (o *output) outputs() []Output {
-	return lists.Map(o.done, func(d written) Output { return d.Output })
+	return sliceutil.Map(o.done, func(d written) Output { return d.Output })
 }
 
 // size returns the total size of the data written, in bytes. It measures the outputs in the same way as the inputs are measured.
 func (o *output) size() (n int64) {
-	return lists.Sum(o.done, func(d written) int64 { return d.size })
+	return sliceutil.Sum(o.done, func(d written) int64 { return d.size })
 }
 
 // abort deletes everything written.
@@ -246,7 +246,7 @@ func removeFiles(fs vfs.FS, dir string, d sstable.Descriptor) error {
 		}
 		return 0
 	})
-	errs := lists.Append(nil, names, func(n string) error { return fs.Remove(path.Join(dir, n)) })
+	errs := sliceutil.Append(nil, names, func(n string) error { return fs.Remove(path.Join(dir, n)) })
 	return errors.Join(append(errs, fs.SyncDir(dir))...)
 }
 

@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // overlapIndex finds the SSTables whose token ranges overlap a given range, without looking at every SSTable. It is an interval tree that
@@ -69,7 +69,7 @@ func (x *overlapIndex) meets(t *Table) bool {
 // are in both lists.
 func overlapping(tables, others []*Table) []*Table {
 	set, index := setOf(tables), newOverlapIndex(tables)
-	return lists.Filter(others, func(o *Table) bool {
+	return sliceutil.Filter(others, func(o *Table) bool {
 		if set[o.ID] {
 			return false
 		}
@@ -84,8 +84,8 @@ func overlapping(tables, others []*Table) []*Table {
 
 // depth returns the greatest number of SSTables that overlap at one key. A read of that key must consider them all.
 func depth(tables []*Table) (most int) {
-	firsts := lists.Map(tables, func(t *Table) Key { return t.First })
-	lasts := lists.Map(tables, func(t *Table) Key { return t.Last })
+	firsts := sliceutil.Map(tables, func(t *Table) Key { return t.First })
+	lasts := sliceutil.Map(tables, func(t *Table) Key { return t.Last })
 	slices.SortFunc(firsts, Key.Compare)
 	slices.SortFunc(lasts, Key.Compare)
 	ended := 0

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // RewriteAll rewrites the SSTables of all tables and indexes for which the callback "want" returns true, until no such SSTable is left. The
@@ -75,7 +75,7 @@ func (m *Manager) awaitUnclaimed(ctx context.Context, table schema.UUID, ids []s
 	defer context.AfterFunc(ctx, m.wakeAll)()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for ctx.Err() == nil && lists.All(ids, func(id string) bool { return m.running[table][id] }) {
+	for ctx.Err() == nil && sliceutil.All(ids, func(id string) bool { return m.running[table][id] }) {
 		m.changed.Wait()
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -70,7 +70,7 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 		m.mu.Unlock()
 		read = kept
 	}
-	removed := append(lists.Map(read, func(l Live) *Table { return l.Table }), unread...)
+	removed := append(sliceutil.Map(read, func(l Live) *Table { return l.Table }), unread...)
 	if len(removed) == 0 {
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 		}
 		return nil, err
 	}
-	bytesIn := lists.Sum(read, func(l Live) int64 { return l.Size })
+	bytesIn := sliceutil.Sum(read, func(l Live) int64 { return l.Size })
 	entry.BytesIn, entry.BytesOut = entry.BytesIn+bytesIn, entry.BytesOut+bytesOut
 	entry.Inputs, entry.Outputs = entry.Inputs+len(removed), entry.Outputs+len(outputs)
 	m.mu.Lock()
@@ -107,10 +107,10 @@ func (m *Manager) step(ctx context.Context, job *Job, s Store, t *Task, entry *E
 // exchange replaces SSTables of a store with the outputs of a job. The job claims its outputs before they become live, so that no other
 // job can take them.
 func (m *Manager) exchange(job *Job, s Store, t *Task, removed []*Table, added []Output) (err error) {
-	ids := lists.Map(removed, func(x *Table) string { return x.ID })
+	ids := sliceutil.Map(removed, func(x *Table) string { return x.ID })
 	m.mu.Lock()
 	before := len(job.outputs)
-	job.outputs = lists.Append(job.outputs, added, func(o Output) string { return o.Descriptor.String() })
+	job.outputs = sliceutil.Append(job.outputs, added, func(o Output) string { return o.Descriptor.String() })
 	running := m.running[s.Schema().ID]
 	for _, id := range job.outputs[before:] {
 		running[id] = true
@@ -167,7 +167,7 @@ func stillExpired(moment Moment, t *Task, p merge.Purger) []*Table {
 	if len(t.Expired) == 0 || t.NoPurge {
 		return nil
 	}
-	all := lists.Append(nil, moment.Tables(), func(l Live) *Table { return l.Table })
+	all := sliceutil.Append(nil, moment.Tables(), func(l Live) *Table { return l.Table })
 	return fullyExpired(t.Expired, without(overlapping(t.Expired, all), t.Expired), p, moment.MemtableMin())
 }
 
@@ -204,7 +204,7 @@ func (m *Manager) fit(job *Job, t *Task, inputs []Live) ([]Live, error) {
 		room -= max(0, j.total.Load()-j.completed.Load())
 	}
 	for {
-		need := lists.Sum(inputs, func(l Live) int64 { return l.Size })
+		need := sliceutil.Sum(inputs, func(l Live) int64 { return l.Size })
 		if need <= room {
 			job.total.Store(need)
 			return inputs, nil
@@ -251,7 +251,7 @@ func (m *Manager) rewrite(ctx context.Context, job *Job, s Store, t *Task, input
 	}
 	mt.src = merge.Sources(layout, sources)
 	defer mt.src.Close()
-	tables := lists.Map(inputs, func(l Live) *Table { return l.Table })
+	tables := sliceutil.Map(inputs, func(l Live) *Table { return l.Table })
 	bounds := newPurgeBounds(s, tables)
 	defer bounds.close()
 	var src row.Source = metered{mt}

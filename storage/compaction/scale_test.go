@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/cputime"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -175,7 +175,7 @@ func TestMajorOnFullDisk(t *testing.T) {
 		}
 		live, steps := s.live(), 0
 		s.exchange = func(_ []string, added []Output) error {
-			used := lists.Sum(s.tables, func(l Live) int64 { return l.Size })
+			used := sliceutil.Sum(s.tables, func(l Live) int64 { return l.Size })
 			for _, o := range added {
 				l, _ := s.open(o, false)
 				used += l.Size
@@ -214,7 +214,7 @@ func TestSlicesSpareNarrowSSTables(t *testing.T) {
 		}
 	}
 	cuts := cutsOf(New(with("Leveled")).Major(inventory(tables...), false)[0], tables, math.MaxInt64)
-	crossing := lists.Count(tables, func(x *Table) bool { return len(boundsWithin(cuts, []*Table{x})) > 0 })
+	crossing := sliceutil.Count(tables, func(x *Table) bool { return len(boundsWithin(cuts, []*Table{x})) > 0 })
 	if len(cuts) != usualSlices-1 || crossing > 30 {
 		t.Errorf("%d cuts split %d SSTables", len(cuts), crossing)
 	}
@@ -231,14 +231,14 @@ func TestOverlapIndex(t *testing.T) {
 		}
 		index, deepest := newOverlapIndex(tables), 0
 		for _, x := range tables {
-			want := lists.Filter(tables, x.overlaps)
+			want := sliceutil.Filter(tables, x.overlaps)
 			if got := slices.Collect(index.meeting(x.First.Token, x.Last.Token)); ids(got) != ids(want) {
 				t.Fatalf("seed %d: %s meets [%s], want [%s]", seed, x.ID, ids(got), ids(want))
 			}
 			if got := append(overlapping([]*Table{x}, tables), x); ids(got) != ids(want) {
 				t.Fatalf("seed %d: %s overlaps [%s], want [%s]", seed, x.ID, ids(got), ids(want))
 			}
-			deepest = max(deepest, lists.Count(tables, (&Table{First: x.First, Last: x.First}).overlaps))
+			deepest = max(deepest, sliceutil.Count(tables, (&Table{First: x.First, Last: x.First}).overlaps))
 		}
 		if depth(tables) != deepest {
 			t.Fatalf("seed %d: depth %d, want %d", seed, depth(tables), deepest)

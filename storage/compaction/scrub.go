@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -81,7 +81,7 @@ func (m *Manager) isDamagedLocked(table schema.UUID, l Live) bool {
 func (m *Manager) scrub(ctx context.Context, table schema.UUID, jobs int, onlyDamaged bool) ([]Damage, error) {
 	var tasks []*Task
 	err := m.operate(ctx, table, true, jobs, func(v *Inventory, s *Strategies) []*Task {
-		sorted := lists.Filter(v.Tables, func(t *Table) bool { return !v.Running[t.ID] && (t.Suspect || !onlyDamaged) })
+		sorted := sliceutil.Filter(v.Tables, func(t *Table) bool { return !v.Running[t.ID] && (t.Suspect || !onlyDamaged) })
 		slices.SortFunc(sorted, bySize)
 		tasks = s.Singles(v, sorted, Scrub)
 		for _, t := range tasks {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A sliced task compacts one slice of the token range after the other, so it needs disk space for one slice only.
@@ -55,7 +55,7 @@ func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error 
 		i, _ := slices.BinarySearchFunc(cuts, at, token.Token.Compare)
 		return i
 	}
-	crossing := lists.Filter(inputs, func(t *Table) bool { return sliceOf(t.First.Token) != sliceOf(t.Last.Token) })
+	crossing := sliceutil.Filter(inputs, func(t *Table) bool { return sliceOf(t.First.Token) != sliceOf(t.Last.Token) })
 	if len(cuts) == 0 || slices.ContainsFunc(crossing, func(t *Table) bool { return t.Size > room }) {
 		return s.merge(ctx, inputs)
 	}
@@ -92,7 +92,7 @@ func (s *slicer) compact(ctx context.Context, inputs []*Table, round int) error 
 func (s *slicer) merge(ctx context.Context, inputs []*Table) error {
 	t, set := s.task, setOf(inputs)
 	t.Inputs, t.Bounds = inputs, boundsWithin(t.Bounds, inputs)
-	t.Expired = lists.Filter(t.Expired, func(x *Table) bool { return set[x.ID] })
+	t.Expired = sliceutil.Filter(t.Expired, func(x *Table) bool { return set[x.ID] })
 	out, err := s.step(ctx, &t, s.entry)
 	if err != nil || out == nil {
 		return err
@@ -114,7 +114,7 @@ func (s *slicer) step(ctx context.Context, t *Task, entry *Entry) (*output, erro
 func tablesOf(s Store) []*Table {
 	moment := s.Acquire()
 	defer moment.Release()
-	return lists.Map(moment.Tables(), func(l Live) *Table { return l.Table })
+	return sliceutil.Map(moment.Tables(), func(l Live) *Table { return l.Table })
 }
 
 // boundsWithin returns those boundary tokens that lie inside the token span of the given SSTables. The boundaries must be sorted.

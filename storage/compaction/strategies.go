@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -134,7 +134,7 @@ func meetsRange(t *Table, r token.Range) bool {
 // output as the compaction strategy prefers.
 func (s *Strategies) Singles(v *Inventory, tables []*Table, kind Kind) []*Task {
 	s.groups(v) // creates the strategies
-	return lists.Map(tables, func(t *Table) *Task {
+	return sliceutil.Map(tables, func(t *Table) *Task {
 		alone := *v
 		alone.Tables, alone.All, alone.GCBefore = []*Table{t}, nil, math.MinInt64 // so that no SSTable is dropped unread as expired
 		task := s.byState[stateOf(t)].Rewrite(&alone, alone.Tables)
@@ -145,5 +145,5 @@ func (s *Strategies) Singles(v *Inventory, tables []*Table, kind Kind) []*Task {
 
 // Pending estimates the number of background tasks.
 func (s *Strategies) Pending(v *Inventory) (n int) {
-	return lists.Sum(s.groups(v), func(g group) int { return g.strategy.Pending(g.inventory) })
+	return sliceutil.Sum(s.groups(v), func(g group) int { return g.strategy.Pending(g.inventory) })
 }

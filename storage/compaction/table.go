@@ -15,9 +15,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -160,7 +160,7 @@ func (t *Table) keysOutside(others []*Table) int64 {
 
 // totalSize returns the total size of the given SSTables in bytes.
 func totalSize(tables []*Table) (n int64) {
-	return lists.Sum(tables, func(t *Table) int64 { return t.Size })
+	return sliceutil.Sum(tables, func(t *Table) int64 { return t.Size })
 }
 
 // bySize, byMaxTimestamp and byFirst define the order in which SSTables are picked. Ties are broken by id, so that
@@ -197,7 +197,7 @@ func fullyExpired(candidates, overlapping []*Table, p merge.Purger, memtableMin 
 			}
 		}
 	}
-	return lists.Filter(candidates, func(t *Table) bool {
+	return sliceutil.Filter(candidates, func(t *Table) bool {
 		return t.MaxLocal < p.GCBefore && t.MaxTimestamp < lowest && !p.Holds(t.MinTimestamp, t.MaxTimestamp)
 	})
 }

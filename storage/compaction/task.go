@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 )
 
@@ -150,12 +150,12 @@ type Inventory struct {
 // This method returns the SSTables that a task may take. These are the SSTables that are neither suspected of damage nor used by a running
 // task.
 func (v *Inventory) free() []*Table {
-	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect && !v.Running[t.ID] })
+	return sliceutil.Filter(v.Tables, func(t *Table) bool { return !t.Suspect && !v.Running[t.ID] })
 }
 
 // sound returns the SSTables that are not suspected of damage.
 func (v *Inventory) sound() []*Table {
-	return lists.Filter(v.Tables, func(t *Table) bool { return !t.Suspect })
+	return sliceutil.Filter(v.Tables, func(t *Table) bool { return !t.Suspect })
 }
 
 // expired returns the candidates that are fully expired.
@@ -227,5 +227,5 @@ func (s idSet) meets(tables []*Table) bool {
 // This function returns a new slice with the elements of "tables" that are not in "drop".
 func without(tables, drop []*Table) []*Table {
 	gone := setOf(drop)
-	return lists.Filter(tables, func(t *Table) bool { return !gone[t.ID] })
+	return sliceutil.Filter(tables, func(t *Table) bool { return !gone[t.ID] })
 }

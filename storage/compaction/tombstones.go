@@ -3,7 +3,7 @@ package compaction
 import (
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // worthDropping reports whether compacting the SSTable t alone would purge enough tombstones. That requires three things: t is older than
@@ -79,5 +79,5 @@ func (o *options) task(v *Inventory, kind Kind, inputs []*Table) *Task {
 }
 
 func allRepaired(tables []*Table) bool {
-	return lists.All(tables, (*Table).Repaired)
+	return sliceutil.All(tables, (*Table).Repaired)
 }

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 

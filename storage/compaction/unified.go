@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // unified merges overlapping SSTables of similar density, and splits the output at fixed tokens. Source:
@@ -341,7 +341,7 @@ func (s *unified) Rewrite(v *Inventory, tables []*Table) *Task { return s.sharde
 func (s *unified) Pending(v *Inventory) int {
 	n := 0
 	for level, tables := range s.tiers(v, v.free()) {
-		n += lists.Sum(s.groups(overlapSets(tables), s.threshold(level)), func(b [][]*Table) int { return deepest(b) / s.threshold(level) })
+		n += sliceutil.Sum(s.groups(overlapSets(tables), s.threshold(level)), func(b [][]*Table) int { return deepest(b) / s.threshold(level) })
 	}
 	return n
 }

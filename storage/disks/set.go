@@ -14,7 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -42,7 +42,7 @@ const maxRemembered = 1024
 // New returns a Set over the given data directories. There must be at least one directory.
 func New(fsys vfs.FS, dirs ...string) *Set {
 	s := &Set{FS: fsys, lost: make([]atomic.Bool, len(dirs)), chosen: map[string]int{}, made: map[string]bool{}, turns: map[string]int{}}
-	s.dirs = lists.Append(s.dirs, dirs, path.Clean)
+	s.dirs = sliceutil.Append(s.dirs, dirs, path.Clean)
 	return s
 }
 

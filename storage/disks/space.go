@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Volume holds the free and total disk space of a data directory, in bytes.
@@ -30,7 +30,7 @@ func (s *Set) roomiest() []Volume {
 	all, most := s.Volumes(), int64(0)
 	// The system reports no free space for any directory, so use all of them.
 	if len(all) == 0 {
-		all = lists.Append(all, s.Dirs(), func(dir string) Volume { return Volume{Dir: dir} })
+		all = sliceutil.Append(all, s.Dirs(), func(dir string) Volume { return Volume{Dir: dir} })
 	}
 	for _, v := range all {
 		most = max(most, v.Free)

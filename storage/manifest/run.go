@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
@@ -55,7 +55,7 @@ type Run struct {
 }
 
 // idSet is a set of table ids. It is stored as a map in which each id is its own value.
-type idSet = persistent.Map[schema.UUID, schema.UUID]
+type idSet = immutable.Map[schema.UUID, schema.UUID]
 
 // LastRun reads the record of the previous run from an engine's folder. It returns nil if no run is recorded. It changes no file.
 func LastRun(fsys vfs.FS, dir string) (*Run, error) {

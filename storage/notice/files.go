@@ -9,8 +9,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/request"
@@ -91,7 +91,7 @@ func (l *Log) Load(epoch uint64, feeds []Feed) {
 		}
 	}
 	l.covered, l.hasFiles = s.Covered, s.Queues != nil
-	l.set(follow(lists.Map(s.Queues, savedQueue.queue), epoch, feeds))
+	l.set(follow(sliceutil.Map(s.Queues, savedQueue.queue), epoch, feeds))
 }
 
 func (s savedQueue) queue() *queue {
@@ -229,7 +229,7 @@ func (l *Log) spill(q *queue) savedQueue {
 func (q *queue) snapshotLocked() savedQueue {
 	q.changed = false
 	s := savedQueue{Feed: q.Feed, Acked: q.acked, Tail: q.tail().data}
-	s.Bounds, s.Orders = lists.Map(q.chunks, func(c chunk) uint64 { return c.start }), lists.Map(q.orders, func(o *order) Order { return o.Order })
+	s.Bounds, s.Orders = sliceutil.Map(q.chunks, func(c chunk) uint64 { return c.start }), sliceutil.Map(q.orders, func(o *order) Order { return o.Order })
 	if start := s.Bounds[0]; len(q.chunks) == 1 {
 		s.Bounds[0], s.Tail = q.acked, s.Tail[q.acked-start:]
 	}

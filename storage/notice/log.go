@@ -8,9 +8,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -90,11 +90,11 @@ func (l *Log) SetFeeds(epoch uint64, feeds []Feed) {
 // follow returns the queues of the given feeds. It keeps a queue whose feed is newer than the epoch, because a starting node may not have
 // applied all of its metadata yet.
 func follow(old []*queue, epoch uint64, feeds []Feed) []*queue {
-	next := lists.Filter(old, func(q *queue) bool {
+	next := sliceutil.Filter(old, func(q *queue) bool {
 		return q.Epoch > epoch || slices.ContainsFunc(feeds, func(f Feed) bool { return f.ID == q.ID })
 	})
 	for _, f := range feeds {
-		if lists.Find(next, func(q *queue) bool { return q.ID == f.ID }) == nil {
+		if sliceutil.Find(next, func(q *queue) bool { return q.ID == f.ID }) == nil {
 			q := newQueue(f)
 			if next = append(next, q); f.Expected {
 				q.orderAllLocked(Missed)
@@ -195,7 +195,7 @@ var ErrNoQueue = errors.New("the node takes no notices for this feed")
 
 // Fetch drops what lies before the place "ack", and returns the next notices and orders after the place "after".
 func (l *Log) Fetch(feed schema.UUID, after, ack Cursor) (b Batch, err error) {
-	q := lists.Find(l.all(), func(q *queue) bool { return q.ID == feed })
+	q := sliceutil.Find(l.all(), func(q *queue) bool { return q.ID == feed })
 	if q == nil {
 		return b, ErrNoQueue
 	}

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
@@ -68,7 +68,7 @@ func byGeneration(a, b sstable.Descriptor) int {
 // Live returns the live SSTables, oldest first.
 func (o *Folder) Live() (out []manifest.Written) {
 	live := o.manifest.Entry(o.Table.ID).Live
-	return lists.Append(out, slices.SortedFunc(maps.Keys(live), byGeneration), func(d sstable.Descriptor) manifest.Written { return live[d] })
+	return sliceutil.Append(out, slices.SortedFunc(maps.Keys(live), byGeneration), func(d sstable.Descriptor) manifest.Written { return live[d] })
 }
 
 // Obsolete returns the SSTables that were replaced or never finished, but may still have files.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/latency"
+	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sampler"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/private"
+	"github.com/helenusdb/helenus/internal/redact"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -101,7 +101,7 @@ func (s *scanned) dead(n int64, key []byte, clustering [][]byte) bool {
 	s.err = &TombstonesError{fmt.Sprintf("Scanned over %d tombstones during query '%s' (last scanned row token was %s and partion key was (%s)); "+
 		"query aborted", s.tombstones, s.r.CQL(key, p.Format), p.Format(p.Token(key)), at)}
 	s.end(key)
-	s.reader.opts.Log.ErrorContext(private.Quoting("A read of "+t.Keyspace+"."+t.Name+" was aborted (see tombstone_failure_threshold)"), s.err.Error())
+	s.reader.opts.Log.ErrorContext(redact.Quoting("A read of "+t.Keyspace+"."+t.Name+" was aborted (see tombstone_failure_threshold)"), s.err.Error())
 	return false
 }
 
@@ -118,7 +118,7 @@ func (s *scanned) end(key []byte) {
 		p := s.reader.opts.Partitioner
 		text := fmt.Sprintf("Read %d live rows and %d tombstone cells for query %.512s; token %s (see tombstone_warn_threshold)", s.live, s.tombstones,
 			s.r.CQL(key, p.Format), p.Format(p.Token(key)))
-		s.reader.opts.Log.WarnContext(private.Quoting("A read has met many tombstones (see tombstone_warn_threshold)"), text,
+		s.reader.opts.Log.WarnContext(redact.Quoting("A read has met many tombstones (see tombstone_warn_threshold)"), text,
 			slog.String("keyspace", s.r.Table.Keyspace), slog.String("table", s.r.Table.Name))
 		s.r.Notes.Add(text)
 	}

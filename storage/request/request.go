@@ -7,10 +7,10 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -215,7 +215,7 @@ func (r *Read) ColumnsWith(filters []Filter) []schema.ColumnID {
 	if r.Columns == nil {
 		return nil
 	}
-	all := lists.Append(slices.Clone(r.Columns), filters, func(f Filter) schema.ColumnID { return f.Column.ID })
+	all := sliceutil.Append(slices.Clone(r.Columns), filters, func(f Filter) schema.ColumnID { return f.Column.ID })
 	slices.Sort(all)
 	return all
 }

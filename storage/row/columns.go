@@ -3,8 +3,8 @@ package row
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/invariant"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/invariant"
 )
 
 // Requested reports whether a read asks for the column with the given id. The list "columns" holds the read's columns in ascending order,

@@ -1,6 +1,6 @@
 package row
 
-import "github.com/helenusdb/helenus/cql/ram"
+import "github.com/helenusdb/helenus/internal/ram"
 
 // Meter charges a read's memory account for the rows that the read has decoded. Each source, such as an SSTable, holds one row at a time,
 // so the source is charged only for its largest row. If a charge is refused, the source ends and the account remembers the error. A nil

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // Span selects the cells of one column whose paths lie between the fields From and To, inclusive. A nil bound leaves that end open.

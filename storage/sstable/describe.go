@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -95,7 +95,7 @@ func (d *describer) head() {
 		pending = string(types.AppendUUIDText(nil, s.PendingRepair[:]))
 	}
 	line("Pending repair", "%s", pending)
-	intervals := lists.Map(s.LogIntervals, func(v [2]LogPosition) string { return positionText(v[0]) + "=" + positionText(v[1]) })
+	intervals := sliceutil.Map(s.LogIntervals, func(v [2]LogPosition) string { return positionText(v[0]) + "=" + positionText(v[1]) })
 	line("Replay positions covered", "{%s}", strings.Join(intervals, ", "))
 	line("totalColumnsSet", "%d", s.Columns)
 	line("totalRows", "%d", s.Rows)

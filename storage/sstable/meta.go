@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -23,7 +23,7 @@ func (r *Reader) Last() (token.Token, []byte) {
 
 // EstimatedKeys returns the number of partitions according to the statistics.
 func (r *Reader) EstimatedKeys() int64 {
-	return lists.Sum(r.stats.Stats.PartitionSizes, func(b Bucket) int64 { return b.Count })
+	return sliceutil.Sum(r.stats.Stats.PartitionSizes, func(b Bucket) int64 { return b.Count })
 }
 
 // DataSize returns the size of Data.db on disk.

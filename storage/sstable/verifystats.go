@@ -3,7 +3,7 @@ package sstable
 import (
 	"math"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -95,7 +95,7 @@ func (s *seen) compare(r *Reader) error {
 	fail := func(what string, told, found any) error {
 		return corrupt(r.desc.File(CompStatistics), 0, "%s is %v, the data has %v", what, told, found)
 	}
-	partitions := lists.Sum(st.PartitionSizes, func(b Bucket) int64 { return b.Count })
+	partitions := sliceutil.Sum(st.PartitionSizes, func(b Bucket) int64 { return b.Count })
 	if partitions != s.partitions {
 		return fail("the number of partitions", partitions, s.partitions)
 	}

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -105,7 +105,7 @@ func keyType(t *schema.Table) string {
 	if len(t.PartitionKey) == 1 {
 		return t.PartitionKey[0].Type.JavaName()
 	}
-	return marshal + "CompositeType(" + strings.Join(lists.Map(t.PartitionKey, func(c *schema.Column) string { return c.Type.JavaName() }), ",") + ")"
+	return marshal + "CompositeType(" + strings.Join(sliceutil.Map(t.PartitionKey, func(c *schema.Column) string { return c.Type.JavaName() }), ",") + ")"
 }
 
 // headerColumns returns columns in the order of the file.
@@ -121,7 +121,7 @@ func headerColumns(given []*schema.Column) ([]HeaderColumn, []*schema.Column) {
 		}
 		return 0
 	})
-	list := lists.Map(columns, func(c *schema.Column) HeaderColumn {
+	list := sliceutil.Map(columns, func(c *schema.Column) HeaderColumn {
 		return HeaderColumn{Name: c.Name, Type: c.Type.JavaName(), typ: c.Type}
 	})
 	return list, columns

@@ -7,9 +7,9 @@ import (
 	"path"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -62,7 +62,7 @@ func (s Compactable) Relabel(tables []compaction.Output) error {
 }
 
 func writtenBy(tables []compaction.Output) []manifest.Written {
-	return lists.Map(tables, func(t compaction.Output) manifest.Written {
+	return sliceutil.Map(tables, func(t compaction.Output) manifest.Written {
 		return manifest.Written{Descriptor: t.Descriptor, Level: t.Level, RepairedAt: t.RepairedAt}
 	})
 }
@@ -144,7 +144,7 @@ func (m *compactionMoment) Keep(tables []compaction.Live) (release func()) {
 	for _, l := range tables {
 		wanted[l.Reader] = true
 	}
-	part := State{SSTables: lists.Filter(m.v.SSTables, func(t SSTable) bool { return wanted[t.reader] })}
+	part := State{SSTables: sliceutil.Filter(m.v.SSTables, func(t SSTable) bool { return wanted[t.reader] })}
 	return part.Hold().Release
 }
 

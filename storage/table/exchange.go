@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"path"
 
-	"github.com/helenusdb/helenus/cql/invariant"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/invariant"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -81,7 +81,7 @@ func (ts *Set) Exchange(st *Store, removed []string, added []manifest.Written, v
 				next = append(next, t)
 			}
 		}
-		next = lists.Append(next, files, func(f *File) SSTable { return sstableOf(f, v.Layout.Table) })
+		next = sliceutil.Append(next, files, func(f *File) SSTable { return sstableOf(f, v.Layout.Table) })
 		v.SSTables = sorted(next)
 	})
 	if adopted {
@@ -116,7 +116,7 @@ func (v *State) named(names []string) map[string]*File {
 func (ts *Set) Relabel(st *Store, tables []manifest.Written) error {
 	st.publishing.Lock()
 	defer st.publishing.Unlock()
-	live := st.Current().named(lists.Map(tables, func(w manifest.Written) string { return w.Descriptor.String() }))
+	live := st.Current().named(sliceutil.Map(tables, func(w manifest.Written) string { return w.Descriptor.String() }))
 	var ed manifest.Edit
 	files := make([]*File, len(tables))
 	for i, w := range tables {

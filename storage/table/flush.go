@@ -8,7 +8,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -299,7 +299,7 @@ func (ts *Set) await(m *Memtable, stop <-chan struct{}) error {
 func (ts *Set) FlushedUpTo(list func() []*Store) uint64 {
 	ts.gate.Lock()
 	seq := ts.opts.Sequence()
-	views := lists.Append(nil, list(), (*Store).Current)
+	views := sliceutil.Append(nil, list(), (*Store).Current)
 	// The memtables can be examined without the lock. A write that comes later has a sequence number above seq, so it cannot change the
 	// result.
 	ts.gate.Unlock()

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/manifest"
 )
@@ -49,7 +49,7 @@ func (st *Store) BeginRebuild() {
 
 // EndRebuild says that the classic indexes are built again. It does nothing if another rebuild has begun.
 func (st *Store) EndRebuild() {
-	st.swap(func(v *State) { v.Rebuilding = v.Rebuilding && !lists.All(v.Indexes, (*index.Index).Built) })
+	st.swap(func(v *State) { v.Rebuilding = v.Rebuilding && !sliceutil.All(v.Indexes, (*index.Index).Built) })
 }
 
 // emptyIndexes returns new, empty replacements of indexes. They count as built.
@@ -101,7 +101,7 @@ func (ts *Set) keepBuilt(ctx context.Context, st *Store, complete bool) error {
 	if ts.manifest == nil || len(all) == 0 {
 		return nil
 	}
-	built := lists.Filter(all, (*index.Index).Built)
+	built := sliceutil.Filter(all, (*index.Index).Built)
 	if err := ts.Flush(ctx, []*Store{st}); err != nil || !complete {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/invariant"
+	"github.com/helenusdb/helenus/internal/invariant"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/manifest"

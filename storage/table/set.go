@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/percore"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/immutable"
+	"github.com/helenusdb/helenus/internal/percore"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/internal/cache"
@@ -150,10 +150,10 @@ func (ts *Set) GetOrIndex(id schema.UUID) *Store {
 }
 
 // Definitions holds tables by their ids.
-type Definitions = persistent.Map[schema.UUID, *schema.Table]
+type Definitions = immutable.Map[schema.UUID, *schema.Table]
 
 // Stores holds stores by the ids of their tables.
-type Stores = persistent.Map[schema.UUID, *Store]
+type Stores = immutable.Map[schema.UUID, *Store]
 
 // Stop waits for the running flushes to end, and prevents new ones.
 func (ts *Set) Stop() {

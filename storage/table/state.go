@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/internal/index"
 	"github.com/helenusdb/helenus/storage/request"
@@ -63,7 +63,7 @@ func (v *State) Active() (bytes int64, dirty bool) {
 
 // Index returns the classic index that has the given name, or nil.
 func (v *State) Index(name string) *index.Index {
-	return lists.Find(v.Indexes, func(x *index.Index) bool { return x.Definition.Name == name })
+	return sliceutil.Find(v.Indexes, func(x *index.Index) bool { return x.Definition.Name == name })
 }
 
 // SetBuilt marks all classic indexes as usable.
@@ -184,5 +184,5 @@ func (v *State) MaxTimestamp() int64 {
 // MemtableBytes returns the total size in bytes of the table's active and frozen memtables. It does not count the memtables of classic
 // indexes.
 func (v *State) MemtableBytes() int64 {
-	return v.Mem.Bytes() + lists.Sum(v.Frozen, (*Memtable).Bytes)
+	return v.Mem.Bytes() + sliceutil.Sum(v.Frozen, (*Memtable).Bytes)
 }

@@ -10,9 +10,9 @@ import (
 	"path"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -162,7 +162,7 @@ var errViewsBehind = errors.New("the table has got a view or rows meanwhile")
 func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string, list []manifest.Written, stay bool, viewsReady func() bool) error {
 	var void []sstable.Descriptor
 	if path.Clean(dir) == path.Clean(st.Dir) {
-		void = lists.Append(void, list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
+		void = sliceutil.Append(void, list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })
 	}
 	publish := func(added []manifest.Written) error {
 		return tr.host.Steady(st, func() error {
@@ -189,7 +189,7 @@ func (tr *Service) takeExamined(ctx context.Context, st *table.Store, dir string
 	if err != nil || stay {
 		return err
 	}
-	err = folder.RemoveSSTables(tr.root.FS, dir, lists.Map(list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })...)
+	err = folder.RemoveSSTables(tr.root.FS, dir, sliceutil.Map(list, func(w manifest.Written) sstable.Descriptor { return w.Descriptor })...)
 	if err == nil && len(void) > 0 {
 		for _, d := range void {
 			tr.root.Manifest.Forget(st.ID, d)

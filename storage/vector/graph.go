@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/internal/prefetch"
 )
 
@@ -332,7 +332,7 @@ func (g *Graph) Sift(query []float32, first, end uint32, of Subset, top *Top) {
 	default:
 		g.Set.Scan(query, first, end, nil, top)
 	}
-	g.Set.score(query, lists.Map(rough.Hits(), func(h Hit) uint32 { return h.At }), top)
+	g.Set.score(query, sliceutil.Map(rough.Hits(), func(h Hit) uint32 { return h.At }), top)
 	w.release()
 }
 

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // sector is the unit in which a power cut keeps or loses unsynced data, in bytes.
@@ -143,7 +143,7 @@ func (m *Mem) KillClone() *Mem {
 	for n, f := range m.durable {
 		out.durable[n] = clone(f)
 	}
-	out.pending = lists.Append(out.pending, m.pending, func(c nameChange) nameChange { return nameChange{c.name, clone(c.node)} })
+	out.pending = sliceutil.Append(out.pending, m.pending, func(c nameChange) nameChange { return nameChange{c.name, clone(c.node)} })
 	return out
 }
 

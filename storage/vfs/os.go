@@ -8,7 +8,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // OS is the file system of the operating system.
@@ -74,7 +74,7 @@ func (OS) MkdirAll(dir string) error { return os.MkdirAll(Native(dir), 0o700) }
 // List implements FS.
 func (OS) List(dir string) ([]string, error) {
 	entries, err := os.ReadDir(Native(dir))
-	names := lists.Map(entries, os.DirEntry.Name)
+	names := sliceutil.Map(entries, os.DirEntry.Name)
 	return names, err
 }
 

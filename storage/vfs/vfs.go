@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // ErrLocked is returned by Lock if another process, or another user of an in-memory file system, holds the lock.
@@ -163,6 +163,6 @@ func Each(fsys FS, n int, work func(i int)) {
 
 // SyncDirs syncs several folders together.
 func SyncDirs(fsys FS, dirs ...string) error {
-	calls := lists.Map(dirs, func(dir string) func() error { return func() error { return fsys.SyncDir(dir) } })
+	calls := sliceutil.Map(dirs, func(dir string) func() error { return func() error { return fsys.SyncDir(dir) } })
 	return fsys.Together(calls...)
 }

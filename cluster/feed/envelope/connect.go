@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // The envelope Debezium is read by the JsonConverter of Kafka Connect. Each message carries its schema, and values have the forms that this
@@ -68,7 +68,7 @@ func fieldName(t *types.Type, i int) string {
 // name that ends in ".Envelope".
 func connectSchemas(s *shape) (key, value []byte) {
 	columns := func(list []*schema.Column, name, field string) connectSchema {
-		fields := lists.Map(list, func(c *schema.Column) connectSchema { return connectType(c.Type, c.Name) })
+		fields := sliceutil.Map(list, func(c *schema.Column) connectSchema { return connectType(c.Type, c.Name) })
 		return connectSchema{Type: "struct", Name: s.topic + name, Optional: field != "", Field: field, Fields: fields}
 	}
 	source := connectSchema{Type: "struct", Name: "io.helenus.Source", Field: "source", Fields: []connectSchema{

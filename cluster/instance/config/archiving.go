@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Archiving is the content of commitlog_archiving.properties, which is in the same folder as cassandra.yaml. A command is a program with
@@ -59,7 +59,7 @@ func (a *Archiving) Set(key, value string) error {
 	case "restore_command":
 		a.Restore = strings.Fields(value)
 	case "restore_directories":
-		a.RestoreDirs = lists.Map(strings.Split(value, ","), strings.TrimSpace)
+		a.RestoreDirs = sliceutil.Map(strings.Split(value, ","), strings.TrimSpace)
 	case "restore_point_in_time":
 		at, err := time.Parse("2006:01:02 15:04:05", value) // also accepts a fraction
 		if err != nil {

@@ -6,7 +6,7 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // maxFileBytes is the maximum size of a configuration file. Cassandra's default cassandra.yaml has less than 100 KiB.

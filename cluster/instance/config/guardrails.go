@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/helenusdb/helenus/cql/guardrail"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // guardrailSettings returns the settings of the guardrails.
@@ -95,7 +95,7 @@ func describeGuardrails() string {
 func writeThresholds(page *strings.Builder, def *Config) {
 	page.WriteString("\nEach threshold is off by default, unless its row gives defaults.\n\n| Threshold for a warning | Threshold for a refusal | What is limited |\n|---|---|---|\n")
 	off := func(value string) bool { return value == "" || value == "-1" }
-	for pair := range slices.Chunk(lists.Filter(guardrail.Settings, guardrail.Setting.IsThreshold), 2) {
+	for pair := range slices.Chunk(sliceutil.Filter(guardrail.Settings, guardrail.Setting.IsThreshold), 2) {
 		warn, _ := find(pair[0].Name)
 		fail, _ := find(pair[1].Name)
 		text := strings.ToUpper(pair[0].Help()[:1]) + strings.TrimSuffix(pair[0].Help()[1:], ",") + "."

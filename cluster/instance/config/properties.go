@@ -8,7 +8,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // propertyBlanks are white space in a .properties file.
@@ -23,7 +23,7 @@ func properties(path string, with func(line int, key, value string) error) error
 		return err
 	}
 	if !utf8.Valid(text) {
-		runes := lists.Map(text, func(b byte) rune { return rune(b) })
+		runes := sliceutil.Map(text, func(b byte) rune { return rune(b) })
 		text = []byte(string(runes))
 	}
 	lines := strings.Split(string(text), "\n")

@@ -14,10 +14,10 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/client/script"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/parser/complete"
 )
 
@@ -67,7 +67,7 @@ func (k *call) query(ctx context.Context, a statement) (page, error) {
 	for repeatable := onlyReads(a.Text); ; {
 		res, p, err := k.execute(ctx, a)
 		rows := int64(len(res.Rows))
-		bytes := lists.Sum(res.Rows, func(row [][]byte) int64 { return lists.Sum(row, func(v []byte) int64 { return int64(len(v)) }) })
+		bytes := sliceutil.Sum(res.Rows, func(row [][]byte) int64 { return sliceutil.Sum(row, func(v []byte) int64 { return int64(len(v)) }) })
 		if err == nil && repeatable && bytes > maxPageBytes && rows > 1 && rows <= int64(a.Rows) {
 			a.Rows = int32(max(rows*maxPageBytes/bytes, 1))
 		} else {
@@ -133,7 +133,7 @@ func (p *page) fill(res *client.Result, account ram.Account) error {
 	if res.Metadata == nil {
 		return nil
 	}
-	p.Columns = lists.Append(p.Columns, res.Metadata.Columns, func(c wire.ColumnSpec) column { return column{c.Name, c.Type.String()} })
+	p.Columns = sliceutil.Append(p.Columns, res.Metadata.Columns, func(c wire.ColumnSpec) column { return column{c.Name, c.Type.String()} })
 	for i, row := range res.Rows {
 		p.Rows[i] = make([]any, len(row))
 		for j, v := range row {

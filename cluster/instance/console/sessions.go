@@ -15,7 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/remote"
-	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 const (

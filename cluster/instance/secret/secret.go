@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // Kind describes the requirements for a file that holds one kind of secret.

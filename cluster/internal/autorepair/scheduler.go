@@ -4,7 +4,7 @@
 // repaired within half of that time. The range's first replica runs the repair. No other node takes over if that replica is down, because
 // a repair needs all replicas anyway.
 //
-// Within this module, the package may import only cluster/ring, cql/schema, cql/token, and small utilities such as cql/lists.
+// Within this module, the package may import only cluster/ring, cql/schema, cql/token, and small utilities such as internal/sliceutil.
 package autorepair
 
 import (
@@ -16,8 +16,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Env gives a Scheduler its clock. It never runs two callbacks at once.
@@ -124,7 +124,7 @@ func (s *Scheduler) Paused() bool { return s.paused }
 
 // States returns the status of each part, the most urgent first.
 func (s *Scheduler) States() []State {
-	return lists.Map(s.sorted(), func(p *part) State { return p.State })
+	return sliceutil.Map(s.sorted(), func(p *part) State { return p.State })
 }
 
 // Look starts the next repair that is due. It cancels the running repair if this node is no longer responsible for the Part that is being

@@ -8,7 +8,7 @@
 //
 // All four are equal while the clocks are right. A Watch keeps a Clock up to date, and asks the peers for their time.
 //
-// Within this module, the package may import only cluster/messaging, cql/schema, storage/vfs, and small utilities such as cql/lists.
+// Within this module, the package may import only cluster/messaging, cql/schema, storage/vfs, and small utilities such as internal/sliceutil.
 package clock
 
 import (

@@ -9,7 +9,7 @@ import (
 	"path"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 

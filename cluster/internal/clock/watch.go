@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Env gives a Watch its timers and its network. It never runs two callbacks at once.
@@ -74,7 +74,7 @@ func (w *Watch) ask(peers []Peer, done func()) {
 		if left--; left > 0 {
 			return
 		}
-		members := lists.Append(nil, w.Peers(), func(p Peer) schema.UUID { return p.ID })
+		members := sliceutil.Append(nil, w.Peers(), func(p Peer) schema.UUID { return p.ID })
 		w.Clock.look(members, heard || len(members) == 0)
 		w.Looked()
 		done()

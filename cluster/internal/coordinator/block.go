@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -365,7 +365,7 @@ func (c *Coordinator) StartReadAmong(ctx context.Context, p *ring.Placement, rd 
 		c.StartRead(ctx, p, rd, cql.Quorum, done)
 		return
 	}
-	c.startDoubted(ctx, p, rd, lists.Filter(replicas, responds), cql.Quorum, done)
+	c.startDoubted(ctx, p, rd, sliceutil.Filter(replicas, responds), cql.Quorum, done)
 }
 
 // StartRead reads the first block of one partition asynchronously, and passes the merged answer to the callback.

@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -359,7 +359,7 @@ func (r *repair) reconcile(rd *request.Read, count int) error {
 		if r.Pull && !r.c.isSelf(n) {
 			continue
 		}
-		own := lists.Append(nil, parts, func(a *answer.Answer) *answer.Answer { return a.Pick(func(e answer.Element) bool { return has[i][e] }) })
+		own := sliceutil.Append(nil, parts, func(a *answer.Answer) *answer.Answer { return a.Pick(func(e answer.Element) bool { return has[i][e] }) })
 		theirs, err := answer.Merge(r.layout, own, false)
 		if err != nil {
 			return err

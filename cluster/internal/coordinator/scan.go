@@ -8,7 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"

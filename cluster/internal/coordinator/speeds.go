@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 // speeds holds the recent latencies of other nodes. They are used only to order replicas. Source:

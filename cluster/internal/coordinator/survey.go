@@ -7,9 +7,9 @@ import (
 	"hash/crc32"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -216,7 +216,7 @@ func (x *surveyor) profile(ctx context.Context, of *request.Read) []mark {
 		}
 		counted, from := parts, 0
 		if of.Since > 0 {
-			counted = lists.Map(parts, func(p answer.Partition) answer.Partition { return p.Since(of.Since) })
+			counted = sliceutil.Map(parts, func(p answer.Partition) answer.Partition { return p.Since(of.Since) })
 		}
 		for i := range parts {
 			p := &parts[i]

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/percore"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/longlock"
+	"github.com/helenusdb/helenus/internal/percore"
 	"github.com/helenusdb/helenus/storage/request"
 )
 

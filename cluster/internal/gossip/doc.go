@@ -6,7 +6,7 @@
 //
 // This package does not decide membership. The metadata log does.
 //
-// Within this module, the package may import only cluster/messaging and small utilities such as cql/lists. Source:
+// Within this module, the package may import only cluster/messaging and small utilities such as internal/sliceutil. Source:
 // org.apache.cassandra.gms (Gossiper, FailureDetector, EndpointState); DESIGN.md.
 package gossip
 

@@ -18,9 +18,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/spareport"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // live is a node with a messenger and a clock of its own, outside of the simulator.
@@ -168,7 +168,7 @@ func child(peers []string) {
 func TestProcesses(t *testing.T) {
 	harness.Tier2(t)
 	listeners := []net.Listener{spareport.Listen(t), spareport.Listen(t)}
-	addrs := lists.Map(listeners, func(l net.Listener) netip.AddrPort { return l.Addr().(*net.TCPAddr).AddrPort() })
+	addrs := sliceutil.Map(listeners, func(l net.Listener) netip.AddrPort { return l.Addr().(*net.TCPAddr).AddrPort() })
 	listeners[1].Close()
 	n, err := begin(listeners[0], harness.Dialer(t), t.Output(), func() []netip.AddrPort { return addrs })
 	if err != nil {

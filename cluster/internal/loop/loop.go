@@ -1,7 +1,7 @@
 // Package loop runs a state machine on a real node, with the same interface that the simulator offers in tests. A Loop handles all timers,
 // messages and answers of the state machine on one goroutine.
 //
-// Within this module, the package may import only cluster/messaging and small utilities such as cql/lists.
+// Within this module, the package may import only cluster/messaging and small utilities such as internal/sliceutil.
 package loop
 
 import (
@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cql/wake"
+	"github.com/helenusdb/helenus/internal/wake"
 )
 
 // Network is what a Loop needs of the connections between nodes.

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/socket"
+	"github.com/helenusdb/helenus/internal/socket"
 )
 
 // lingers is how long the origin may still list a connection after this node has closed it.

@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Records runs a statement on any one node of the origin, and returns all rows. The result is not paged, so it must be small.
@@ -72,7 +72,7 @@ func (c *Cluster) Schema(ctx context.Context, keyspaces []string) (schema.Record
 		if err != nil {
 			return nil, err
 		}
-		all[table] = lists.Filter(rows, func(r schema.Record) bool {
+		all[table] = sliceutil.Filter(rows, func(r schema.Record) bool {
 			return len(keyspaces) == 0 || slices.Contains(keyspaces, string(r["keyspace_name"]))
 		})
 	}
@@ -108,7 +108,7 @@ func (c *Cluster) Nodes() (out []*ring.Node) {
 
 // Addresses returns HOST:PORT of each node, sorted.
 func (c *Cluster) Addresses() []string {
-	return slices.Sorted(slices.Values(lists.Map(c.session().GetHosts(), func(h *gocql.HostInfo) string { return addressOf(h).String() })))
+	return slices.Sorted(slices.Values(sliceutil.Map(c.session().GetHosts(), func(h *gocql.HostInfo) string { return addressOf(h).String() })))
 }
 
 func addressOf(h *gocql.HostInfo) netip.AddrPort {
@@ -134,10 +134,10 @@ func (c *Cluster) Truncations(ctx context.Context) (map[schema.UUID]int64, error
 // during the call.
 func (c *Cluster) Clocks(ctx context.Context) (earliest, latest time.Time, err error) {
 	rows, err := c.recordsOfAll(ctx, "SELECT now() AS at FROM system.local WHERE key = 'local'")
-	if err != nil || len(rows) == 0 || !lists.All(rows, func(r schema.Record) bool { return len(r["at"]) == 16 }) {
+	if err != nil || len(rows) == 0 || !sliceutil.All(rows, func(r schema.Record) bool { return len(r["at"]) == 16 }) {
 		return earliest, latest, cmp.Or(err, errors.New("the origin does not tell its time"))
 	}
-	times := lists.Map(rows, func(r schema.Record) int64 { return types.TimeuuidMillis(r["at"]) })
+	times := sliceutil.Map(rows, func(r schema.Record) int64 { return types.TimeuuidMillis(r["at"]) })
 	return time.UnixMilli(slices.Min(times)), time.UnixMilli(slices.Max(times) + 1), nil
 }
 

@@ -21,8 +21,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Options say how to reach an origin.
@@ -169,7 +169,7 @@ func readPage(it *gocql.Iter) (*page, error) {
 		}
 		width++
 	}
-	p := &page{columns: lists.Map(columns, func(c gocql.ColumnInfo) string { return c.Name }), next: it.PageState()}
+	p := &page{columns: sliceutil.Map(columns, func(c gocql.ColumnInfo) string { return c.Name }), next: it.PageState()}
 	p.rows = make([][][]byte, it.NumRows())
 	values, into := make([][]byte, len(p.rows)*len(columns)), make([]any, width)
 	for r := range p.rows {
@@ -180,7 +180,7 @@ func readPage(it *gocql.Iter) (*page, error) {
 		if !it.Scan(into...) {
 			break
 		}
-		p.bytes += lists.Sum(p.rows[r], func(v []byte) int { return 4 + len(v) })
+		p.bytes += sliceutil.Sum(p.rows[r], func(v []byte) int { return 4 + len(v) })
 	}
 	return p, it.Close()
 }

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -49,7 +49,7 @@ func (c *Cluster) Scan(ctx context.Context, rd *request.Read, cl cql.Consistency
 			r.filters = append(slices.Clip(r.filters), f)
 		}
 	}
-	r.columns = lists.Filter(slices.Concat(rd.Table.Static, rd.Table.Regular), func(col *schema.Column) bool {
+	r.columns = sliceutil.Filter(slices.Concat(rd.Table.Static, rd.Table.Regular), func(col *schema.Column) bool {
 		return row.Requested(rd.Columns, col.ID) && (col.Kind == schema.Static || !staticOnly(rd)) ||
 			slices.ContainsFunc(r.filters, func(f request.Filter) bool { return f.Column.ID == col.ID })
 	})

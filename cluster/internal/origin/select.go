@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -47,7 +47,7 @@ func (r *reader) selectionsOf(key []byte, after [][]byte) (out []selection) {
 			start = cut
 		}
 		if row.CompareCuts(t, start, end) < 0 {
-			out = lists.Append(out, request.Relations(t, start, end), func(rows []request.Filter) selection { return selection{key: key, rows: rows} })
+			out = sliceutil.Append(out, request.Relations(t, start, end), func(rows []request.Filter) selection { return selection{key: key, rows: rows} })
 		}
 	}
 	// A range read needs a single statement to keep its rows in order, and a SERIAL read needs a single statement to be atomic.
@@ -123,7 +123,9 @@ func (r *reader) planTwins(key []byte, at token.Token) error {
 	return clientError(err, r.level, "")
 }
 
-func keyNames(t *schema.Table) string { return strings.Join(lists.Map(t.PartitionKey, nameOf), ", ") }
+func keyNames(t *schema.Table) string {
+	return strings.Join(sliceutil.Map(t.PartitionKey, nameOf), ", ")
+}
 
 // textOf returns the CQL of a selection.
 func (r *reader) textOf(s *selection) *text {
@@ -148,7 +150,7 @@ func (r *reader) textOf(s *selection) *text {
 		}
 		x.value(nil, r.c.o.Partitioner.Append([]byte{}, b.Token))
 	}
-	filters := lists.Filter(r.filters, func(f request.Filter) bool { return !rd.Reversed && s.takes(f) })
+	filters := sliceutil.Filter(r.filters, func(f request.Filter) bool { return !rd.Reversed && s.takes(f) })
 	for _, f := range filters {
 		x.relation(f)
 	}

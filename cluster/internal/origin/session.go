@@ -9,7 +9,7 @@ import (
 	"github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // lostAfter is the number of consecutive failed checks after which the gocql session is replaced. A check runs once per second, and fails

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
 	"github.com/helenusdb/helenus/storage/request"
@@ -35,7 +35,7 @@ func (c *Cluster) Write(ctx context.Context, w *exec.Mirrored) error {
 		return err
 	}
 	if w.Kind == cql.WriteBatch || slices.ContainsFunc(w.Statements, namesPosition) ||
-		lists.All(w.Statements, func(s exec.Statement) bool { return bytes.Equal(s.Key, w.Statements[0].Key) }) {
+		sliceutil.All(w.Statements, func(s exec.Statement) bool { return bytes.Equal(s.Key, w.Statements[0].Key) }) {
 		return send(w.Statements)
 	}
 	// Send one request for each partition. The origin limits the size of a batch that spans partitions, whereas the client's statement,
@@ -139,7 +139,7 @@ func appendStatement(dst []*text, s exec.Statement, stamped bool) []*text {
 		}
 	}
 	if s.Verb != planner.Insert && len(s.Assignments) > 0 && !s.Exists && s.Tests == nil &&
-		lists.All(s.Assignments, func(a exec.Assignment) bool { return a.Column.Kind == schema.Static }) {
+		sliceutil.All(s.Assignments, func(a exec.Assignment) bool { return a.Column.Kind == schema.Static }) {
 		// The statement writes only static columns, so drop its clustering key. The client named a row only for the sake of an IF
 		// condition, and this cluster has already tested that condition.
 		s.Clustering = nil

@@ -9,7 +9,7 @@
 // Two majorities are certain to overlap only if they are majorities of the same set of voters. So each request identifies the proposer's
 // set of voters, and an acceptor that has a different set refuses the request.
 //
-// Within this module, the package may import only cql/schema and small utilities such as cql/lists. Source:
+// Within this module, the package may import only cql/schema and small utilities such as internal/sliceutil. Source:
 // org.apache.cassandra.service.paxos.
 package paxos
 

@@ -13,9 +13,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -87,7 +87,7 @@ func TestHotRowUnderOverload(t *testing.T) {
 		if calmMessages = cmp.Or(calmMessages, messages); messages > 2*calmMessages {
 			t.Errorf("with %d under way %d messages are sent, and with 3 only %d", 3*each, messages, calmMessages)
 		}
-		sum := lists.Sum(committed, func(n int) int { return n })
+		sum := sliceutil.Sum(committed, func(n int) int { return n })
 		if calm = max(calm, sum); sum < calm*3/4 {
 			t.Errorf("with %d under way %d are committed, and with fewer %d", 3*each, sum, calm)
 		}
@@ -117,7 +117,7 @@ func TestLevelsOfTransactions(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, l := r.nodes[0], &listLoad{testRing: r}
-	r.placement = ring.NewPlacement(ring.New(lists.Map(r.nodes, func(n *node) *ring.Node { return n.self })), strategy, n.self)
+	r.placement = ring.NewPlacement(ring.New(sliceutil.Map(r.nodes, func(n *node) *ring.Node { return n.self })), strategy, n.self)
 	r.world.Faults = simulator.Faults{MinDelay: time.Millisecond, MaxDelay: time.Millisecond}
 	delays := map[netip.AddrPort]time.Duration{r.nodes[1].host.Addr(): 100 * time.Millisecond, r.nodes[2].host.Addr(): 200 * time.Millisecond}
 	r.stops = func(_ *node, to netip.AddrPort, m messaging.Message, send func()) bool {

@@ -11,10 +11,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -137,7 +137,7 @@ func (r *day) trouble(n *node) {
 // node is down, so each further crash may delay the repair.
 func (r *day) cameRound(x token.Range, now time.Time) {
 	alone := now.Sub(r.last[x])
-	further := max(lists.Count(r.crashes, r.last[x].Before)-1, 0)
+	further := max(sliceutil.Count(r.crashes, r.last[x].Before)-1, 0)
 	if r.worst = max(r.worst, alone); alone > dayGrace/2*time.Second+time.Duration(further)*longestCrash {
 		r.t.Errorf("%v was left alone for %v", x, alone)
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
@@ -191,7 +191,7 @@ func (f *fed) state(action schema.FeedAction) {
 // runner returns the node that runs the feed, or nil.
 func (f *fed) runner() *member {
 	x := f.newest.Feed("f")
-	return lists.Find(f.members, func(m *member) bool { return x != nil && m.self != nil && m.self.ID == x.Runner })
+	return sliceutil.Find(f.members, func(m *member) bool { return x != nil && m.self != nil && m.self.ID == x.Runner })
 }
 
 // trouble does one of the things that may disturb a feed.

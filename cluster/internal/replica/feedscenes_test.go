@@ -9,11 +9,11 @@ import (
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // feedScenes are sequences of events that the random faults of TestFeeds seldom bring about. All of them concern the first row of the
@@ -142,7 +142,7 @@ func (f *fed) pause() {
 
 // holder returns a replica of the partition 0 that is none of the given nodes. If possible, it is not the runner either.
 func (f *fed) holder(except ...*member) *member {
-	all := lists.Filter(f.members, func(m *member) bool {
+	all := sliceutil.Filter(f.members, func(m *member) bool {
 		return ring.Has(m.placement().Replicas(token.Murmur3{}.Token(intBytes(0))), m.self.ID) && !slices.Contains(except, m)
 	})
 	return all[max(slices.IndexFunc(all, func(m *member) bool { return m != f.runner() }), 0)]

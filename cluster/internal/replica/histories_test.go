@@ -9,10 +9,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/serial"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const (
@@ -45,19 +45,19 @@ type hold struct {
 // newStage returns a stage whose list a is one cell, or has a row for each element if odd is 1. List b is of the second kind.
 func newStage(t *testing.T, seed uint64, odd int) *stage {
 	r := emptyRing(t, seed, testTable(1, types.TInt)).withLists(time.Second).withNodes(8, 1, 3)
-	r.placement, r.hintless = r.place(ring.New(lists.Map(r.nodes[:6], func(n *node) *ring.Node { return n.self })), 3), true
+	r.placement, r.hintless = r.place(ring.New(sliceutil.Map(r.nodes[:6], func(n *node) *ring.Node { return n.self })), 3), true
 	s := &stage{listLoad: &listLoad{testRing: r}, a: odd, p: r.nodes[6], q: r.nodes[7]}
 	t.Cleanup(s.close)
 	replicas := func(list int) []*node {
 		at := token.Murmur3{}.Token(s.partition(list).Key)
-		return lists.Map(r.placement.Replicas(at), func(x *ring.Node) *node { return r.nodes[x.ID[0]-1] })
+		return sliceutil.Map(r.placement.Replicas(at), func(x *ring.Node) *node { return r.nodes[x.ID[0]-1] })
 	}
 	for s.as, s.b = replicas(s.a), 1; slices.ContainsFunc(replicas(s.b), func(n *node) bool { return slices.Contains(s.as, n) }); {
 		s.b += 2
 	}
 	s.bs = replicas(s.b)
 	r.stops = func(from *node, to netip.AddrPort, m messaging.Message, send func()) bool {
-		h := lists.Find(s.holds, func(h *hold) bool {
+		h := sliceutil.Find(s.holds, func(h *hold) bool {
 			return h.from == from && (h.verb == 0 || h.verb == m.Verb) && slices.ContainsFunc(h.to, func(n *node) bool { return n.host.Addr() == to })
 		})
 		if h != nil {
@@ -353,7 +353,7 @@ func TestTransactionsDieAtEachMessage(t *testing.T) {
 		random, voters := s.world.Rand(), slices.Concat(s.as, s.bs)
 		for _, verb := range []messaging.Verb{prepares, accepts, commits, finishes} {
 			for set := range 1 << len(voters) {
-				s.hold(s.p, verb, lists.Filter(voters, func(n *node) bool { return set>>slices.Index(voters, n)&1 == 1 })...)
+				s.hold(s.p, verb, sliceutil.Filter(voters, func(n *node) bool { return set>>slices.Index(voters, n)&1 == 1 })...)
 				s.begin(s.p, s.both(), s.both())
 				s.kill(s.p)
 				s.pass(afterLease)

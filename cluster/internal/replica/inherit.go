@@ -9,9 +9,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -84,7 +84,7 @@ func (r *Replica) paxosOf(ctx context.Context, c *coordinator.Coordinator, n *ri
 	// The variable "counter" is the monotonic counter of node n. The variable "now" is the real time, as far as this node knows it. Both
 	// are read at the same moment, so that times can be converted between the nodes.
 	var counter, now int64
-	keys := lists.Map(ranges, request.Between)
+	keys := sliceutil.Map(ranges, request.Between)
 	return c.ScanNode(ctx, n, r.acceptor.table, keys, kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			if item.Row == nil || len(item.Row.Clustering[0]) != len(schema.UUID{}) {

@@ -12,10 +12,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -45,7 +45,7 @@ func (n *node) voterOptions() transaction.Options {
 			return n.member.machine.State().Epoch
 		},
 		Nodes: func() []*ring.Node {
-			return lists.Filter(n.placement().Topology.Nodes(), func(x *ring.Node) bool { return n.member == nil || !n.member.machine.State().IsLost(x.ID) })
+			return sliceutil.Filter(n.placement().Topology.Nodes(), func(x *ring.Node) bool { return n.member == nil || !n.member.machine.State().IsLost(x.ID) })
 		},
 	}
 }
@@ -176,7 +176,7 @@ func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) b
 	}
 	l.next++
 	value, record := l.next, &serial.Transaction{Start: l.world.Now().UnixNano(), Outcome: serial.Unknown}
-	t := &request.Transaction{Explicit: true, Reads: lists.Map(reads, l.readOf), Writes: lists.Map(appends, l.partition)}
+	t := &request.Transaction{Explicit: true, Reads: sliceutil.Map(reads, l.readOf), Writes: sliceutil.Map(appends, l.partition)}
 	t.Decide = func(rows []row.Iterator, timestamp int64) (ms []request.Mutation, _ error) {
 		var stored [][]byte
 		var leases []serial.Read

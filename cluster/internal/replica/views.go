@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -117,7 +117,7 @@ func removesRow(m request.Mutation) (removes bool) {
 // This method returns those replicas of a token that take part in the pairing of base replicas with view replicas. With
 // NetworkTopologyStrategy, these are the replicas in this data center. With other strategies, all replicas take part.
 func (r *Replica) near(p *ring.Placement, of token.Token) []*ring.Node {
-	return lists.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
+	return sliceutil.Filter(p.Replicas(of), func(n *ring.Node) bool { return p.Strategy.Kind != ring.NetworkTopology || n.DC == r.opts.DC })
 }
 
 // This method returns the view replicas to which this node sends a view update. While data move, nodes may disagree on how base replicas
@@ -144,7 +144,7 @@ func (r *Replica) partners(p *ring.Placement, base, of token.Token) (out []*ring
 	if !ring.Has(bases, r.opts.Host) {
 		return nil
 	}
-	free := lists.Filter(views, func(n *ring.Node) bool { return !ring.Has(bases, n.ID) })
+	free := sliceutil.Filter(views, func(n *ring.Node) bool { return !ring.Has(bases, n.ID) })
 	for _, n := range bases {
 		partner := n
 		if !ring.Has(views, n.ID) {

@@ -8,9 +8,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
@@ -48,7 +48,7 @@ func (r *Replica) inheritVotes(ctx context.Context, c *coordinator.Coordinator, 
 	}
 	// This function returns the other node's truncation times. The times are fetched from that node when they are first needed.
 	var truncatedAt func(schema.UUID) int64
-	err := c.ScanNode(ctx, from, r.acceptor.table, lists.Map(ranges, request.Between), kind, func(p *answer.Partition) (err error) {
+	err := c.ScanNode(ctx, from, r.acceptor.table, sliceutil.Map(ranges, request.Between), kind, func(p *answer.Partition) (err error) {
 		for _, item := range p.Items {
 			t := r.voter.TableOf(item.Row)
 			if t == nil || t.Keyspace != keyspace {

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/private"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/redact"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/sampler"
 )
@@ -70,7 +70,7 @@ func (s *Service) ScheduleSampling(a admin.Sampling) error {
 			all, _ := s.Sample(ctx, a)
 			for _, name := range a.Samplers {
 				for _, x := range all[name] {
-					s.Log.InfoContext(private.Quoting("Sampled"), "Sampled", slog.String("sampler", name), slog.String("table", x.Table),
+					s.Log.InfoContext(redact.Quoting("Sampled"), "Sampled", slog.String("sampler", name), slog.String("table", x.Table),
 						slog.String("value", x.Value), slog.Int64("count", x.Count))
 				}
 			}
@@ -106,5 +106,5 @@ func (s *Service) StopSampling(a admin.Sampling) error {
 func (s *Service) ScheduledSamplings() (out []admin.Sampling) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return lists.Append(out, s.list, func(x scheduledSampling) admin.Sampling { return x.Sampling })
+	return sliceutil.Append(out, s.list, func(x scheduledSampling) admin.Sampling { return x.Sampling })
 }

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const (
@@ -126,7 +126,7 @@ func (l *List) Refresh(ctx context.Context, reachable func(netip.AddrPort) bool)
 		switch {
 		case !s.isName() || l.found[i] == nil:
 			chosen = append(chosen, i)
-		case lists.All(l.found[i], reachable):
+		case sliceutil.All(l.found[i], reachable):
 			present = append(present, i)
 		default:
 			missing = append(missing, i)

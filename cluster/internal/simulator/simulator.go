@@ -5,7 +5,7 @@
 // check this by comparing the traces of two runs with the same seed.
 //
 // Only tests use the package. Within this module, it may import only cluster/messaging, storage/vfs, and small utilities such as
-// cql/lists.
+// internal/sliceutil.
 package simulator
 
 import (

@@ -2,7 +2,7 @@
 // their answers or have disconnected. So the failure can only be reported to the operator: in the log, in a metric and by nodetool
 // checkup. The main type is List.
 //
-// Within this module, the package may import only cql/schema, storage/request, and small utilities such as cql/lists.
+// Within this module, the package may import only cql/schema, storage/request, and small utilities such as internal/sliceutil.
 package stuck
 
 import (
@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/private"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/redact"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -107,7 +107,7 @@ func (l *List) Note(kind Kind, t *schema.Table, key []byte, cause error) {
 	if l.logged < MaxWrites {
 		l.logged++
 		const message = "A decided write cannot be applied yet"
-		l.log.WarnContext(private.Quoting(message), message, slog.String("kind", string(kind)), slog.String("table", w.Table), slog.String("key", w.Key),
+		l.log.WarnContext(redact.Quoting(message), message, slog.String("kind", string(kind)), slog.String("table", w.Table), slog.String("key", w.Key),
 			slog.String("reason", w.Cause))
 	}
 }
@@ -130,7 +130,7 @@ func (l *List) Writes() []Write {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expireLocked()
-	return lists.Map(l.entries, func(e entry) Write { return e.Write })
+	return sliceutil.Map(l.entries, func(e entry) Write { return e.Write })
 }
 
 func (l *List) findLocked(kind Kind, table schema.UUID, key []byte) int {

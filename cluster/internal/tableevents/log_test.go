@@ -11,9 +11,9 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/clock"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/system"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -65,7 +65,7 @@ func restart(t *testing.T, g *Log, disk *vfs.Mem, now time.Time) *Log {
 func withRepair(t *testing.T, at time.Time) Records {
 	b, err := json.Marshal([]autorepair.Repaired{{Ranges: lower, At: at}})
 	must(t, err)
-	return Records{repaired: persistent.Map[schema.UUID, string]{}.With(table.ID, string(b))}
+	return Records{repaired: immutable.Map[schema.UUID, string]{}.With(table.ID, string(b))}
 }
 
 // TestEventsOutlastRestart kills a node and starts it with a clock that is a year behind.

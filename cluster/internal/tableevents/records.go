@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 
 	"github.com/helenusdb/helenus/cluster/internal/autorepair"
-	"github.com/helenusdb/helenus/cql/persistent"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/immutable"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
@@ -99,7 +99,7 @@ func (m Moment) value() []byte {
 }
 
 // Records holds the encoded table events of one node, by kind and table id.
-type Records map[Kind]persistent.Map[schema.UUID, string]
+type Records map[Kind]immutable.Map[schema.UUID, string]
 
 // Millis returns the time of a table's last event of a kind, in milliseconds, or 0 if there is none.
 func (f Records) Millis(kind Kind, table schema.UUID) int64 {

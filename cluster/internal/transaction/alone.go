@@ -10,8 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -83,7 +83,7 @@ func (v *Voter) decideAndApply(ctx context.Context, c *coordinator.Coordinator, 
 		return nil
 	}
 	if entries == nil && (newExpiry || timestamp > v.Now().UnixMicro()+farAhead) {
-		entries = lists.Map(partitions, func(p partition) entry { return entry{partition: p} })
+		entries = sliceutil.Map(partitions, func(p partition) entry { return entry{partition: p} })
 	}
 	if err = v.applyAlone(t, entries, ms, timestamp); errors.Is(err, storage.ErrUnknownTable) {
 		return errDropped

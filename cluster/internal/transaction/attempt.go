@@ -7,7 +7,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -60,7 +60,7 @@ func (x *run) admit(replicaSets []replicaSet) error {
 			return errClosing
 		}
 		for _, q := range s.quotas {
-			if live := lists.Count(q.Among, alive); live < q.Need {
+			if live := sliceutil.Count(q.Among, alive); live < q.Need {
 				return cql.UnavailableError(cql.Serial, "", q.Need, live)
 			}
 		}
@@ -69,7 +69,7 @@ func (x *run) admit(replicaSets []replicaSet) error {
 				return short
 			}
 		}
-		s.reads = lists.Filter(x.reads, func(rd *request.Read) bool { return rd.Table.ID == s.table && string(rd.Keys[0]) == s.key })
+		s.reads = sliceutil.Filter(x.reads, func(rd *request.Read) bool { return rd.Table.ID == s.table && string(rd.Keys[0]) == s.key })
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (x *run) fastRead() {
 // moments. The method asks the voters again. If no partition has accepted a ballot meanwhile, all rows were current together at some
 // moment between the two requests.
 func (x *run) confirmFastRead(first *poll, r *rowsRead) {
-	bare := lists.Map(first.replicaSets, func(s replicaSet) replicaSet { s.reads = nil; return s })
+	bare := sliceutil.Map(first.replicaSets, func(s replicaSet) replicaSet { s.reads = nil; return s })
 	x.ask(newPoll(bare, func(second *poll) {
 		same := second.met()
 		for i := range bare {
@@ -191,7 +191,7 @@ func (x *run) conclude(replicaSets []replicaSet, r *rowsRead, timestamp int64, c
 	case err == nil && len(ms) > 0:
 		for i := range replicaSets {
 			s := &replicaSets[i]
-			if own := lists.Filter(ms, func(m request.Mutation) bool { return m.Table.ID == s.table && string(m.Key) == s.key }); own != nil {
+			if own := sliceutil.Filter(ms, func(m request.Mutation) bool { return m.Table.ID == s.table && string(m.Key) == s.key }); own != nil {
 				s.change = request.EncodeMutations(nil, own)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const (
@@ -76,7 +76,7 @@ func (r *Runner) Tick(ctx context.Context, c *coordinator.Coordinator) error {
 	}
 	v.clearBlocked(all)
 	now := v.Clock.Now()
-	old := lists.Filter(all, func(m withIntent) bool { return now.Sub(m.since) >= abandoned })
+	old := sliceutil.Filter(all, func(m withIntent) bool { return now.Sub(m.since) >= abandoned })
 	for _, p := range r.chores.claim(old) {
 		r.recoverAbandoned(ctx, c, p)
 	}

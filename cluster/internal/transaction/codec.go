@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -67,7 +67,7 @@ func (s *step) encode() []byte {
 	dst := appendBallot(appendBallot(make([]byte, 0, 512), s.owner), s.ballot)
 	return appendList(appendFlag(appendIntent(dst, s.intent), s.last), s.parts, func(dst []byte, p part) []byte {
 		dst = appendFlag(appendInt(appendPartition(dst, p.partition), int64(p.electorate)), p.written)
-		dst = appendList(dst, lists.Map(p.reads, func(rd *request.Read) []byte { return request.AppendRead(nil, rd) }), appendBytes)
+		dst = appendList(dst, sliceutil.Map(p.reads, func(rd *request.Read) []byte { return request.AppendRead(nil, rd) }), appendBytes)
 		if now != nil {
 			p.change, now = now, nil
 		}

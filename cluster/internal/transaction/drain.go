@@ -9,8 +9,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // ask sends an order, which is a request outside of any transaction, to the voters on some nodes. It waits for their answers.
@@ -38,7 +38,7 @@ func (v *Voter) Drain(ctx context.Context, c *coordinator.Coordinator) error {
 		if err != nil {
 			return err
 		}
-		if !lists.All(now, func(s status) bool { return s.Closed == 0 && !s.Lacking }) {
+		if !sliceutil.All(now, func(s status) bool { return s.Closed == 0 && !s.Lacking }) {
 			now = nil
 		}
 		// The voters must report twice in a row that no transaction is unfinished. One round of answers could miss a transaction that a
@@ -111,7 +111,7 @@ var ErrLapsed = errors.New("transactions went on too early, because the time was
 // Release resumes the writes that Hold has paused under the given id.
 func (v *Voter) Release(ctx context.Context, c *coordinator.Coordinator, id uint64) error {
 	all, err := v.ask(ctx, c, v.Nodes(), order{Hold: id})
-	if err == nil && !lists.All(all, func(s status) bool { return s.Held }) {
+	if err == nil && !sliceutil.All(all, func(s status) bool { return s.Held }) {
 		return ErrLapsed
 	}
 	return err

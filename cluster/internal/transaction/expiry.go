@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -31,7 +31,7 @@ func (x *run) advanceTime() {
 	if x.now = max(x.now, x.voter.Now().Unix()); x.request.FixedNow {
 		x.now = x.request.Now
 	}
-	x.reads = lists.Map(x.wanted, func(rd *request.Read) *request.Read { return readAt(unfiltered(rd), x.now) })
+	x.reads = sliceutil.Map(x.wanted, func(rd *request.Read) *request.Read { return readAt(unfiltered(rd), x.now) })
 }
 
 // timeToAsk returns the time against which the voters should check TTLs in a read or a prepare. The result 0 tells the voters to keep

@@ -9,8 +9,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // Modes carries out the changes of transactional_mode that ALTER TABLE has begun. Every node has a job for each change, but only the first

@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -78,7 +78,7 @@ func newPoll(replicaSets []replicaSet, then func(*poll)) *poll {
 	p := &poll{replicaSets: replicaSets, then: then}
 	for i := range replicaSets {
 		for _, n := range replicaSets[i].voters {
-			c := lists.Find(p.calls, func(c *call) bool { return c.node.ID == n.ID })
+			c := sliceutil.Find(p.calls, func(c *call) bool { return c.node.ID == n.ID })
 			if c == nil {
 				c = &call{node: n}
 				p.calls = append(p.calls, c)
@@ -110,7 +110,7 @@ func (p *poll) stepFor(c *call, verb messaging.Verb, s step) *step {
 func (p *poll) reaches(counts func(*call) bool) bool {
 	for i := range p.replicaSets {
 		for _, q := range p.replicaSets[i].quotas {
-			if lists.Count(p.calls, func(c *call) bool { return counts(c) && ring.Has(q.Among, c.node.ID) }) < q.Need {
+			if sliceutil.Count(p.calls, func(c *call) bool { return counts(c) && ring.Has(q.Among, c.node.ID) }) < q.Need {
 				return false
 			}
 		}
@@ -123,7 +123,7 @@ func (p *poll) met() bool { return p.reaches((*call).agreed) }
 
 // failure returns the error of the first call that has failed, with the name of its node, or nil.
 func (p *poll) failure() error {
-	if c := lists.Find(p.calls, func(c *call) bool { return c.err != nil }); c != nil {
+	if c := sliceutil.Find(p.calls, func(c *call) bool { return c.err != nil }); c != nil {
 		return fmt.Errorf("node %v: %w", c.node.Internode, c.err)
 	}
 	return nil
@@ -202,7 +202,7 @@ func (p *poll) quiet() bool {
 // This method reports whether all partitions of the poll were read at the same moment. That is so if each voter that has agreed is a voter
 // for all the partitions, because a voter locks its partitions together.
 func (p *poll) simultaneous() bool {
-	return lists.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.replicaSets) == len(p.replicaSets) })
+	return sliceutil.All(p.calls, func(c *call) bool { return !c.agreed() || len(c.replicaSets) == len(p.replicaSets) })
 }
 
 // replicaSetOf returns the position of the replica set whose partition a read asks for.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
@@ -77,7 +77,7 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 	if rd.Distinct && p.Static != nil && p.Static.IsLive(rd.Now) {
 		return true
 	}
-	live := lists.Count(p.Items, func(u row.Unfiltered) bool { return u.Row != nil && u.Row.IsLive(rd.Now) })
+	live := sliceutil.Count(p.Items, func(u row.Unfiltered) bool { return u.Row != nil && u.Row.IsLive(rd.Now) })
 	reached := func(limit int) bool { return limit > 0 && live >= limit }
 	return reached(rd.RowLimit) || reached(rd.PartitionLimit) || rd.Distinct && live > 0
 }
@@ -87,7 +87,7 @@ func suffices(a *answer.Answer, rd *request.Read) bool {
 func (x *run) fetch(p *poll, r *rowsRead, then func()) {
 	left := 1
 	var voters []*ring.Node
-	for _, c := range lists.Filter(p.calls, (*call).agreed) {
+	for _, c := range sliceutil.Filter(p.calls, (*call).agreed) {
 		voters = append(voters, c.node)
 	}
 	var failed error

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -75,7 +75,7 @@ func rowID(id schema.UUID) schema.UUID {
 
 // lock locks some partitions.
 func (s *store) lock(partitions []partition) (unlock func()) {
-	stripes := lists.Map(partitions, func(p partition) uint32 {
+	stripes := sliceutil.Map(partitions, func(p partition) uint32 {
 		return (crc32.ChecksumIEEE([]byte(p.key)) + uint32(p.table[3])) % uint32(len(s.locks))
 	})
 	slices.Sort(stripes)

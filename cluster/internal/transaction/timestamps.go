@@ -8,8 +8,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -53,7 +53,7 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 	// Ask for the partitions' highest timestamps in a separate round trip. Timestamps that came with the promises could be outdated.
 	// Suppose that one voter promises before it applies a commit, while another voter already reports that commit as finished. The promise
 	// of the former would lack that commit's timestamp.
-	written := lists.Filter(replicaSets, func(s replicaSet) bool { return s.written })
+	written := sliceutil.Filter(replicaSets, func(s replicaSet) bool { return s.written })
 	for i := range written {
 		s := &written[i]
 		s.voters, s.quotas = s.readers, s.quotas[len(s.quotas)-1:]
@@ -61,7 +61,7 @@ func (x *run) chooseTimestamp(replicaSets []replicaSet, r *rowsRead, then func(i
 	x.ask(newPoll(written, func(p *poll) {
 		switch {
 		case p.met():
-			for _, c := range lists.Filter(p.calls, (*call).agreed) {
+			for _, c := range sliceutil.Filter(p.calls, (*call).agreed) {
 				now = max(now, min(c.reply.beat, x.ballot.Time-1)+1)
 			}
 			then(now)

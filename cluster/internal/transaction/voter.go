@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -76,7 +76,7 @@ var (
 
 // take runs a step without blocking. It calls "done" once, with either a reply or an error.
 func (v *Voter) take(verb messaging.Verb, s *step, epoch uint64, deadline time.Time, done func(*reply, error)) {
-	partitions := lists.Map(s.parts, func(p part) partition { return p.partition })
+	partitions := sliceutil.Map(s.parts, func(p part) partition { return p.partition })
 	v.tickets.follow(s.owner.Time)
 	run := func() {
 		var r *reply
@@ -144,7 +144,7 @@ func (v *Voter) open(s *step, partitions []partition) ([]entry, *reply, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	r := &reply{votes: lists.Map(entries, func(e entry) vote { return vote{state: e.state} })}
+	r := &reply{votes: sliceutil.Map(entries, func(e entry) vote { return vote{state: e.state} })}
 	if s.ballot.IsZero() {
 		return entries, r, nil
 	}
@@ -224,7 +224,7 @@ func (v *Voter) prepare(s *step, partitions []partition) (*reply, error) {
 		}
 	}
 	if s.now != 0 {
-		r.times = lists.Map(entries, func(e entry) int64 { return e.expiryTime })
+		r.times = sliceutil.Map(entries, func(e entry) int64 { return e.expiryTime })
 	}
 	v.read(s, r)
 	return r, nil

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cql/certs"
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // maxPasswords bounds a file of passwords, in bytes.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // These are the exit codes of checkup for the verdicts "unsafe" and "unknown". They differ from exitFailed, so that a script can
@@ -56,7 +56,7 @@ func printCheckup(c *call, result admin.Checkup) {
 		}
 	}
 	with := func(v admin.Verdict) int {
-		return lists.Count(result.Checks, func(check admin.Check) bool { return check.Verdict == v })
+		return sliceutil.Count(result.Checks, func(check admin.Check) bool { return check.Verdict == v })
 	}
 	c.printf("\n%d ok, %d unsafe, %d unknown\n", with(admin.Safe), with(admin.Unsafe), with(admin.Unknown))
 }

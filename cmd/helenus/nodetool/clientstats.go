@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 var clientStatsVerb = verb{summary: "Print information about connected clients", run: clientStats, options: []option{
@@ -79,7 +79,7 @@ func (c *call) printClients(clients []admin.Client) {
 	var t columns
 	t.add(head...)
 	for _, x := range clients {
-		options := lists.Map(slices.Sorted(maps.Keys(x.Options)), func(name string) string { return name + "=" + x.Options[name] })
+		options := sliceutil.Map(slices.Sorted(maps.Keys(x.Options)), func(name string) string { return name + "=" + x.Options[name] })
 		t.add([]string{
 			"/" + x.Address, fmt.Sprint(x.Protocol != ""), defined(x.Cipher), defined(x.Protocol), fmt.Sprint(x.Version), defined(x.User), x.Keyspace,
 			fmt.Sprint(x.Requests), defined(x.Options["DRIVER_NAME"]), defined(x.Options["DRIVER_VERSION"]), Printable(strings.Join(options, ", ")),

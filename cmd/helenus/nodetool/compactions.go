@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // stoppable lists the kinds of operations that nodetool stop accepts. They are the names of Cassandra's OperationType.
@@ -65,7 +65,7 @@ func autoCompactions(ctx context.Context, c *call) error {
 		t.print(c)
 		return nil
 	}
-	on := lists.Count(r.Tables, func(x admin.AutoCompaction) bool { return x.Running })
+	on := sliceutil.Count(r.Tables, func(x admin.AutoCompaction) bool { return x.Running })
 	if on > 0 && on < len(r.Tables) {
 		c.printf("partially running\n")
 		return nil

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // address formats a node's address. It includes the port only if the user has asked for ports.
@@ -231,7 +231,7 @@ func describeCluster(ctx context.Context, c *call) error {
 	}
 	c.printf("\nKeyspaces:\n")
 	for _, ks := range r.Keyspaces {
-		options := lists.Map(slices.Sorted(maps.Keys(ks.Options)), func(name string) string { return name + "=" + ks.Options[name] })
+		options := sliceutil.Map(slices.Sorted(maps.Keys(ks.Options)), func(name string) string { return name + "=" + ks.Options[name] })
 		c.printf("\t%s -> Replication class: %s {%s}\n", ks.Keyspace, ks.Class, strings.Join(options, ", "))
 	}
 	if r.Note != "" {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 func version(ctx context.Context, c *call) error {
@@ -183,11 +183,11 @@ func compactionHistory(ctx context.Context, c *call) error {
 }
 
 func merged(m map[int]int64) string {
-	return "{" + strings.Join(lists.Map(slices.Sorted(maps.Keys(m)), func(k int) string { return fmt.Sprintf("%d:%d", k, m[k]) }), ", ") + "}"
+	return "{" + strings.Join(sliceutil.Map(slices.Sorted(maps.Keys(m)), func(k int) string { return fmt.Sprintf("%d:%d", k, m[k]) }), ", ") + "}"
 }
 
 func properties(m map[string]string) string {
-	return "{" + strings.Join(lists.Map(slices.Sorted(maps.Keys(m)), func(k string) string { return k + ":" + m[k] }), ", ") + "}"
+	return "{" + strings.Join(sliceutil.Map(slices.Sorted(maps.Keys(m)), func(k string) string { return k + ":" + m[k] }), ", ") + "}"
 }
 
 func tableHistograms(ctx context.Context, c *call) error {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Cell is a printed value or name.
@@ -41,7 +41,7 @@ func emptyCollections(t *types.Type, v []byte) int {
 	if len(list) == 0 {
 		return 1
 	}
-	return lists.Sum(list, func(p part) int {
+	return sliceutil.Sum(list, func(p part) int {
 		return emptyCollections(p.of, p.value) + emptyCollections(t.Elems[len(t.Elems)-1], p.mapped)
 	})
 }
@@ -96,7 +96,7 @@ func (t Table) WriteExpanded(w io.Writer, before int) {
 }
 
 func rule(widths ...int) string {
-	return strings.Join(lists.Map(widths, func(n int) string { return strings.Repeat("-", n+2) }), "+")
+	return strings.Join(sliceutil.Map(widths, func(n int) string { return strings.Repeat("-", n+2) }), "+")
 }
 
 // Columns prints names in columns, from top to bottom. It uses as few lines as fit into a width of 80 characters.
@@ -111,7 +111,7 @@ func Columns(w io.Writer, names []string) {
 		for i, name := range names {
 			try[i/n] = max(try[i/n], utf8.RuneCountInString(name))
 		}
-		total += lists.Sum(try, func(width int) int { return width + 2 })
+		total += sliceutil.Sum(try, func(width int) int { return width + 2 })
 		if total <= 80 {
 			lines, widths = n, try
 			break

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/client/display"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // The kinds of columns, as system_schema names them.
@@ -41,7 +41,7 @@ func (s *Session) Names(ctx context.Context, column, table, keyspace string) (na
 		}
 		// An error is ignored, because not every table exists in both system_schema and system_virtual_schema.
 		rows, _ := s.Lookup(ctx, text, values...)
-		names = lists.Append(names, rows, func(row [][]byte) string { return string(row[0]) })
+		names = sliceutil.Append(names, rows, func(row [][]byte) string { return string(row[0]) })
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Target says where and how to connect.
@@ -132,7 +132,7 @@ func (s *Session) Execute(ctx context.Context, text string, p wire.QueryParams, 
 // the statement selects.
 func (s *Session) Lookup(ctx context.Context, text string, values ...string) ([][][]byte, error) {
 	p := wire.QueryParams{Consistency: cql.One}
-	p.Values = lists.Append(p.Values, values, func(v string) wire.Value { return wire.Value{Bytes: []byte(v)} })
+	p.Values = sliceutil.Append(p.Values, values, func(v string) wire.Value { return wire.Value{Bytes: []byte(v)} })
 	res, err := s.Execute(ctx, text, p, 0)
 	if selected, _, ok := strings.Cut(text, " FROM "); ok && len(res.Rows) > 0 && len(res.Rows[0]) <= strings.Count(selected, ",") {
 		return nil, errors.New("the server's answer lacks columns")

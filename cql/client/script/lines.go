@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // Lines reads a script line by line, in any encoding that package textfile detects. Each line keeps its ending (LF, CRLF or CR), because

@@ -1,8 +1,8 @@
 package java
 
 import (
-	"github.com/helenusdb/helenus/cql/lists"
-	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/internal/ram"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
@@ -119,7 +119,7 @@ func (c *compiler) arrayItems(n *syntax.Items, t *typ) *expr {
 	if !t.reifiable() {
 		failAt(n, "Cannot create a generic array of %s", t.elem)
 	}
-	items := lists.Map(n.List, func(item syntax.Node) code { return c.initializer(item, t.elem).eval })
+	items := sliceutil.Map(n.List, func(item syntax.Node) code { return c.initializer(item, t.elem).eval })
 	return &expr{t: t, eval: arrayCode(t.elem, items)}
 }
 
@@ -136,7 +136,7 @@ func (c *compiler) newArray(n *syntax.NewArray) *expr {
 		sizes[i] = c.initializer(size, tInt).eval
 	}
 	return &expr{t: t, eval: func(m *machine) value {
-		lengths := lists.Map(sizes, func(size code) int { return int(size(m).n) })
+		lengths := sliceutil.Map(sizes, func(size code) int { return int(size(m).n) })
 		for _, n := range lengths {
 			if n < 0 {
 				throwf(cNegativeSize, "%d", n)

@@ -4,8 +4,8 @@ import (
 	"math/big"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 var cBigInteger = declare("java.math.BigInteger : Number; Comparable<BigInteger>")

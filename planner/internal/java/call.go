@@ -3,7 +3,7 @@ package java
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
@@ -55,7 +55,7 @@ func (c *compiler) call(n *syntax.Call) *expr {
 	if len(all) == 0 {
 		missingAt(n, "The method %s(%s) is undefined for the type %s", n.Name, typeList(types, ", "), receiver)
 	}
-	given := lists.Append(nil, n.TypeArgs, func(w *syntax.Type) *typ { return typeArgument(w, namedType) })
+	given := sliceutil.Append(nil, n.TypeArgs, func(w *syntax.Type) *typ { return typeArgument(w, namedType) })
 	f := choose(n, all, receiver, given, args)
 	switch {
 	case f == nil:

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
@@ -178,7 +178,7 @@ func (all methods) vetted(vet func(m *machine, pattern *str)) {
 
 // This method returns the type of the class with its own type variables as arguments, such as List<E>.
 func (c *class) generic() *typ {
-	args := lists.Append(nil, c.params, func(p string) *typ { return &typ{kind: kVariable, name: p} })
+	args := sliceutil.Append(nil, c.params, func(p string) *typ { return &typ{kind: kVariable, name: p} })
 	return c.of(args...)
 }
 
@@ -199,7 +199,7 @@ func (c *class) lookup(name string) (found []*method) {
 				found = append(found, f)
 			}
 		}
-		queue = lists.Append(queue, queue[0].supers, func(s *typ) *class { return s.class })
+		queue = sliceutil.Append(queue, queue[0].supers, func(s *typ) *class { return s.class })
 	}
 	return append(found, cObject.methods[name]...)
 }

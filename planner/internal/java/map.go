@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 var (
@@ -344,7 +344,7 @@ func (m *machine) fixedSet(a access, all []object) value {
 }
 
 func (a args) objects() []object {
-	return lists.Map(a, func(v value) object { return v.o })
+	return sliceutil.Map(a, func(v value) object { return v.o })
 }
 
 func defineLiterals() {

@@ -3,7 +3,7 @@ package java
 import (
 	"unicode"
 
-	"github.com/helenusdb/helenus/cql/ram"
+	"github.com/helenusdb/helenus/internal/ram"
 )
 
 // maxBacktrack limits the recursion depth of a regular expression match. Java's stack overflows at a lower depth.

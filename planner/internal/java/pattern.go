@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf16"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // This file compiles Java's regular expressions. Go's regexp package is not enough: it has no look-around and no back references, does not
@@ -134,7 +134,7 @@ func (p *patternParser) alternatives() fragment {
 		longest = max(longest, all[len(all)-1].longest)
 	}
 	return fragment{longest: longest, then: func(next node) node {
-		nodes := lists.Map(all, func(f fragment) node { return f.then(next) })
+		nodes := sliceutil.Map(all, func(f fragment) node { return f.then(next) })
 		return func(x *matcher, i int) bool {
 			return slices.ContainsFunc(nodes, func(n node) bool { return x.try(n, i) })
 		}

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/ram"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/ram"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 

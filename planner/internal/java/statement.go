@@ -3,7 +3,7 @@ package java
 import (
 	"slices"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
@@ -99,7 +99,7 @@ func (c *compiler) statement(s syntax.Node, labels ...string) action {
 }
 
 func (c *compiler) sequence(list []syntax.Node) action {
-	actions := lists.Map(list, func(s syntax.Node) action { return c.statement(s) })
+	actions := sliceutil.Map(list, func(s syntax.Node) action { return c.statement(s) })
 	if len(actions) == 1 {
 		return actions[0]
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/planner/internal/java/syntax"
 )
 
@@ -74,7 +74,7 @@ func (c *class) of(args ...*typ) *typ {
 	if len(args) == 0 {
 		return c.raw
 	}
-	return &typ{kind: kClass, class: c, args: args, size: lists.Sum(args, func(a *typ) int { return a.size + 1 })}
+	return &typ{kind: kClass, class: c, args: args, size: sliceutil.Sum(args, func(a *typ) int { return a.size + 1 })}
 }
 
 func arrayOf(elem *typ) *typ { return &typ{kind: kArray, elem: elem, size: elem.size + 1} }
@@ -112,7 +112,7 @@ func resolveType(w *syntax.Type, lookup func(name string) *typ) *typ {
 		case len(w.Args) != len(t.class.params):
 			failAt(w, "Incorrect number of arguments for type %s", t.class.generic())
 		}
-		args := lists.Map(w.Args, func(a *syntax.Type) *typ { return typeArgument(a, lookup) })
+		args := sliceutil.Map(w.Args, func(a *syntax.Type) *typ { return typeArgument(a, lookup) })
 		t = t.class.of(args...)
 	}
 	for range w.Dims {
@@ -156,7 +156,7 @@ func (t *typ) String() string {
 }
 
 func typeList(list []*typ, separator string) string {
-	return strings.Join(lists.Map(list, (*typ).String), separator)
+	return strings.Join(sliceutil.Map(list, (*typ).String), separator)
 }
 
 func (t *typ) isReference() bool { return t.kind >= kNull }
@@ -230,7 +230,7 @@ func (t *typ) substitute(b bindings) *typ {
 		}
 		return &typ{kind: kWildcard, elem: elem, super: t.super, size: elem.size}
 	case kClass:
-		args := lists.Map(t.args, func(a *typ) *typ { return a.substitute(b) })
+		args := sliceutil.Map(t.args, func(a *typ) *typ { return a.substitute(b) })
 		return t.class.of(args...)
 	}
 	return t
@@ -328,7 +328,7 @@ func commonType(a, b *typ) *typ {
 			return queue[0]
 		}
 		if t := queue[0]; t.kind == kClass {
-			queue = lists.Append(queue, t.class.supers, func(s *typ) *typ { return t.as(s.class) })
+			queue = sliceutil.Append(queue, t.class.supers, func(s *typ) *typ { return t.as(s.class) })
 		}
 	}
 	return tObject

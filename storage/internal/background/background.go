@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/storage/commitlog"
 )
 

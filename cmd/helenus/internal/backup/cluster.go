@@ -15,9 +15,9 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
-	"github.com/helenusdb/helenus/cql/backoff"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Cluster holds the clients for the admin endpoints of a cluster's nodes.
@@ -136,7 +136,7 @@ func (s shape) same(other shape, keyspaces []string) bool {
 	if len(keyspaces) == 0 {
 		return maps.Equal(s, other)
 	}
-	return lists.All(keyspaces, func(name string) bool { return s[name] == other[name] })
+	return sliceutil.All(keyspaces, func(name string) bool { return s[name] == other[name] })
 }
 
 // shapeOn returns a hash for each keyspace. The hash covers the keyspace's schema as node n knows it, and the token ranges of all nodes.
@@ -177,7 +177,7 @@ func (c *Cluster) agree(ctx context.Context, keyspaces []string) (shape, error) 
 		if err != nil {
 			return nil, err
 		}
-		if lists.All(c.nodes, func(n *node) bool {
+		if sliceutil.All(c.nodes, func(n *node) bool {
 			if n.Moving || n.Epoch == c.layout().Epoch {
 				return !n.Moving
 			}

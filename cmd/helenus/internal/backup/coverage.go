@@ -9,8 +9,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/foreign"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/folder"
 )
 
@@ -56,7 +56,7 @@ func coverage(from *foreign.Cluster, keyspaces []string) (warnings []string) {
 	if len(missing) == 0 {
 		return warnings
 	}
-	names := lists.Append(nil, missing, func(n *ring.Node) string { return n.Internode.Addr().String() })
+	names := sliceutil.Append(nil, missing, func(n *ring.Node) string { return n.Internode.Addr().String() })
 	slices.Sort(names)
 	warnings = append(warnings, "the folders do not cover the ring: those of "+strings.Join(names, ", ")+" are missing")
 	topology := ring.New(nodes)

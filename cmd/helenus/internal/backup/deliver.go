@@ -14,8 +14,8 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -54,7 +54,7 @@ type ledger struct {
 
 // This method reports whether every file name in the ledger appears in the list "staged", which must be sorted.
 func (l *ledger) within(staged []string) bool {
-	return lists.All(l.names, func(name string) bool {
+	return sliceutil.All(l.names, func(name string) bool {
 		_, found := slices.BinarySearch(staged, name)
 		return found
 	})

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // holdTime is how long a node protects a backup's snapshot from being cleared. The time starts again with each request of the backup.

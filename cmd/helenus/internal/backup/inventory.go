@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // A table without files looks the same whether it is empty or its files are lost. So each node reports which SSTables each table had at
@@ -57,7 +57,7 @@ func (m *Manifest) add(host schema.UUID, list admin.SSTables, tables []*schema.T
 	for _, t := range tables {
 		byID[t.ID] = t
 	}
-	m.Inventory[host] = lists.Filter(list.Tables, func(c admin.TableContent) bool { return byID[c.TableID] != nil })
+	m.Inventory[host] = sliceutil.Filter(list.Tables, func(c admin.TableContent) bool { return byID[c.TableID] != nil })
 	for _, x := range list.SSTables {
 		if t := byID[x.TableID]; t != nil {
 			x.Keyspace, x.Table = t.Keyspace, t.Name

@@ -10,8 +10,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/foreign"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -58,7 +58,7 @@ func Migrate(ctx context.Context, c *Cluster, from *foreign.Cluster, s *schema.S
 func (r *restorer) describe(from *foreign.Cluster, s *schema.Snapshot) (warnings []string, err error) {
 	m := &Manifest{Partitioner: r.cluster.layout().Partitioner, Spans: map[schema.UUID]map[string][]admin.Span{}}
 	r.manifest = m
-	m.Schema = lists.Append(m.Schema, s.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
+	m.Schema = sliceutil.Append(m.Schema, s.Changes(), func(c schema.Change) []byte { return schema.AppendChange(nil, c) })
 	m.Keyspaces = slices.DeleteFunc(s.KeyspaceNames(), func(name string) bool { return schema.IsSystem(name) && (name != authKeyspace || r.NoRoles) })
 	keyspaces, err := choose(m.Keyspaces, r.Keyspaces)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Until a live migration switches over, clients read from the source cluster, and this cluster may have only some of the rows. A backup
@@ -23,7 +23,7 @@ func (m *Manifest) notePartial(c *Cluster) {
 }
 
 func among(names, all []string) []string {
-	return lists.Filter(names, func(name string) bool { return slices.Contains(all, name) })
+	return sliceutil.Filter(names, func(name string) bool { return slices.Contains(all, name) })
 }
 
 // PartialWarning returns a warning if the backup may lack rows of some of the keyspaces, and else "".

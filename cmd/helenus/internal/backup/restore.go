@@ -9,9 +9,9 @@ import (
 	"strconv"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // RestoreOptions say what to restore.
@@ -128,7 +128,7 @@ func (r *restorer) check(ctx context.Context) (changes []schema.Change, err erro
 // sstables returns the SSTables to restore. It finds an SSTable's keyspace through the table id. The keyspace name in the manifest is not
 // reliable, because an older version took it from the spelling of a folder.
 func (r *restorer) sstables() []SSTable {
-	return lists.Filter(r.manifest.SSTables, func(x SSTable) bool { return slices.Contains(r.Keyspaces, r.saved.ByID.At(x.TableID).Keyspace) })
+	return sliceutil.Filter(r.manifest.SSTables, func(x SSTable) bool { return slices.Contains(r.Keyspaces, r.saved.ByID.At(x.TableID).Keyspace) })
 }
 
 func (r *restorer) checkEmpty(ctx context.Context) error {
@@ -200,7 +200,7 @@ func (r *restorer) restoreTable(ctx context.Context, t *schema.Table, sstables [
 	if err != nil {
 		return err
 	}
-	ledgers := lists.Map(states, func(s admin.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
+	ledgers := sliceutil.Map(states, func(s admin.RestoreState) *ledger { return &ledger{names: slices.Clone(s.Staged)} })
 	err = parallel(ctx, r.Jobs, len(sstables), func(ctx context.Context, i int) error {
 		d := delivery{restorer: r, table: t, source: sstables[i], number: strconv.Itoa(i + 1)}
 		// Each byte is transferred twice: from the store, and then to the nodes.

@@ -17,7 +17,7 @@ import (
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/remote"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 const usage = "cqlsh [options] [host [port]]"
@@ -87,7 +87,7 @@ func parseFlags(args []string) (*pflag.FlagSet, error) {
 	var names []string
 	fs.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 	fs.SetNormalizeFunc(func(_ *pflag.FlagSet, given string) pflag.NormalizedName {
-		found := lists.Filter(names, func(name string) bool { return strings.HasPrefix(name, given) })
+		found := sliceutil.Filter(names, func(name string) bool { return strings.HasPrefix(name, given) })
 		if len(found) == 1 {
 			given = found[0]
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/remote"
 	"github.com/helenusdb/helenus/cql/client/script"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // query sends a statement and prints its rows, warnings and traces.
@@ -118,7 +118,7 @@ func (sh *shell) columnNames(ctx context.Context, res client.Result) []display.C
 			colors[c.Name] = map[string]display.Color{remote.PartitionKey: display.Red, remote.Clustering: display.Cyan, remote.Static: display.White}[c.Kind]
 		}
 	}
-	return lists.Map(names, func(name string) display.Cell { return format.TextCell(cmp.Or(colors[name], display.Magenta), name) })
+	return sliceutil.Map(names, func(name string) display.Cell { return format.TextCell(cmp.Or(colors[name], display.Magenta), name) })
 }
 
 func (sh *shell) printWarnings(warnings []string) {

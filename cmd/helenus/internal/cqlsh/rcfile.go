@@ -16,7 +16,7 @@ import (
 	"gopkg.in/ini.v1"
 
 	"github.com/helenusdb/helenus/cql/client/display"
-	"github.com/helenusdb/helenus/cql/textfile"
+	"github.com/helenusdb/helenus/internal/textfile"
 )
 
 // rcFile is cqlshrc or a credentials file.

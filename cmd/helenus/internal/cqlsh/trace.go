@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // trace is a row of system_traces.sessions.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/merge"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -75,7 +75,7 @@ func Load(ctx context.Context, readers []*sstable.Reader, o Options) (Counts, er
 		if err != nil {
 			return Counts{}, fmt.Errorf("%s: %w", r.Descriptor(), err)
 		}
-		total += lists.Sum(r.Statistics().Stats.PartitionSizes, func(b sstable.Bucket) int64 { return b.Count })
+		total += sliceutil.Sum(r.Statistics().Stats.PartitionSizes, func(b sstable.Bucket) int64 { return b.Count })
 		sources = append(sources, counted{p.StreamAhead(sstable.All(), readAhead), func() {
 			done++
 			o.Read(done, total)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // endpoints lists the members of the ring. A leaving member stays in the list until its data have moved. A node that has left no longer
@@ -74,7 +74,7 @@ func (s *Server) probeCluster(_ http.ResponseWriter, r *http.Request) error {
 		}
 		p := ring.NewPlacement(v.Topology, strategy, self)
 		for _, owned := range v.Topology.Ranges() {
-			if up := lists.Count(p.Replicas(owned.End), func(x *ring.Node) bool { return v.Members[x].Up }); up <= copies/2 {
+			if up := sliceutil.Count(p.Replicas(owned.End), func(x *ring.Node) bool { return v.Members[x].Up }); up <= copies/2 {
 				return fmt.Errorf("a range of %v has %d of %d replicas", owned.Node.Internode, up, copies)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/snapshot"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -106,7 +106,7 @@ var operations = []*operation{
 const moving = displaced + "|the ring or the schema is changing|replicas of keyspace ks have changed|Not safe to run cleanup|are moving to or from this node"
 
 func named(name string) *operation {
-	return lists.Find(operations, func(o *operation) bool { return o.name == name })
+	return sliceutil.Find(operations, func(o *operation) bool { return o.name == name })
 }
 
 func puts(rows map[int]int64) func(*content) { return func(c *content) { c.put(rows) } }

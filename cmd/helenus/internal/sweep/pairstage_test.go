@@ -19,8 +19,8 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -152,7 +152,7 @@ func (s *stage) open(t *testing.T, operations ...*operation) *play {
 		n.disk = s.disks[i].KillClone()
 	}
 	p.start()
-	for _, o := range lists.Filter(operations, func(o *operation) bool { return o.prepare != nil }) {
+	for _, o := range sliceutil.Filter(operations, func(o *operation) bool { return o.prepare != nil }) {
 		p.must(p.actor("prepare").do(&operation{run: o.prepare}))
 	}
 	return p
@@ -204,7 +204,7 @@ func (a *actor) write(rows map[int]int64) error {
 
 // connect returns the nodes as helenus backup sees them.
 func (p *play) connect() (*backup.Cluster, error) {
-	return backup.Connect(context.Background(), lists.Map(p.nodes, func(n *node) string { return n.run.AdminAddress() }), nodetool.Access{}, false)
+	return backup.Connect(context.Background(), sliceutil.Map(p.nodes, func(n *node) string { return n.run.AdminAddress() }), nodetool.Access{}, false)
 }
 
 func quietReport() *backup.Report {

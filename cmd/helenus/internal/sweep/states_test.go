@@ -15,8 +15,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/sstable"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -269,7 +269,7 @@ func TestStartDuringMove(t *testing.T) {
 		leaver.kill()
 		tables, err := folder.List(leaver.disk, dataDir)
 		r.must(err)
-		dir := lists.Filter(tables, func(f folder.Listed) bool { return f.Keyspace == "ks" })[0].Dir
+		dir := sliceutil.Filter(tables, func(f folder.Listed) bool { return f.Keyspace == "ks" })[0].Dir
 		live, err := sstable.List(leaver.disk, dir)
 		r.must(err)
 		components, err := sstable.Components(leaver.disk, dir, live[0])

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/backoff"
+	"github.com/helenusdb/helenus/internal/backoff"
 )
 
 // chunkBytes is the size at which a chunk is full even if it has few rows.

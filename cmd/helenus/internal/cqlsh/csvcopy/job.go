@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/cql/backoff"
 	"github.com/helenusdb/helenus/cql/client/remote"
-	"github.com/helenusdb/helenus/cql/lists"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // Job is one COPY. Its writers and functions are used only by the goroutine that runs it.
@@ -71,7 +71,7 @@ func (j *Job) plan(ctx context.Context, direction string) (p *plan, err error) {
 		return nil, fmt.Errorf("Unrecognized COPY %s options: %s", direction, strings.Join(unknown, ", "))
 	}
 	if j.Columns == nil {
-		p.columns = lists.Append(p.columns, p.schema, func(c remote.Column) string { return c.Name })
+		p.columns = sliceutil.Append(p.columns, p.schema, func(c remote.Column) string { return c.Name })
 	}
 	for _, name := range p.columns {
 		if p.column(name).Name == "" && !slices.Contains(p.skipColumns, name) {
@@ -98,7 +98,7 @@ func (p *plan) quotedTable() string {
 }
 
 func quoted(names []string) string {
-	return strings.Join(lists.Map(names, cql.QuoteIdent), ", ")
+	return strings.Join(sliceutil.Map(names, cql.QuoteIdent), ", ")
 }
 
 // transient reports whether a request may succeed if it is sent again.

@@ -12,9 +12,9 @@ import (
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/client/display"
 	"github.com/helenusdb/helenus/cql/client/remote"
-	"github.com/helenusdb/helenus/cql/lists"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
 // batchBytes keeps a batch of large rows far below Cassandra's batch_size_fail_threshold.
@@ -104,7 +104,7 @@ func (w *writer) write(ctx context.Context, c *chunk) {
 }
 
 func (c *chunk) reject(rows []row, err error, attempts int) {
-	c.bad = lists.Append(c.bad, rows, func(r row) badRow { return badRow{&c.records[r.index], err, attempts} })
+	c.bad = sliceutil.Append(c.bad, rows, func(r row) badRow { return badRow{&c.records[r.index], err, attempts} })
 }
 
 // send makes one attempt to write the batches, and returns the batches that should be retried.
@@ -161,7 +161,7 @@ func (w *writer) request(rows []row, timestamp int64) client.Request {
 	if w.counts {
 		b.Type = wire.BatchCounter
 	}
-	b.Items = lists.Append(b.Items, rows, func(r row) wire.BatchItem { return wire.BatchItem{Prepared: true, ID: w.prepared.ID, Values: r.values} })
+	b.Items = sliceutil.Append(b.Items, rows, func(r row) wire.BatchItem { return wire.BatchItem{Prepared: true, ID: w.prepared.ID, Values: r.values} })
 	w.bodies = b.Append(w.bodies, w.conn.Version())
 	return client.Request{Op: wire.OpBatch, Body: w.bodies[from:]}
 }
@@ -185,7 +185,7 @@ func (w *writer) group(rows []row) (batches [][]row) {
 
 // convert returns the rows of a chunk that can be read, and rejects the others.
 func (w *writer) convert(c *chunk) []row {
-	fieldOf := lists.Map(w.markers, func(m remote.Column) int { return slices.Index(c.source.order, m.Name) })
+	fieldOf := sliceutil.Map(w.markers, func(m remote.Column) int { return slices.Index(c.source.order, m.Name) })
 	w.rows, w.values, w.bytes = w.rows[:0], w.values[:0], slices.Grow(w.bytes[:0], 1)
 	for i := range c.records {
 		rec, values, bytes := &c.records[i], len(w.values), len(w.bytes)

@@ -1,6 +1,6 @@
-// Package private keeps users' data out of the server's log while a node encrypts its files. The log is not encrypted, and some warnings
+// Package redact keeps users' data out of the server's log while a node encrypts its files. The log is not encrypted, and some warnings
 // quote a row key or a statement. Their authors log them with the context that Quoting returns, and Hide replaces them.
-package private
+package redact
 
 import (
 	"context"

@@ -3,7 +3,7 @@ package workers
 import (
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 const (

@@ -1,8 +1,8 @@
-// Package persistent provides an immutable Map. An edit returns a new map, which shares all unchanged parts with the old map. So the cost
+// Package immutable provides an immutable Map. An edit returns a new map, which shares all unchanged parts with the old map. So the cost
 // of an edit, or of comparing two versions, depends on the size of the change and not on the size of the map.
 //
 // The package imports no other package of Helenus. Source: P. Bagwell, "Ideal Hash Trees", with small lists as leaves.
-package persistent
+package immutable
 
 import (
 	"hash/maphash"

@@ -1,6 +1,6 @@
-// Package lists has the loops over a slice that package slices lacks. Each function goes through the slice in order and
+// Package sliceutil has the loops over a slice that package slices lacks. Each function goes through the slice in order and
 // leaves it as it is.
-package lists
+package sliceutil
 
 import "slices"
 

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"sync/atomic"
 
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 // Histogram counts non-negative values. The width of a bucket is at most an eighth of its lowest value. It is safe for

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/helenusdb/helenus/cql/percore"
+	"github.com/helenusdb/helenus/internal/percore"
 )
 
 // restTime is the interval at which unneeded goroutines are stopped.
