@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 )
 
 // BenchmarkConditionalWrite measures compare-and-set on a single node with a commit log.
@@ -15,7 +15,7 @@ func BenchmarkConditionalWrite(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		key := string(binary.BigEndian.AppendUint32(nil, uint32(i%10000)))
-		s := newRegisterStep(tb, linear.Step{Key: key, To: i + 1})
+		s := newRegisterStep(tb, linearizable.Step{Key: key, To: i + 1})
 		if i >= 10000 {
 			s.From = i + 1 - 10000
 		}

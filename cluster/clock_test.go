@@ -16,7 +16,6 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -24,6 +23,7 @@ import (
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -411,7 +411,7 @@ func TestPaxosWithWrongClocks(t *testing.T) {
 		s := newSkewed(t, withoutHints, 3, offsets...)
 		count := func() {
 			for i, n := range s.nodes {
-				step := linear.Step{Key: string(keyOf(fewKeys)), From: i, To: i + 1}
+				step := linearizable.Step{Key: string(keyOf(fewKeys)), From: i, To: i + 1}
 				if ok, err := n.Proxy.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.All); !ok || err != nil {
 					t.Fatalf("through node %d: applied %t, %v", i, ok, err)
 				}
@@ -437,7 +437,7 @@ func TestConditionalWritesAloneAcrossJump(t *testing.T) {
 		n := s.nodes[0]
 		for i, offset := range []time.Duration{0, year, 0, -year, 0} {
 			s.set(offset, n)
-			step := linear.Step{Key: string(keyOf(0)), From: i, To: i + 1}
+			step := linearizable.Step{Key: string(keyOf(0)), From: i, To: i + 1}
 			if ok, err := n.Proxy.CAS(t.Context(), newRegisterStep(s.table, step), cql.Serial, cql.One); !ok || err != nil {
 				t.Fatalf("step %d: applied %t, %v", i, ok, err)
 			}

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -189,7 +189,7 @@ func TestFarWrite(t *testing.T) {
 		}
 		commit := func() {
 			for k := writes; k < 2*writes; k++ {
-				step := largeStep{newRegisterStep(c.tables[0], linear.Step{Key: string(keyOf(k))}), size}
+				step := largeStep{newRegisterStep(c.tables[0], linearizable.Step{Key: string(keyOf(k))}), size}
 				_, err := c.nodes[0].Proxy.CAS(t.Context(), step, cql.LocalSerial, cql.All)
 				c.must(err)
 			}

@@ -11,23 +11,23 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/faultnet"
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
 // registerStep is a conditional write of a register. It implements exec.CAS.
 type registerStep struct {
-	linear.Step
+	linearizable.Step
 	read  request.Read
 	found int
 }
 
-func newRegisterStep(t *schema.Table, s linear.Step) *registerStep {
+func newRegisterStep(t *schema.Table, s linearizable.Step) *registerStep {
 	return &registerStep{Step: s, read: request.Read{Table: t, Keys: [][]byte{[]byte(s.Key)}, Now: time.Now().Unix()}}
 }
 
@@ -55,17 +55,17 @@ func registerValue(it row.Iterator) int {
 }
 
 // run carries out the step at a node.
-func (s *registerStep) run(n *Node) (linear.Result, error) {
+func (s *registerStep) run(n *Node) (linearizable.Result, error) {
 	if !s.Step.Read {
 		applied, err := n.Proxy.CAS(context.Background(), s, cql.Serial, cql.Quorum)
-		return linear.Result{Applied: applied, Value: s.found}, err
+		return linearizable.Result{Applied: applied, Value: s.found}, err
 	}
 	it, err := n.Proxy.Read(context.Background(), &s.read, cql.Serial)
 	if err != nil {
-		return linear.Result{}, err
+		return linearizable.Result{}, err
 	}
 	defer it.Close()
-	return linear.Result{Value: registerValue(it)}, it.Err()
+	return linearizable.Result{Value: registerValue(it)}, it.Err()
 }
 
 // TestRegistersThroughPartitions runs compare-and-set and reads through all nodes, with one to three replicas, while
@@ -89,7 +89,7 @@ func TestRegistersThroughPartitions(t *testing.T) {
 func registersThroughPartitions(t *testing.T, seed uint64, copies, partitions int) {
 	nodes, networks := openRingWithNetworks(t, 3)
 	tb := testKeyspace(t, nodes[0], copies)
-	var history linear.History
+	var history linearizable.History
 	var next, done, failed atomic.Int64
 	var last sync.Map // by key: a value that is likely to be there
 	var stop atomic.Bool
@@ -99,7 +99,7 @@ func registersThroughPartitions(t *testing.T, seed uint64, copies, partitions in
 		random := rand.New(rand.NewPCG(seed, uint64(i)))
 		clients.Go(func() {
 			for ; !stop.Load(); time.Sleep(time.Duration(1+random.IntN(8000)) * time.Microsecond) {
-				s := linear.Step{Key: string([]byte{0, 0, 0, byte(random.IntN(60))}), Read: random.IntN(4) == 0, To: int(next.Add(1))}
+				s := linearizable.Step{Key: string([]byte{0, 0, 0, byte(random.IntN(60))}), Read: random.IntN(4) == 0, To: int(next.Add(1))}
 				if v, ok := last.Load(s.Key); ok {
 					s.From = v.(int)
 				}

@@ -15,13 +15,13 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/paxos"
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -33,7 +33,7 @@ const fewKeys = 30
 func (d *diverging) insertIf(n *Node) {
 	d.t.Helper()
 	for k := range fewKeys {
-		ok, err := n.Proxy.CAS(d.t.Context(), newRegisterStep(d.table, linear.Step{Key: string(keyOf(k)), To: 7}), cql.Serial, cql.Quorum)
+		ok, err := n.Proxy.CAS(d.t.Context(), newRegisterStep(d.table, linearizable.Step{Key: string(keyOf(k)), To: 7}), cql.Serial, cql.Quorum)
 		if !ok || err != nil {
 			d.t.Fatalf("key %d: applied %t, %v", k, ok, err)
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/types"
-	"github.com/helenusdb/helenus/storage/cputime"
+	"github.com/helenusdb/helenus/internal/testutil/cputime"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cluster/instance/config"
-	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // TestListenOnBroadcastAddress connects to a node's port for peers at both of its addresses.

@@ -13,8 +13,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/localring"
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // awaitUnsafe waits until exactly the named checks are unsafe, and returns their findings.

@@ -4,7 +4,7 @@
 // A node is identified by its host id, and its address only says where to look for it. A message may be lost, delayed or reordered, but is
 // never duplicated, which counters and Paxos rely on. A caller gets exactly one result. Timeouts use the caller's clock.
 //
-// Real nodes use a Messenger. For tests, cluster/internal/simulator has a Host with the same methods.
+// Real nodes use a Messenger. For tests, internal/testutil/simulator has a Host with the same methods.
 //
 // Within this module, the package may import only cql, cql/certs, internal/latency, internal/socket, and small utilities such as internal/sliceutil. Source:
 // org.apache.cassandra.net.

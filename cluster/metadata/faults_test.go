@@ -8,8 +8,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
 // TestFaults creates keyspaces, tables and columns through all nodes while nodes crash, pause and are partitioned. Soon

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
 // large returns a command, based on n's schema, that creates a keyspace and a table with a comment of size bytes.

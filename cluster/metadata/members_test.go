@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
 // TestMembers joins several nodes at once while successive leaders die; a majority always survives. All live nodes must

@@ -16,7 +16,6 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/internal/origin"
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cluster/metadata"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
@@ -25,6 +24,7 @@ import (
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/backoff"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/planner"
 	"github.com/helenusdb/helenus/planner/exec"
 )

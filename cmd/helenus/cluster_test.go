@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // threeNodes returns the command that `make cluster` runs, on free ports.

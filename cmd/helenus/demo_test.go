@@ -15,11 +15,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // demoTalk is a demo that a test talks to.

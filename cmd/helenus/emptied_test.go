@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // machine is a node with a folder for each kind of file, as ccm and Cassandra's packages lay them out.

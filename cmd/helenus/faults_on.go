@@ -4,7 +4,7 @@ package main
 
 import (
 	"github.com/helenusdb/helenus/cluster/instance"
-	"github.com/helenusdb/helenus/storage/faults"
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
 // takeFaults lets the parent process make the node's clock and disk fail.

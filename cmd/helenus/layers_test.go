@@ -21,7 +21,7 @@ const importedAnywhere = "cql/tuning internal/backoff internal/dialer internal/i
 var allowedImports = map[string]string{
 	".": "cluster/admin cluster/instance cluster/instance/config storage/vfs cluster/instance/keysource",
 
-	"internal/harness/site": "cluster/admin cluster/instance cluster/instance/config cluster/localring cluster/spareport cmd/helenus/nodetool " +
+	"internal/harness/site": "cluster/admin cluster/instance cluster/instance/config cluster/localring internal/testutil/spareport cmd/helenus/nodetool " +
 		"cql/client internal/harness",
 
 	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
@@ -29,7 +29,7 @@ var allowedImports = map[string]string{
 	"cmd/helenus": "cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
 		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
-		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks storage/faults storage/format " +
+		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
 		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka",
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cql/token",
@@ -98,20 +98,16 @@ var allowedImports = map[string]string{
 	"cluster/metrics":        "cluster/admin internal/latency cql/schema storage/table",
 	"cluster/system": "cluster/admin cluster/internal/gossip cluster/stream cql cql/schema cql/token cql/types storage/attached " +
 		"storage/compaction storage/request storage/row",
-	"cluster/admin":              "cql cql/audit cql/schema storage/cdc",
-	"cluster/stream":             "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
-	"cluster/metadata":           "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
-	"cluster/internal/loop":      "cluster/messaging",
-	"cluster/internal/simulator": "internal/harness cluster/messaging storage/vfs",
-	"cluster/internal/seeds":     "",
-	"cluster/linear":             "",
-	"cluster/serial":             "",
-	"cluster/internal/gossip":    "cluster/messaging",
-	"cluster/messaging":          "cql cql/certs internal/latency internal/socket internal/workers",
-	"cluster/faultnet":           "",
-	"cluster/spareport":          "",
-	"cluster/internal/paxos":     "cql/schema",
-	"cluster/ring":               "cql cql/schema cql/token",
+	"cluster/admin":           "cql cql/audit cql/schema storage/cdc",
+	"cluster/stream":          "cql/schema cql/token storage storage/compaction storage/sstable storage/transfer",
+	"cluster/metadata":        "cluster/internal/loop cluster/messaging cluster/ring cql/schema cql/token storage/commitlog storage/format storage/vfs",
+	"cluster/internal/loop":   "cluster/messaging",
+	"cluster/internal/seeds":  "",
+	"cluster/internal/gossip": "cluster/messaging",
+	"cluster/messaging":       "cql cql/certs internal/latency internal/socket internal/workers",
+	"cluster/faultnet":        "",
+	"cluster/internal/paxos":  "cql/schema",
+	"cluster/ring":            "cql cql/schema cql/token",
 
 	"planner/session": "cql cql/audit cql/guardrail internal/latency cql/schema cql/server cql/token cql/wire parser parser/ast planner " +
 		"planner/access planner/exec planner/function storage/request internal/redact",
@@ -126,7 +122,6 @@ var allowedImports = map[string]string{
 	"parser":          "cql parser/ast",
 	"parser/ast":      "cql",
 
-	"storage/faults": "storage/vfs",
 	"storage": "cql cql/guardrail cql/schema cql/token storage/archive storage/arrivals storage/cdc storage/commitlog storage/compaction " +
 		"storage/folder storage/format storage/internal/background storage/internal/cache storage/internal/index " +
 		"storage/internal/indexing storage/internal/materialized storage/internal/memtable storage/manifest storage/merge " +
@@ -177,7 +172,6 @@ var allowedImports = map[string]string{
 	"storage/internal/cache":    "storage/internal/prefetch",
 	"storage/internal/interval": "",
 	"storage/internal/slab":     "storage/internal/prefetch",
-	"storage/cputime":           "",
 	"storage/internal/prefetch": "",
 	"storage/commitlog":         "storage/format storage/vfs",
 	"storage/format":            "storage/vfs",
@@ -199,26 +193,32 @@ var allowedImports = map[string]string{
 	"cql/schema":           "cql cql/internal/lexicon cql/types",
 	"cql/internal/lexicon": "",
 	"cql/types":            "cql",
-	"internal/ram":         "cql",
-	"internal/redact":      "",
-	"internal/latency":     "",
-	"internal/socket":      "",
-	"internal/percore":     "",
-	"internal/immutable":   "",
-	"internal/workers":     "",
 	"cql/token":            "",
-	"internal/backoff":     "",
-	"internal/sliceutil":   "",
-	"internal/wake":        "",
 	"cql/tuning":           "",
-	"internal/invariant":   "",
-	"internal/textfile":    "",
 	"cql":                  "",
 
-	"internal/harness":  "internal/memnet",
-	"internal/memnet":   "",
-	"internal/dialer":   "",
-	"internal/longlock": "",
+	"internal/backoff":               "",
+	"internal/dialer":                "",
+	"internal/harness":               "internal/memnet",
+	"internal/immutable":             "",
+	"internal/invariant":             "",
+	"internal/latency":               "",
+	"internal/longlock":              "",
+	"internal/memnet":                "",
+	"internal/percore":               "",
+	"internal/ram":                   "cql",
+	"internal/redact":                "",
+	"internal/sliceutil":             "",
+	"internal/socket":                "",
+	"internal/testutil/cputime":      "",
+	"internal/testutil/faults":       "storage/vfs",
+	"internal/testutil/linearizable": "",
+	"internal/testutil/serializable": "",
+	"internal/testutil/simulator":    "internal/harness cluster/messaging storage/vfs",
+	"internal/testutil/spareport":    "",
+	"internal/textfile":              "",
+	"internal/wake":                  "",
+	"internal/workers":               "",
 }
 
 // TestImports checks each import against allowedImports. It walks the tree in this process: a test that asked the go command

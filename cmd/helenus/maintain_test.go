@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // operated is a node on disk with a client and nodetool.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // These tests have what a node does for Kubernetes, without Kubernetes. make kubernetes has the rest.

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/bench"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // TestSmallNode writes enough to a 128 MiB node to fill its memtables repeatedly. HELENUS_SMALL sets a longer duration, such as 60s.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // TestSpellingsOfDataFolder starts one node under many names of its folders. Each start flushes, and finds the rows of all before.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // TestHandshake sends wrong messages before STARTUP and wrong STARTUP messages (items 22 to 26 and 32).

@@ -10,7 +10,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cql"
-	"github.com/helenusdb/helenus/storage/faults"
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
 // This file has the steps in which disks are full, fail or stall for a while.

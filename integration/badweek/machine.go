@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/integration/start"
-	"github.com/helenusdb/helenus/storage/faults"
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
 // This file gives orders to the clock and the disk of a node.

@@ -19,8 +19,8 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 	"github.com/helenusdb/helenus/storage"
-	"github.com/helenusdb/helenus/storage/faults"
 )
 
 // node is a data folder and the process that runs on it, if any.

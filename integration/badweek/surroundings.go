@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/helenusdb/helenus/storage/faults"
+	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
 // This file has what differs between users' machines for a whole week: how they spell paths, and what their file systems lack.

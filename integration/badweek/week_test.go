@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // The weeks of the second tier.

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/sstables"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // python runs reader.py.

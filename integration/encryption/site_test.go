@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // marker is part of every key, value and column name that the tests write.

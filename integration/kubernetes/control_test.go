@@ -22,7 +22,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 const (

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // helenus runs the program, and returns its output.

@@ -14,8 +14,8 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 )
 
 // column is a column of the table things. In its literal, # stands for a digit.
@@ -133,7 +133,7 @@ type load struct {
 	// succeeded and failed count the operations.
 	succeeded, failed atomic.Int64
 
-	history            linear.History
+	history            linearizable.History
 	sent, acknowledged [counters]atomic.Int64
 	// appended has the elements whose append was acknowledged. entries says whether a row of the ledger must exist or
 	// must not; one whose last write has failed is missing.
@@ -161,7 +161,7 @@ func (l *load) step(s *gocql.Session, r *rand.Rand, seen *[registers]int) (err e
 	switch id, n := int(l.ids.Add(1)), r.IntN(100); {
 	case n < 15:
 		k := r.IntN(registers)
-		return l.register(s, k, linear.Step{Key: strconv.Itoa(k), Read: n < 3, From: seen[k], To: id}, &seen[k])
+		return l.register(s, k, linearizable.Step{Key: strconv.Itoa(k), Read: n < 3, From: seen[k], To: id}, &seen[k])
 	case n < 25:
 		k := r.IntN(counters)
 		l.sent[k].Add(1)
@@ -197,8 +197,8 @@ func (l *load) enter(s *gocql.Session, id int) error {
 	return err
 }
 
-func (l *load) register(s *gocql.Session, k int, step linear.Step, seen *int) (err error) {
-	end, res := l.history.Begin(step, int64(time.Since(l.began))), linear.Result{Value: step.From}
+func (l *load) register(s *gocql.Session, k int, step linearizable.Step, seen *int) (err error) {
+	end, res := l.history.Begin(step, int64(time.Since(l.began))), linearizable.Result{Value: step.From}
 	if step.Read {
 		err = s.Query("SELECT v FROM shop.registers WHERE k = ?", k).Consistency(gocql.Serial).Scan(&res.Value)
 	} else {
@@ -264,7 +264,7 @@ func (l *load) judge(t *testing.T, s *gocql.Session) {
 		}
 	}
 	for k := range registers {
-		must(t, l.register(s, k, linear.Step{Key: strconv.Itoa(k), Read: true}, new(int)))
+		must(t, l.register(s, k, linearizable.Step{Key: strconv.Itoa(k), Read: true}, new(int)))
 	}
 	must(t, l.history.Check(time.Minute))
 }

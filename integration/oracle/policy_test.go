@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // TestPolicy runs the scripts that change a node with nodetool: guardrails, settings, and who may log in from where.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // patience bounds each command and each wait. Emulators are slow.

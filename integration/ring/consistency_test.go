@@ -12,11 +12,11 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // patience is the coordinator's timeout. The error does not depend on its length.

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/serial"
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/integration/start"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/serializable"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // appender runs transactions on lists, and keeps their history.
@@ -27,7 +27,7 @@ type appender struct {
 	committed atomic.Int64
 
 	mu      sync.Mutex // guards history
-	history []serial.Transaction
+	history []serializable.Transaction
 }
 
 // run reads some lists and appends to some, in one transaction. The lists are spread over two tables.
@@ -41,21 +41,21 @@ func (a *appender) run(c *client.Conn, reads, appends []int) error {
 	if reads != nil {
 		fmt.Fprintf(&text, "SELECT %s; ", strings.Join(selected, ", "))
 	}
-	x, value := serial.Transaction{Start: int64(time.Since(a.begun)), Outcome: serial.Unknown}, a.values.Add(1)
+	x, value := serializable.Transaction{Start: int64(time.Since(a.begun)), Outcome: serializable.Unknown}, a.values.Add(1)
 	for _, k := range appends {
 		fmt.Fprintf(&text, "UPDATE lists.t%d SET l += [%d] WHERE k = %d; ", k%2, value, k)
-		x.Appends = append(x.Appends, serial.Append{Key: fmt.Sprint(k), Value: value})
+		x.Appends = append(x.Appends, serializable.Append{Key: fmt.Sprint(k), Value: value})
 	}
 	res, err := c.Query("BEGIN TRANSACTION " + text.String() + "COMMIT TRANSACTION")
 	x.End = int64(time.Since(a.begun))
 	if e, ok := errors.AsType[*cql.Error](err); ok && slices.Contains([]cql.ErrorCode{cql.CodeUnavailable, cql.CodeReadTimeout, cql.CodeReadFailure}, e.Code) {
-		x.Outcome = serial.Aborted
+		x.Outcome = serializable.Aborted
 	}
 	if err == nil {
-		x.Outcome = serial.Committed
+		x.Outcome = serializable.Committed
 		a.committed.Add(1)
 		for i, k := range reads {
-			read := serial.Read{Key: fmt.Sprint(k)}
+			read := serializable.Read{Key: fmt.Sprint(k)}
 			for cell := res.Rows[0][i]; len(cell) > 4; cell = cell[8:] { // a count, then a length before each element
 				read.List = append(read.List, int64(types.Int32(cell[8:12])))
 			}
@@ -152,10 +152,10 @@ func serializableWithSeed(t *testing.T, seed uint64) {
 	for k := range first + count {
 		must(persist(func() error { return a.run(c, []int{k}, nil) }))
 	}
-	must(serial.Check(a.history))
-	outcomes := map[serial.Outcome]int{}
+	must(serializable.Check(a.history))
+	outcomes := map[serializable.Outcome]int{}
 	for _, x := range a.history {
 		outcomes[x.Outcome]++
 	}
-	t.Logf("%d transactions were committed, %d were not, and %d are unknown", outcomes[serial.Committed], outcomes[serial.Aborted], outcomes[serial.Unknown])
+	t.Logf("%d transactions were committed, %d were not, and %d are unknown", outcomes[serializable.Committed], outcomes[serializable.Aborted], outcomes[serializable.Unknown])
 }

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/integration/oracle"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
-	"github.com/helenusdb/helenus/storage/cputime"
+	"github.com/helenusdb/helenus/internal/testutil/cputime"
 )
 
 // hostileDecimals returns numbers with extreme scales, lengths and signs.

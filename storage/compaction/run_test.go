@@ -16,7 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/internal/harness"
-	"github.com/helenusdb/helenus/storage/cputime"
+	"github.com/helenusdb/helenus/internal/testutil/cputime"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/sstable"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
 // testRing is nodes that own parts, and learn late who owns what.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
 // ring is some nodes in the simulator, each with a detector.

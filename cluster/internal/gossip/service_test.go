@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/internal/dialer"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // live is a node with a messenger and a clock of its own, outside of the simulator.

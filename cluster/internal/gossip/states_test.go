@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
 // talkers is some nodes in the simulator that tell each other their states.

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -65,7 +65,7 @@ func TestLoneProposals(t *testing.T) {
 		for _, n := range r.nodes {
 			n.coord.SetTimeouts(coordinator.Timeouts{Read: 30 * time.Millisecond, Write: 30 * time.Millisecond, CAS: 60 * time.Millisecond})
 		}
-		history := r.competeBy([][]byte{intBytes(0)}, &got, func(n *node, in linear.Step, done func(linear.Result, error)) {
+		history := r.competeBy([][]byte{intBytes(0)}, &got, func(n *node, in linearizable.Step, done func(linearizable.Result, error)) {
 			if in.Read && random.IntN(2) == 0 {
 				in.Read, in.From = false, -1 // a condition that fails is a read too
 			} else if !in.Read && random.IntN(4) > 0 {
@@ -95,8 +95,8 @@ func TestPlainWriteAtSerial(t *testing.T) {
 		r.world.Heal()
 		r.world.Partition(r.nodes[(absent+1)%3].host)
 		for _, n := range []*node{r.nodes[absent], r.nodes[(absent+2)%3]} {
-			var got linear.Result
-			n.step(linear.Step{Key: string(x.key), Read: true}, func(out linear.Result, _ error) { got = out })
+			var got linearizable.Result
+			n.step(linearizable.Step{Key: string(x.key), Read: true}, func(out linearizable.Result, _ error) { got = out })
 			if r.world.Run(5 * time.Second); x.acked != 7 || got.Value != 7 {
 				t.Errorf("%v reads %d after %d was written", n.host.Addr(), got.Value, x.acked)
 			}
@@ -163,7 +163,7 @@ func firstNode(t *testing.T, seed uint64) (got tally) {
 			n.away = false // the first node learns of the others from their first request
 		}
 	})
-	history := r.competeBy(registers, &got, func(n *node, in linear.Step, done func(linear.Result, error)) {
+	history := r.competeBy(registers, &got, func(n *node, in linearizable.Step, done func(linearizable.Result, error)) {
 		if n == first && (n.stale != nil || w.Rand().IntN(2) == 0) {
 			defer func(known *ring.Placement) { n.stale = known }(n.stale)
 			n.stale = alone
@@ -185,15 +185,15 @@ func firstNode(t *testing.T, seed uint64) (got tally) {
 const competing = 20 * time.Second
 
 // compete lets clients of all nodes change and read some registers, and returns what they see.
-func (r *testRing) compete(registers [][]byte, got *tally) *linear.History {
+func (r *testRing) compete(registers [][]byte, got *tally) *linearizable.History {
 	return r.competeBy(registers, got, (*node).step)
 }
 
 // competeBy is compete with another way to run an operation.
-func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, linear.Step, func(linear.Result, error))) *linear.History {
+func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, linearizable.Step, func(linearizable.Result, error))) *linearizable.History {
 	w := r.world
 	random := w.Rand()
-	history := new(linear.History)
+	history := new(linearizable.History)
 	last := map[string]int{} // a value that is likely to be there
 	next := 0
 	for at := time.Duration(0); at < competing; at += time.Duration(random.IntN(100)) * time.Millisecond {
@@ -203,14 +203,14 @@ func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, li
 				return
 			}
 			next++
-			in := linear.Step{Key: string(registers[random.IntN(len(registers))]), Read: random.IntN(3) == 0, To: next}
+			in := linearizable.Step{Key: string(registers[random.IntN(len(registers))]), Read: random.IntN(3) == 0, To: next}
 			in.From = last[in.Key]
 			end := history.Begin(in, w.Now().UnixNano())
-			step(n, in, func(out linear.Result, err error) {
+			step(n, in, func(out linearizable.Result, err error) {
 				w.Note("%+v: %+v, %v", in, out, err)
 				if err != nil {
 					got.failed++
-					end(linear.Failed, w.Now().UnixNano())
+					end(linearizable.Failed, w.Now().UnixNano())
 					return
 				}
 				end(out, w.Now().UnixNano())
@@ -229,12 +229,12 @@ func (r *testRing) competeBy(registers [][]byte, got *tally, step func(*node, li
 }
 
 // step carries out an operation on a register.
-func (n *node) step(in linear.Step, done func(linear.Result, error)) {
+func (n *node) step(in linearizable.Step, done func(linearizable.Result, error)) {
 	key := []byte(in.Key)
 	rd := &request.Read{Table: n.ring.table, Keys: [][]byte{key}, Now: n.host.Now().Unix()}
 	if in.Read {
 		n.coord.StartRead(context.Background(), n.placement(), rd, cql.Serial, func(a *answer.Answer, err error) {
-			out := linear.Result{}
+			out := linearizable.Result{}
 			if err == nil && len(a.Partitions) > 0 && len(a.Partitions[0].Items) > 0 {
 				out.Value = int(binary.BigEndian.Uint32(a.Partitions[0].Items[0].Row.Cells[0].Value))
 			}
@@ -254,5 +254,5 @@ func (n *node) step(in linear.Step, done func(linear.Result, error)) {
 		b.Cell(row.Cell{Column: 3, Value: intBytes(in.To), Timestamp: ballot, Local: row.NoLocal})
 		return []request.Mutation{b.Mutation()}, true, nil
 	}
-	n.coord.StartCAS(context.Background(), w, func(applied bool, err error) { done(linear.Result{Applied: applied, Value: found}, err) })
+	n.coord.StartCAS(context.Background(), w, func(applied bool, err error) { done(linearizable.Result{Applied: applied, Value: found}, err) })
 }

@@ -8,17 +8,17 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/testutil/serializable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
 
 // leaseIsGone reports whether a transaction that has read one list of the second kind has found its first lease expired.
-func (l *listLoad) leaseIsGone(x *serial.Transaction) bool {
+func (l *listLoad) leaseIsGone(x *serializable.Transaction) bool {
 	l.t.Helper()
-	if x.Outcome != serial.Committed || len(x.Reads) < 2 {
+	if x.Outcome != serializable.Committed || len(x.Reads) < 2 {
 		l.t.Fatalf("no lease was read: %+v", x)
 	}
 	return len(x.Reads[1].List) > 0

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/linear"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
 )
 
 // TestForgottenVote shows what cluster/DESIGN.md says of power cuts. Two of three replicas decide a conditional write. If
@@ -17,7 +17,7 @@ func TestForgottenVote(t *testing.T) {
 		forgetful, knowing, absent := r.nodes[0], r.nodes[1], r.nodes[2]
 		claim := func(n *node, value int) (applied bool) {
 			answered := false
-			n.step(linear.Step{Key: string(intBytes(0)), To: value}, func(out linear.Result, err error) { applied, answered = out.Applied, err == nil })
+			n.step(linearizable.Step{Key: string(intBytes(0)), To: value}, func(out linearizable.Result, err error) { applied, answered = out.Applied, err == nil })
 			if r.world.Run(3 * time.Second); !answered {
 				t.Fatalf("the claim of %d has failed", value)
 			}

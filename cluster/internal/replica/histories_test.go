@@ -8,11 +8,11 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/testutil/serializable"
 )
 
 const (
@@ -104,11 +104,11 @@ func (s *stage) kill(n *node) {
 }
 
 // without runs a transaction through q, which does not reach some nodes.
-func (s *stage) without(nodes []*node, reads, appends []int) *serial.Transaction {
+func (s *stage) without(nodes []*node, reads, appends []int) *serializable.Transaction {
 	s.t.Helper()
 	defer s.lose(s.hold(s.q, 0, nodes...))
 	x := s.do(s.q, reads, appends)
-	if s.pass(moment); x.Outcome != serial.Committed {
+	if s.pass(moment); x.Outcome != serializable.Committed {
 		s.t.Fatalf("T%d has failed", len(s.history)-1)
 	}
 	return x
@@ -126,7 +126,7 @@ func (s *stage) ends(inA, inB int) {
 	}
 }
 
-func (s *stage) told(at int, want serial.Outcome) {
+func (s *stage) told(at int, want serializable.Outcome) {
 	s.t.Helper()
 	if got := s.history[at].Outcome; got != want {
 		s.t.Errorf("T%d was told %v, want %v", at, got, want)
@@ -170,7 +170,7 @@ var histories = map[string]func(*stage){
 		s.without(nil, nil, []int{s.a})
 		s.deliver(h)
 		s.ends(2, 1)
-		s.told(paused, serial.Committed)
+		s.told(paused, serializable.Committed)
 	},
 	"another node commits it, and the coordinator wakes": func(s *stage) {
 		h := s.hold(s.p, accepts, s.bs[1:]...)
@@ -180,7 +180,7 @@ var histories = map[string]func(*stage){
 		s.without(nil, nil, []int{s.a})
 		s.deliver(h)
 		s.ends(2, 1)
-		s.told(paused, serial.Committed)
+		s.told(paused, serializable.Committed)
 	},
 	"a minority has accepted, and is asked": func(s *stage) {
 		s.minority()
@@ -231,7 +231,7 @@ var histories = map[string]func(*stage){
 		s.without(nil, []int{s.b}, []int{s.a})
 		s.deliver(h)
 		s.ends(1, 1)
-		s.told(first, serial.Committed)
+		s.told(first, serializable.Committed)
 	},
 	"what it has read changes before it reaches what it writes": func(s *stage) {
 		h := s.hold(s.p, prepares, s.bs...)
@@ -248,7 +248,7 @@ var histories = map[string]func(*stage){
 		s.without(nil, nil, s.both())
 		s.deliver(h)
 		s.ends(1, 1)
-		s.told(read, serial.Committed)
+		s.told(read, serializable.Committed)
 	},
 	"a late answer to the first look has what the second one finds": func(s *stage) {
 		late, half := s.hold(s.p, prepares, s.as[2]), s.hold(s.p, prepares, s.bs...)
@@ -259,7 +259,7 @@ var histories = map[string]func(*stage){
 		s.deliver(late)
 		s.deliver(second)
 		s.ends(1, 1)
-		s.told(read, serial.Committed)
+		s.told(read, serializable.Committed)
 	},
 	"a transaction passes between the two halves of a failed condition": func(s *stage) {
 		for _, list := range [][]*node{s.as, s.bs} { // replicas that differ make it read after the promises
@@ -271,7 +271,7 @@ var histories = map[string]func(*stage){
 		h := s.hold(s.p, messaging.Read, s.bs...)
 		s.q.host.Skew(-time.Minute) // an older request does not wait for its turn
 		s.kill(s.q)
-		s.start(s.p, s.both(), []int{s.b}, func([]serial.Read) bool { return false }, nil)
+		s.start(s.p, s.both(), []int{s.b}, func([]serializable.Read) bool { return false }, nil)
 		s.pass(moment)
 		s.without(nil, nil, s.both())
 		s.deliver(h)
@@ -300,7 +300,7 @@ var histories = map[string]func(*stage){
 		s.kill(s.p)
 		s.deliver(h)
 		s.pass(10 * moment)
-		s.told(refused, serial.Committed)
+		s.told(refused, serializable.Committed)
 		s.ends(1, 0)
 	},
 	"the power fails after the promises": func(s *stage) {
@@ -324,7 +324,7 @@ var histories = map[string]func(*stage){
 	},
 	"the power fails after the answer": func(s *stage) {
 		s.hold(s.p, commits, s.as[0])
-		s.told(s.begin(s.p, nil, s.both()), serial.Committed)
+		s.told(s.begin(s.p, nil, s.both()), serializable.Committed)
 		if err := s.as[0].engine.Sync(); err != nil {
 			s.t.Fatal(err)
 		}

@@ -10,12 +10,12 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/transaction"
 	"github.com/helenusdb/helenus/cluster/ring"
-	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/internal/testutil/serializable"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -89,7 +89,7 @@ func (n *node) purgeVotes() {
 // listLoad is clients that read lists and append to them, with the history of what they were told.
 type listLoad struct {
 	*testRing
-	history []serial.Transaction
+	history []serializable.Transaction
 	next    int
 	got     tally
 	unknown int
@@ -134,9 +134,9 @@ func (l *listLoad) hasLease(list int, element int64) bool {
 func leaseKey(list int, element int64) string { return fmt.Sprint("lease of ", element, " in ", list) }
 
 // readsOfLeases returns what a read of a list has found of the leases of its elements.
-func (l *listLoad) readsOfLeases(list int, elements, leased []int64) (reads []serial.Read) {
+func (l *listLoad) readsOfLeases(list int, elements, leased []int64) (reads []serializable.Read) {
 	for _, element := range elements {
-		if rd := (serial.Read{Key: leaseKey(list, element)}); l.hasLease(list, element) {
+		if rd := (serializable.Read{Key: leaseKey(list, element)}); l.hasLease(list, element) {
 			if !slices.Contains(leased, element) {
 				rd.List = []int64{element}
 			}
@@ -147,13 +147,13 @@ func (l *listLoad) readsOfLeases(list int, elements, leased []int64) (reads []se
 }
 
 // expiries returns the transactions that stand for the expiry of the leases that a read has found, each once.
-func expiries(history []serial.Transaction) (all []serial.Transaction) {
+func expiries(history []serializable.Transaction) (all []serializable.Transaction) {
 	seen := map[string]bool{}
 	for _, t := range history {
 		for _, rd := range t.Reads {
-			if t.Outcome == serial.Committed && strings.HasPrefix(rd.Key, "lease") && len(rd.List) > 0 && !seen[rd.Key] {
+			if t.Outcome == serializable.Committed && strings.HasPrefix(rd.Key, "lease") && len(rd.List) > 0 && !seen[rd.Key] {
 				seen[rd.Key] = true
-				all = append(all, serial.Transaction{Outcome: serial.Unknown, Appends: []serial.Append{{Key: rd.Key, Value: rd.List[0]}}})
+				all = append(all, serializable.Transaction{Outcome: serializable.Unknown, Appends: []serializable.Append{{Key: rd.Key, Value: rd.List[0]}}})
 			}
 		}
 	}
@@ -168,23 +168,23 @@ func numbersOf(elements []byte) (list []int64) {
 }
 
 // transaction returns a transaction, and the record that its last attempt fills in. It appends unless holds says otherwise.
-func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) bool) (*request.Transaction, *serial.Transaction) {
+func (l *listLoad) transaction(reads, appends []int, holds func([]serializable.Read) bool) (*request.Transaction, *serializable.Transaction) {
 	for _, list := range appends {
 		if list%2 == 0 && !slices.Contains(reads, list) {
 			reads = append(slices.Clip(reads), list)
 		}
 	}
 	l.next++
-	value, record := l.next, &serial.Transaction{Start: l.world.Now().UnixNano(), Outcome: serial.Unknown}
+	value, record := l.next, &serializable.Transaction{Start: l.world.Now().UnixNano(), Outcome: serializable.Unknown}
 	t := &request.Transaction{Explicit: true, Reads: sliceutil.Map(reads, l.readOf), Writes: sliceutil.Map(appends, l.partition)}
 	t.Decide = func(rows []row.Iterator, timestamp int64) (ms []request.Mutation, _ error) {
 		var stored [][]byte
-		var leases []serial.Read
+		var leases []serializable.Read
 		record.Reads, record.Appends = nil, nil
 		for i, list := range reads {
 			elements, leased := elementsOf(rows[i])
 			stored, leases = append(stored, elements), append(leases, l.readsOfLeases(list, numbersOf(elements), leased)...)
-			record.Reads = append(record.Reads, serial.Read{Key: fmt.Sprint(list), List: numbersOf(elements)})
+			record.Reads = append(record.Reads, serializable.Read{Key: fmt.Sprint(list), List: numbersOf(elements)})
 		}
 		record.Reads = append(record.Reads, leases...)
 		if holds != nil && !holds(record.Reads) {
@@ -202,7 +202,7 @@ func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) b
 			if ttl := 1 + value%5; l.hasLease(list, int64(value)) {
 				b.Cell(row.Cell{Column: leaseColumn, Value: intBytes(ttl), Timestamp: timestamp, TTL: int32(ttl), Local: t.Now + int64(ttl)})
 			}
-			ms, record.Appends = append(ms, b.Mutation()), append(record.Appends, serial.Append{Key: fmt.Sprint(list), Value: int64(value)})
+			ms, record.Appends = append(ms, b.Mutation()), append(record.Appends, serializable.Append{Key: fmt.Sprint(list), Value: int64(value)})
 		}
 		return ms, nil
 	}
@@ -210,7 +210,7 @@ func (l *listLoad) transaction(reads, appends []int, holds func([]serial.Read) b
 }
 
 // start begins a transaction. Its record stays unknown if the node crashes. done may be nil.
-func (l *listLoad) start(n *node, reads, appends []int, holds func([]serial.Read) bool, done func(*serial.Transaction)) {
+func (l *listLoad) start(n *node, reads, appends []int, holds func([]serializable.Read) bool, done func(*serializable.Transaction)) {
 	t, record := l.transaction(reads, appends, holds)
 	at, decide, begun := len(l.history), t.Decide, n.host.Now().Unix()
 	l.history = append(l.history, *record)
@@ -225,7 +225,7 @@ func (l *listLoad) start(n *node, reads, appends []int, holds func([]serial.Read
 		l.world.Note("T%d at %v reads %v, appends to %v: %v", at, n.host.Addr(), reads, appends, err)
 		record.End, record.Outcome = l.world.Now().UnixNano(), l.outcomeOf(err)
 		switch {
-		case record.Outcome == serial.Unknown:
+		case record.Outcome == serializable.Unknown:
 			l.unknown++
 		case err != nil:
 			l.got.failed++
@@ -240,35 +240,35 @@ func (l *listLoad) start(n *node, reads, appends []int, holds func([]serial.Read
 	})
 }
 
-func (l *listLoad) outcomeOf(err error) serial.Outcome {
+func (l *listLoad) outcomeOf(err error) serializable.Outcome {
 	if err == nil {
-		return serial.Committed
+		return serializable.Committed
 	}
 	e, ok := errors.AsType[*cql.Error](err)
 	switch {
 	case !ok:
 		l.t.Errorf("no error for a client: %v", err)
 	case e.Code == cql.CodeCASUnknown:
-		return serial.Unknown
+		return serializable.Unknown
 	case e.Code == cql.CodeWriteTimeout && e.Detail.(*cql.WriteTimeout).Type == cql.WriteSimple:
-		return serial.Committed
+		return serializable.Committed
 	case e.Code != cql.CodeReadTimeout && e.Code != cql.CodeUnavailable && e.Code != cql.CodeReadFailure:
 		l.t.Errorf("unexpected error: %v", err)
 	}
-	return serial.Aborted
+	return serializable.Aborted
 }
 
 // startAny begins a random transaction on some lists: a read, an append, or an append whose condition may fail.
-func (l *listLoad) startAny(n *node, count int, done func(*serial.Transaction)) {
+func (l *listLoad) startAny(n *node, count int, done func(*serializable.Transaction)) {
 	random := l.world.Rand()
 	some := func(most int) []int { return random.Perm(count)[:min(count, random.IntN(most+1))] }
 	reads, appends := some(3), some(3)
-	var holds func([]serial.Read) bool
+	var holds func([]serializable.Read) bool
 	switch random.IntN(6) {
 	case 0:
 		appends = nil
 	case 1:
-		holds = func(seen []serial.Read) bool { return len(seen) > 0 && len(seen[0].List)%4 == 0 }
+		holds = func(seen []serializable.Read) bool { return len(seen) > 0 && len(seen[0].List)%4 == 0 }
 	}
 	if len(reads)+len(appends) == 0 {
 		reads = []int{random.IntN(count)}
@@ -291,8 +291,8 @@ func (l *listLoad) spread(length, pause time.Duration, count int) {
 }
 
 // do runs a transaction to its end. run lets the world's time pass.
-func (l *listLoad) do(n *node, reads, appends []int) (record *serial.Transaction) {
-	l.start(n, reads, appends, nil, func(x *serial.Transaction) { record = x })
+func (l *listLoad) do(n *node, reads, appends []int) (record *serializable.Transaction) {
+	l.start(n, reads, appends, nil, func(x *serializable.Transaction) { record = x })
 	for range 1000 {
 		if record != nil {
 			return record
@@ -322,16 +322,16 @@ func (l *listLoad) check(by *node, count int) {
 }
 
 // judge ends the history with a read of all its lists, and judges it. It returns that read. No mark may be left.
-func (l *listLoad) judge(by *node, all []int) []serial.Read {
+func (l *listLoad) judge(by *node, all []int) []serializable.Read {
 	for _, n := range l.nodes {
 		if n.host.Up() && !n.away && (n.member == nil || !n.member.left) && n.replica.Voter().Intents() > 0 {
 			l.t.Errorf("%v has %d marks at rest", n.host.Addr(), n.replica.Voter().Intents())
 		}
 	}
 	last := l.do(by, all, nil)
-	if last.Outcome != serial.Committed {
+	if last.Outcome != serializable.Committed {
 		l.t.Error("the last read has failed")
-	} else if err := serial.Check(slices.Concat(l.history, expiries(l.history))); err != nil {
+	} else if err := serializable.Check(slices.Concat(l.history, expiries(l.history))); err != nil {
 		l.t.Error(err)
 	}
 	l.got.failed, l.got.trace = l.got.failed+l.unknown, l.world.Trace()

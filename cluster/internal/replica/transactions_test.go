@@ -6,10 +6,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
 	"github.com/helenusdb/helenus/cluster/messaging"
-	"github.com/helenusdb/helenus/cluster/serial"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/testutil/serializable"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage"
 )
 
@@ -117,8 +117,8 @@ func TestTransactionsContend(t *testing.T) {
 		}
 		count, left := 2+int(seed/2%3)*3, 150
 		for i := range 12 {
-			var again func(*serial.Transaction)
-			again = func(*serial.Transaction) {
+			var again func(*serializable.Transaction)
+			again = func(*serializable.Transaction) {
 				if left--; left > 0 {
 					l.world.After(0, func() { l.startAny(l.nodes[i%len(l.nodes)], count, again) })
 				}

@@ -15,13 +15,13 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
-	"github.com/helenusdb/helenus/cluster/internal/simulator"
-	"github.com/helenusdb/helenus/cluster/linear"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
 	"github.com/helenusdb/helenus/cql/types"
+	"github.com/helenusdb/helenus/internal/testutil/linearizable"
+	"github.com/helenusdb/helenus/internal/testutil/simulator"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -342,7 +342,7 @@ func TestContention(t *testing.T) {
 			for _, n := range r.nodes {
 				var again func(from int)
 				again = func(from int) {
-					n.step(linear.Step{Key: string(intBytes(0)), From: from, To: from + 1}, func(out linear.Result, _ error) {
+					n.step(linearizable.Step{Key: string(intBytes(0)), From: from, To: from + 1}, func(out linearizable.Result, _ error) {
 						if out.Applied {
 							applied[i], out.Value = applied[i]+1, from+1
 						}

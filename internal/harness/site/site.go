@@ -17,10 +17,10 @@ import (
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/localring"
-	"github.com/helenusdb/helenus/cluster/spareport"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql/client"
 	"github.com/helenusdb/helenus/internal/harness"
+	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
 // Site is a running cluster. Its Ring adds and removes nodes, and kills, cuts off or slows down each of them. Methods count nodes from 0.

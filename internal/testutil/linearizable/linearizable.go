@@ -1,8 +1,8 @@
-// Package linear checks whether a History of reads and compare-and-set operations on registers is linearizable.
+// Package linearizable checks whether a History of reads and compare-and-set operations on registers is linearizable.
 //
 // Only tests use the package. The library Porcupine does the search. Within this module, the package may import only small utilities such
 // as internal/sliceutil.
-package linear
+package linearizable
 
 import (
 	"fmt"

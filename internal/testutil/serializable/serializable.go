@@ -1,11 +1,11 @@
-// Package serial checks whether a history of transactions that read lists and append to them is strictly serializable.
+// Package serializable checks whether a history of transactions that read lists and append to them is strictly serializable.
 //
 // For each key, the longest list that any transaction has read gives the order of the appends to that key. This order, the reads and real
 // time each require some transactions to precede others. The history is strictly serializable if these requirements form no cycle.
 //
 // Only tests use the package. Within this module, it may import only small utilities such as internal/sliceutil. Source of the idea: Kingsbury and
 // Alvaro, "Elle" (VLDB 2020).
-package serial
+package serializable
 
 import (
 	"fmt"
