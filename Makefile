@@ -287,10 +287,10 @@ wide: ## a partition of 5 M rows and 2 GiB written, read both ways, compacted: h
 .PHONY: release release-test chart kubernetes
 
 release: ## archives, deb, rpm, container images and the Helm chart in RELEASE (bin/release), of TARGETS="linux/amd64 .." or of all systems (images need Debian's apt-get, or RELEASE_DEBS)
-	cd integration/release && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
+	cd packaging && $(GO) run . $(abspath $(RELEASE)) $(TARGETS)
 
 release-test: ## install the deb, the rpm, the archive, the image and the module as users do, embed its packages, talk to each by cqlsh, and replay what tools do with the image (needs Linux, root, dpkg, rpm, ip and make release)
-	cd integration/release && $(GO) vet ./... && $(GO) test . && $(GO) run ./check $(abspath $(RELEASE))
+	cd packaging && $(GO) vet ./... && $(GO) test . && $(GO) run ./check $(abspath $(RELEASE))
 
 chart: $(KUBE)/helm ## helm lint, and the chart's manifests on a real API server (needs micromamba, or Helm, kubectl, etcd and Kubernetes' servers in KUBE)
 	cd integration && PATH="$(abspath $(KUBE)):$$PATH" $(GO) test -vet=off -tags kubernetes -count=1 -run TestManifests ./kubernetes

@@ -1,4 +1,4 @@
-module github.com/helenusdb/helenus/integration/release
+module github.com/helenusdb/helenus/packaging
 
 go 1.26.0
 

@@ -27,7 +27,7 @@ func findClient() client {
 		if _, missing := os.Stat(cqlsh); err == nil && missing != nil {
 			err = command("python3", "-m", "venv", dir)
 			if err == nil {
-				err = command(filepath.Join(dir, "bin", "pip"), "install", "-q", "-r", filepath.Join("..", "clients", "cqlsh", "requirements.txt"))
+				err = command(filepath.Join(dir, "bin", "pip"), "install", "-q", "-r", filepath.Join("..", "integration", "clients", "cqlsh", "requirements.txt"))
 			}
 		}
 		if err != nil {

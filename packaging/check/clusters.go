@@ -97,7 +97,7 @@ func tutorial(e *engine) error {
 
 // readDocument reads the last YAML document of a file under docs.
 func readDocument(name string, into any) error {
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", name))
+	text, err := os.ReadFile(filepath.Join("..", "docs", name))
 	if err != nil {
 		return err
 	}

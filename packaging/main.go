@@ -1,4 +1,4 @@
-// Command release makes what users install: archives, packages, a container image and a Helm chart, with the licences of all that is in them.
+// Command packaging makes what users install: archives, packages, a container image and a Helm chart, with the licences of all that is in them.
 //
 //	go run . OUT [OS/ARCH ...]
 //

@@ -78,7 +78,7 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, err := os.ReadFile(filepath.Join(r.root, "integration", "release", "files", "cassandra.yaml"))
+	settings, err := os.ReadFile(filepath.Join(r.root, "packaging", "files", "cassandra.yaml"))
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ func (r *release) pack(format, arch, binary string) error {
 	if err := os.WriteFile(licences, r.licences, 0o644); err != nil {
 		return err
 	}
-	ours := func(name string) string { return filepath.Join(r.root, "integration", "release", "files", name) }
+	ours := func(name string) string { return filepath.Join(r.root, "packaging", "files", name) }
 	file := func(source, to string, mode os.FileMode) *files.Content {
 		return &files.Content{Source: source, Destination: to, FileInfo: &files.ContentFileInfo{Owner: "root", Group: "root", Mode: mode, MTime: r.time}}
 	}
