@@ -10,6 +10,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/table"
 )
 
@@ -100,12 +101,12 @@ func (in *Inspector) noteDisks(f *checkup.Facts) (err error) {
 		f.Disks = append(f.Disks, checkup.Disk(d))
 	}
 	for _, t := range rep.engine.Tables() {
-		var bytes int64
-		if err := rep.eachLive(t, func(file *table.File) { bytes += file.Size() }); err != nil {
+		var total, largest int64
+		if err := rep.eachLive(t, func(file *table.File) { total, largest = total+file.Size(), max(largest, file.Size()) }); err != nil {
 			return err
 		}
-		if bytes > f.LargestBytes {
-			f.Largest, f.LargestBytes = t.Keyspace+"."+t.Name, bytes
+		if needed := compaction.SpaceNeeded(t, total, largest); needed > f.LargestBytes {
+			f.Largest, f.LargestBytes = t.Keyspace+"."+t.Name, needed
 		}
 	}
 	f.Room, _, err = rep.opts.FS.Space(rep.opts.Dir)

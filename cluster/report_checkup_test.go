@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,8 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/checkup"
 	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -55,6 +58,40 @@ func TestCheckupOfMachines(t *testing.T) {
 		awaitCheck(t, in, "disk", admin.Unsafe, third+" has 0 B of 1.0 MiB free in data")
 		disk.SetCapacity(0)
 	})
+}
+
+// TestCheckupOfSpaceForCompaction judges a node whose only table has SSTables of equal size, with different amounts of free space.
+func TestCheckupOfSpaceForCompaction(t *testing.T) {
+	for _, c := range []struct {
+		strategy          string
+		sstables          int
+		tooLittle, enough float64 // free space, as a share of the table's size
+	}{
+		{"SizeTiered", 8, 0.9, 1.1}, {"TimeWindow", 8, 0.9, 1.1}, {"Leveled", 8, 0.2, 0.3}, {"Unified", 8, 0.2, 0.3}, {"Unified", 2, 0.4, 0.6},
+	} {
+		t.Run(fmt.Sprint(c.strategy, c.sstables), func(t *testing.T) {
+			harness.Bubble(t, func(t *testing.T) {
+				d := newAlone(t, func(o *Options) { o.Dir = "data" })
+				n, altered := d.nodes[0], *d.table
+				altered.Options.Compaction = map[string]string{"class": c.strategy + "CompactionStrategy", "enabled": "false"}
+				d.must(applyChange(t.Context(), n, &schema.PutTable{Table: &altered}))
+				value, random := make([]byte, 256<<10), rand.NewChaCha8([32]byte{})
+				for k := range c.sstables {
+					_, _ = random.Read(value) // so that the value does not compress
+					d.must(write(t.Context(), n, &altered, keyOf(k), value, cql.One), n.engine.Flush(t.Context(), altered.ID))
+				}
+				facts, err := inspectorOf(n).ownFacts(t.Context())
+				d.must(err)
+				for free, want := range map[float64]admin.Verdict{c.tooLittle: admin.Unsafe, c.enough: admin.Safe} {
+					facts.Room = int64(free * float64(c.sstables*len(value)))
+					checks := checkup.Judge(&checkup.Cluster{Nodes: []checkup.Node{{Facts: facts}}}).Checks
+					if got := sliceutil.Filter(checks, func(c admin.Check) bool { return c.Name == "disk" })[0]; got.Verdict != want {
+						t.Errorf("with %v of the table's size free: want %s, got %v", free, want, got)
+					}
+				}
+			})
+		})
+	}
 }
 
 func TestCheckupBesideSilentNodes(t *testing.T) {

@@ -66,7 +66,8 @@ type Facts struct {
 	Disks    []Disk `json:"disks"`
 	// Room is the free disk space for SSTables, in bytes.
 	Room int64 `json:"room"`
-	// Largest names the node's largest table, and LargestBytes is that table's size.
+	// Largest names the table whose compactions need the most free disk space, and LargestBytes is that space. A node of version 0.1.0
+	// reports the whole size of its largest table, whatever the compaction strategy.
 	Largest      string `json:"largest"`
 	LargestBytes int64  `json:"largest_bytes"`
 
