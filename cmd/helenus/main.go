@@ -35,7 +35,6 @@ func run(args []string) int {
 			return usageError{fmt.Errorf("a verb is missing"), cmd}
 		},
 	}
-	root.SetVersionTemplate(versionLine())
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err), cmd} })
 	root.AddCommand(startCommand(), cassandraCommand())
@@ -45,6 +44,9 @@ func run(args []string) int {
 		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand())
 	}
 	arrange(root)
+	if asksForVersion(root, args) {
+		return printVersionLine()
+	}
 	root.SetArgs(folderNamedAsStep(longPassword(args)))
 	cmd, err := root.ExecuteC()
 	if err = withKeyAdvice(cmd, err); err == nil {

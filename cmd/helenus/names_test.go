@@ -35,6 +35,8 @@ func TestNames(t *testing.T) {
 		want       string
 	}{
 		{"helenus", "--version", 0, "Cassandra 5.0.6 compatible"},
+		{"helenus", "-v start", 0, versionLine()},
+		{"helenus", "-v --help", 0, "-v, --version"},
 		{"helenus.exe", "version", 0, "Cassandra 5.0.6 compatible"},
 		{"nodetool", "help", 0, "usage: nodetool"},
 		{"cassandra", "-v", 0, "5.0.6\n"},

@@ -2,18 +2,22 @@ package main
 
 import (
 	"fmt"
+	"io"
+	"os"
 	"regexp"
 	"runtime/debug"
+	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/storage/format"
 )
 
 // version is the release number. The commit is read from the build information instead.
-const version = "0.1.0"
+const version = "0.2.0"
 
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
@@ -25,6 +29,31 @@ func versionCommand() *cobra.Command {
 			return err
 		},
 	}
+}
+
+// asksForVersion reports whether cobra would answer args with the program's version. The program answers first, because cobra's text can be
+// changed only by a template, and linking text/template adds about 10 MB.
+func asksForVersion(root *cobra.Command, args []string) bool {
+	if cmd, _, err := root.Find(args); err != nil || cmd != root {
+		return false
+	}
+	flags := pflag.NewFlagSet(root.Name(), pflag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	wantsVersion, wantsHelp := flags.BoolP("version", "v", false, ""), flags.BoolP("help", "h", false, "")
+	if flags.Parse(args) != nil || !*wantsVersion || *wantsHelp {
+		return false
+	}
+	// Find does not know the verbs for shell completion, because cobra adds them later.
+	return flags.Arg(0) != "completion" && !strings.HasPrefix(flags.Arg(0), cobra.ShellCompRequestCmd)
+}
+
+// printVersionLine answers --version, and returns the exit code.
+func printVersionLine() int {
+	if _, err := fmt.Fprint(os.Stdout, versionLine()); err != nil {
+		fmt.Fprintf(os.Stderr, "helenus: %v\n", err)
+		return 1
+	}
+	return 0
 }
 
 // versionLine names the release, the commit and the compatible Cassandra version.

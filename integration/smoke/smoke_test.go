@@ -1,4 +1,4 @@
-// Package smoke has the only test of the real program in make test. The other packages of this module belong to the second tier.
+// Package smoke has the only tests of the real program in make test. The other packages of this module belong to the second tier.
 package smoke
 
 import (
