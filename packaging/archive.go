@@ -32,7 +32,7 @@ func (r *release) archive(goos, arch, binary string) error {
 	}
 	folder := fmt.Sprintf("helenus-%s-%s-%s", r.version, goos, arch)
 	list := []entry{{name: filepath.Base(binary), mode: 0o755, data: program}, {name: "THIRD-PARTY-LICENSES", mode: 0o644, data: r.licences}}
-	for _, name := range []string{"LICENSE", "README.md"} {
+	for _, name := range []string{"LICENSE", "NOTICE", "README.md"} {
 		text, err := os.ReadFile(filepath.Join(r.root, name))
 		if err != nil {
 			return err

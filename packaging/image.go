@@ -86,6 +86,10 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	notice, err := os.ReadFile(filepath.Join(r.root, "NOTICE"))
+	if err != nil {
+		return nil, err
+	}
 	var roots bytes.Buffer
 	for c := range bundle.Roots() {
 		if c.Constraint == nil { // a PEM file cannot express time-limited trust
@@ -118,6 +122,7 @@ func (r *release) imageRoot(arch, binary string) ([]entry, error) {
 		folder("tmp", 0o1777, 0),
 		entry{name: "usr/local/bin/helenus", mode: 0o755, data: program},
 		text("usr/share/doc/helenus/LICENSE", string(terms), 0),
+		text("usr/share/doc/helenus/NOTICE", string(notice), 0),
 		text("usr/share/doc/helenus/THIRD-PARTY-LICENSES", string(r.licences), 0),
 		folder("var/lib/cassandra", 0o1777, cassandraID),
 		folder("var/log/cassandra", 0o1777, cassandraID),

@@ -39,11 +39,11 @@ type release struct {
 
 func main() {
 	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: release OUT [OS/ARCH ...]")
+		fmt.Fprintln(os.Stderr, "usage: packaging OUT [OS/ARCH ...]")
 		os.Exit(2)
 	}
 	if err := run(os.Args[1], os.Args[2:]); err != nil {
-		fmt.Fprintln(os.Stderr, "release:", err)
+		fmt.Fprintln(os.Stderr, "packaging:", err)
 		os.Exit(1)
 	}
 }

@@ -46,6 +46,7 @@ func (r *release) pack(format, arch, binary string) error {
 				link("../bin/helenus", "/usr/sbin/cassandra"),
 				file(ours("cassandra.service"), "/usr/lib/systemd/system/cassandra.service", 0o644), settings, folder,
 				file(filepath.Join(r.root, "LICENSE"), "/usr/share/doc/helenus/copyright", 0o644),
+				file(filepath.Join(r.root, "NOTICE"), "/usr/share/doc/helenus/NOTICE", 0o644),
 				file(licences, "/usr/share/doc/helenus/THIRD-PARTY-LICENSES", 0o644),
 			},
 			Scripts: nfpm.Scripts{PostInstall: ours(format + "/postinst"), PreRemove: ours(format + "/prerm"), PostRemove: ours("postrm")},
