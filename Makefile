@@ -9,12 +9,15 @@ KINDS     ?= Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|
 WEEKS     ?= 500
 ORIGIN    ?= 5.0.6
 MOVES     ?= 10
-OLDER     ?= cf1b80d
-EARLIER_CHART ?= eac56afa
 BIN       := bin/helenus
 PAGE      := cluster/instance/console/page
 RELEASE   ?= bin/release
 KUBE      ?= .cache/kube/bin
+
+# The tests of upgrades start from these two builds of version 0.1.0, which have no tags. OLDER supports the data formats up to 5.
+# EARLIER_CHART supports those up to 8, and make kubernetes installs its Helm chart.
+OLDER         ?= cf1b80d
+EARLIER_CHART ?= eac56afa
 
 NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply \
 	clients tutorial sstables encryption feeds medusa migrate
@@ -28,13 +31,17 @@ test-integration: export GOFLAGS += -trimpath
 .DEFAULT_GOAL := help
 
 ##@ Every day
-.PHONY: help build run demo cluster test lint fmt docs ci nightly nightly-targets clean
+.PHONY: help build links run demo cluster test lint fmt docs ci nightly nightly-targets clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-20s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build bin/helenus, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -o $(BIN) ./cmd/helenus
+
+links: build ## also make bin/nodetool and bin/cqlsh, which are links to bin/helenus
+	ln -sf helenus bin/nodetool
+	ln -sf helenus bin/cqlsh
 
 run: build ## build and start a node on 127.0.0.1:9042, ready for cqlsh
 	$(BIN) start
@@ -61,8 +68,9 @@ lint: ## go vet and formatting
 fmt: ## format all Go files
 	gofmt -w .
 
-docs: build ## write the pages that the program knows itself
+docs: build ## write the page of settings, and the chart and first table of docs/performance.md
 	$(BIN) settings > docs/configuration.md
+	cd integration && $(GO) run ./bench/chart
 
 ci: ## what CI runs: the first two tiers and all linters
 	.ci/run
@@ -222,23 +230,31 @@ medusa: build ## cassandra-medusa backs up and restores a node and a ring of thr
 .PHONY: test-one-address platforms narrow neon
 
 test-one-address: ## the first two tiers as on a Mac: without root, and with no address but 127.0.0.1 (needs Linux and ip)
+	cd integration && $(TEST) -count=1 -run 'TestPages/(tutorial|feeds)' ./pages # fetches their Go modules while there is a network
 	./integration/oneaddress.sh $(MAKE) --no-print-directory test TIER=2
 
 platforms: ## a user's day and the tests of storage, for Windows under Wine and for arm64 under qemu (needs Linux, wine, binutils-mingw-w64 and qemu-user)
 	@code=0; for system in windows arm64; do ./integration/platforms/run.sh $$system || code=1; done; exit $$code
 
-narrow: ## hold that the program compiles where a word has 32 bits
+narrow: ## check that the program compiles for 32-bit processors
 	CGO_ENABLED=0 GOARCH=386 $(GO) build -o /dev/null ./cmd/helenus
 	CGO_ENABLED=0 GOARCH=arm $(GO) build -o /dev/null ./cmd/helenus
 
-neon: ## the vector kernels for arm64 against the plain ones (needs qemu-user)
+neon: ## compare the vector distances in arm64's NEON instructions with those in plain Go (needs qemu-user)
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
+.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
 
-bench: build ## Helenus, Cassandra and the floor in one run, as ratios
+bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-overview: build ## measure anew what the chart of docs/performance.md shows, and draw it (needs Linux, FUSE with fusermount, Java and Maven)
+	cd integration && $(GO) run ./bench -seconds 3 -warmup 75 -only write-gocql,read-gocql,mixed-gocql $(CURDIR)/$(BIN) > ../bin/memory.txt
+	cd integration && $(GO) run ./bench -memory 128 -dense 8 -only point,slice,in,term -seconds 2 -warmup 30 $(CURDIR)/$(BIN) > ../bin/disk.txt
+	mv bin/memory.txt integration/bench/results
+	grep -E 'memory|Cassandra|(disk reads|KiB read) ' bin/disk.txt > integration/bench/results/disk.txt
+	cd integration && $(GO) run ./bench/chart
 
 bench-shapes: build ## over 30 shapes of work beside Cassandra in one run, each also at ten times its size (BENCHFLAGS='-only slice,view' for some)
 	cd integration && $(GO) run ./bench -shapes -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -259,7 +275,7 @@ bench-grow: build ## adding a node to a ring with 2 GiB, beside Cassandra, and t
 bench-index: build ## indexes and vector searches beside Cassandra and faiss in one run, as ratios (needs Python 3)
 	cd integration && ./bench/index.sh $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
-bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; about four hours (needs Linux and FUSE)
+bench-dense: build ## reads and compactions with 30 times as much data as memory_limit on a disk of 1 ms, beside Cassandra; about four hours (needs Linux, and FUSE with fusermount)
 	cd integration && $(GO) run ./bench -dense 30 -memory 128 $(BENCHFLAGS) $(CURDIR)/$(BIN)
 
 bench-serial: build ## the time of a request that only one core can spend, on one node and on three, and one connection on one core and on two

@@ -122,6 +122,10 @@ func run(bin string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	// Go compiles pprof at its first use. During a measurement, the load would be over before the profile begins.
+	if err := try(exec.Command("go", "tool", "-n", "pprof")); err != nil {
+		return err
+	}
 	if *grow > 0 {
 		return runGrow(bin)
 	}

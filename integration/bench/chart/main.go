@@ -1,0 +1,54 @@
+// Command chart draws the chart and writes the table that open docs/performance.md. It takes every figure from the benchmark's output in
+// integration/bench/results. make docs runs it, and make bench-overview first measures the results anew.
+package main
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/helenusdb/helenus/integration/start"
+)
+
+// The table stands between these two lines of the page.
+const (
+	tableStart = "<!-- make docs writes this table from integration/bench/results. -->\n"
+	tableEnd   = "<!-- End of the written table. -->\n"
+)
+
+func main() {
+	log.SetFlags(0)
+	files, err := render(start.Root())
+	if err != nil {
+		log.Fatal("chart: ", err)
+	}
+	for path, text := range files {
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			log.Fatal("chart: ", err)
+		}
+	}
+}
+
+// render returns the texts that the page and its chart should have, by their paths in the repository at root.
+func render(root string) (map[string]string, error) {
+	runs, err := readRuns(os.DirFS(filepath.Join(root, "integration", "bench", "results")))
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.Join(root, "docs", "performance.md")
+	page, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	above, rest, _ := strings.Cut(string(page), tableStart)
+	_, below, found := strings.Cut(rest, tableEnd)
+	if !found {
+		return nil, fmt.Errorf("%s needs the lines %q and %q", path, tableStart, tableEnd)
+	}
+	return map[string]string{
+		path: above + tableStart + "\n" + table(runs) + "\n" + tableEnd + below,
+		filepath.Join(root, "docs", "performance.svg"): chart(runs),
+	}, nil
+}
