@@ -74,7 +74,7 @@ func TestPages(t *testing.T) {
 			var out bytes.Buffer
 			cmd := exec.Command(self, "-test.run=^TestPages$", "-test.v", "-test.timeout=15m")
 			cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PAGE=" + page, "HOME=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH"), "ROOT=" + start.Root(), harness.RoomyDisk + "=1"}, &out, &out
-			if cmd.Dir = t.TempDir(); tutorials[filepath.Base(page)] != "" {
+			if cmd.Dir = besideClone(t); tutorials[filepath.Base(page)] != "" {
 				cmd.Env = append(cmd.Env, prepareTutorial(t, page, cmd.Dir)...)
 			}
 			cmd.SysProcAttr = start.InNamespaces(syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID) // its processes end with it

@@ -1,6 +1,7 @@
 package pages
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -81,17 +82,31 @@ func checkFiles(t *testing.T, page, folder string) {
 	}
 }
 
-// prepareTutorial sets the languages up in dir, and returns the variables that their programs need. The Go module takes
-// Helenus from this repository. For the second tier it has the requirements of this module, so that nothing is fetched or compiled anew.
+// besideClone returns an empty folder from which this repository is ../helenus, as the tutorial asks of its reader.
+func besideClone(t *testing.T) string {
+	parent := t.TempDir()
+	dir := filepath.Join(parent, "work")
+	if err := errors.Join(os.Mkdir(dir, 0o755), os.Symlink(start.Root(), filepath.Join(parent, "helenus"))); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// prepareTutorial runs, as they are printed, those commands of a page that need a registry. It returns the variables that the page's other
+// commands need.
 func prepareTutorial(t *testing.T, page, dir string) []string {
+	fetchEnv := os.Environ()
 	run := func(line string) string {
 		cmd := exec.Command("sh", "-c", line)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "ROOT="+start.Root())
+		cmd.Dir, cmd.Env = dir, fetchEnv
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", line, err, out)
 		}
 		return strings.TrimSpace(string(out))
+	}
+	if !whole { // the second tier prefers the modules that this machine has, so that a new release of a driver cannot fail it
+		fetchEnv = append(fetchEnv, "GOPROXY=file://"+run("go env GOMODCACHE")+"/cache/download,"+run("go env GOPROXY"))
 	}
 	var files []string
 	for _, s := range steps(t, readFile(t, page)) {
@@ -99,13 +114,7 @@ func prepareTutorial(t *testing.T, page, dir string) []string {
 		case s.file != "":
 			s.write(t, dir)
 			files = append(files, s.file)
-		case strings.HasPrefix(s.command, "go mod init"):
-			run(s.command)
-			if !whole {
-				run(`cp "$ROOT"/integration/go.mod "$ROOT"/integration/go.sum . && go mod edit -module notes`)
-			}
-			run(`go mod edit -require github.com/helenusdb/helenus@v0.0.0 -replace github.com/helenusdb/helenus="$ROOT"`)
-		case whole && fetches.MatchString(s.command):
+		case strings.HasPrefix(s.command, "go mod "), whole && fetches.MatchString(s.command):
 			run(s.command)
 		}
 	}
@@ -139,7 +148,7 @@ func (r *reader) tutorial(page string) {
 			r.Log("left to make feeds:", s.command)
 		case s.file != "":
 			s.write(r.T, ".")
-		case !whole && (beyondGo.MatchString(s.command) || fetches.MatchString(s.command) && !strings.HasPrefix(s.command, "go mod init")):
+		case !whole && (beyondGo.MatchString(s.command) || fetches.MatchString(s.command) && !strings.HasPrefix(s.command, "go mod ")):
 			r.Log("left to make tutorial:", s.command)
 		case fetches.MatchString(s.command): // prepareTutorial has run it
 		case starts.MatchString(s.command):
