@@ -153,6 +153,8 @@ func (r *reader) block(text string) {
 		case strings.HasPrefix(line, "helenus migrate send"): // the origin is a Helenus too
 			r.run(`nodetool -h 127.0.0.2 snapshot -t "$(helenus migrate status | grep -o 'helenus-[0-9a-f]*')"`, "")
 			r.run(strings.NewReplacer("/var/lib/cassandra/data", "origin", "helenus-1", "127.0.0.1").Replace(line), "")
+		case line == "make run": // the program is already built
+			r.start("helenus start")
 		case onlyParsed.MatchString(line):
 			r.Log("only parsed:", m[1])
 			r.run(line+" --help", "")
