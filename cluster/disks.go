@@ -20,6 +20,7 @@ import (
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/notice"
 	"github.com/helenusdb/helenus/storage/reserve"
+	"github.com/helenusdb/helenus/storage/stall"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -58,6 +59,7 @@ type dataDisks struct {
 	// over several data directories.
 	plain   vfs.FS
 	reserve *reserve.FS
+	stalls  *stall.Watch
 	// This channel is signalled when the node stops using a failed data directory, so that the engine can forget the SSTables in that
 	// directory. The capacity of the channel is 1.
 	lost chan struct{}
@@ -87,8 +89,9 @@ func (n *core) Healthy() error {
 // several data directories.
 func watchDisks(o *Options) *dataDisks {
 	d := &dataDisks{opts: o, plain: o.FS, lost: make(chan struct{}, 1), halts: make(chan Halt, 2)}
+	d.stalls = stall.New(o.Log)
 	if d.reserve = reserve.New(o.FS, o.Dir); o.Dir != "" {
-		o.FS = d.reserve
+		o.FS = d.stalls.Wrap(d.reserve)
 		d.reserve.Lend(standingShare)
 	}
 	policy := o.Disks.DiskPolicy
@@ -113,6 +116,12 @@ func watchDisks(o *Options) *dataDisks {
 		}
 	}
 	return d
+}
+
+// close releases the reserve of disk space, and stops watching for stalls.
+func (d *dataDisks) close() {
+	d.reserve.Close()
+	d.stalls.Close()
 }
 
 // eventsID is the id of the table in which a node records truncations and drops.

@@ -93,9 +93,15 @@ func (h *feedHost) propose(c *metadata.FeedChange, done func(metadata.Outcome, e
 
 // ChangeFeed implements session.Feeds.
 func (h *feedHost) ChangeFeed(ctx context.Context, d *schema.FeedDef) (warnings []string, err error) {
-	warnings, err = h.change(ctx, func(at feed.Site) (*metadata.FeedChange, error) { return feed.Plan(h.metadata(), d, at) })
+	if err := h.schemas.health.schemaRefusal(); err != nil {
+		return nil, err
+	}
+	apply := func(ctx context.Context, d *schema.FeedDef) ([]string, error) {
+		return h.change(ctx, func(at feed.Site) (*metadata.FeedChange, error) { return feed.Plan(h.metadata(), d, at) })
+	}
+	warnings, err = apply(ctx, d)
 	if warnings != nil && d.Action == schema.CreateFeed { // a node that is late may take writes without notices
-		_, err = h.ChangeFeed(context.WithoutCancel(ctx), &schema.FeedDef{Action: schema.RescanFeed, Name: d.Name})
+		_, err = apply(context.WithoutCancel(ctx), &schema.FeedDef{Action: schema.RescanFeed, Name: d.Name})
 	}
 	return warnings, err
 }

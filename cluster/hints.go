@@ -51,6 +51,14 @@ func (k keptHints) Keep(n *ring.Node, mutations []byte, made time.Time) bool {
 	return !without && k.KeepSince(n.ID, mutations, made)
 }
 
+// counts returns how many hints were stored and delivered. It does not wait for the hint goroutine, which may hang on a sick disk.
+func (hs *hintService) counts() (kept, sent int64) {
+	if k := hs.keeper.Load(); k != nil {
+		return k.Counts()
+	}
+	return 0, 0
+}
+
 // onHints runs f on the hint goroutine and waits for it. It returns false if this node keeps no hints.
 func (hs *hintService) onHints(f func(k *hint.Keeper)) bool {
 	k, done := hs.keeper.Load(), make(chan struct{})

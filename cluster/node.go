@@ -35,6 +35,7 @@ type Node struct {
 	Truncator  *truncator
 	Views      *viewBuilder
 	Gossiper   *gossipService
+	Health     *healthService
 	Hints      *hintService
 	Clients    *clientService
 	Members    *membership
@@ -62,7 +63,8 @@ type Node struct {
 // created before it.
 func newNode(o Options, random *rand.Rand) *Node {
 	c := newCore(o, random)
-	n := &Node{core: c, Proxy: newProxy(c), Schemas: &schemaService{core: c}, Truncator: &truncator{c}}
+	n := &Node{core: c, Proxy: newProxy(c), Health: &healthService{core: c}, Truncator: &truncator{c}}
+	n.Schemas = &schemaService{core: c, health: n.Health}
 	n.Encryption = newEncryption(c)
 	n.Views = newViewBuilder(c, n.Proxy)
 	n.Gossiper = &gossipService{core: c}
@@ -79,7 +81,7 @@ func newNode(o Options, random *rand.Rand) *Node {
 	n.Settings = &settingsService{c}
 	n.Reporter = &reporter{
 		core: c, proxy: n.Proxy, views: n.Views, gossiper: n.Gossiper, hints: n.Hints, clients: n.Clients,
-		members: n.Members, refills: n.Refills, tableOps: n.Tables, clocks: n.Clocks,
+		members: n.Members, refills: n.Refills, tableOps: n.Tables, clocks: n.Clocks, health: n.Health,
 	}
 	n.Inspector = &Inspector{rep: n.Reporter, repairs: n.Repairs, feeds: n.Feeds}
 	n.Sampling = &sampling.Service{
@@ -127,7 +129,7 @@ func Open(ctx context.Context, o Options) (*Node, error) {
 		}
 		n.end()
 		n.Clocks.stopClockWatch()
-		n.disks.reserve.Close()
+		n.disks.close()
 		if n.peers != nil {
 			err = errors.Join(err, n.peers.Close())
 		}
@@ -220,7 +222,7 @@ func (n *Node) Close() error {
 	n.workers.Close()
 	n.Clocks.saveClock()
 	err = errors.Join(err, n.meta.Close(), n.engine.Close())
-	n.disks.reserve.Close()
+	n.disks.close()
 	return errors.Join(err, n.unlock())
 }
 

@@ -109,6 +109,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 	if n.opts.Peers == nil {
 		options.Send = nil // a node without peers keeps all view rows, even if an imported keyspace has no replica yet
 	}
+	options.SyncVotes = n.peers != nil && !n.opts.Peers.UnsyncedVotes && engine.HasFiles()
 	local := replica.New(options)
 	var hints coordinator.Hints
 	var batchlog coordinator.BatchlogStrategy
@@ -120,7 +121,7 @@ func (n *Node) connect(engine *storage.Engine) (_ *replica.Replica, err error) {
 		}
 	}
 	n.coord = coordinator.New(coordinator.Options{
-		Hints: hints, Batchlog: batchlog, MaxMessage: maxMessage,
+		Hints: hints, Batchlog: batchlog, MaxMessage: maxMessage, Health: n.Health, VotesSync: options.SyncVotes,
 		Self: n.self, Replica: local, Net: n.net, Clock: timers{}, Count: n.clock.Count, Trusted: n.clock.Trusted,
 		Token: token, Micros: n.clock.Timestamp, Random: rand.Int64N, NewID: n.uuids.Next,
 		Contended: func(t *schema.Table, key []byte) { engine.Samplers().Add(sampler.Contentions, t, key, 1) },

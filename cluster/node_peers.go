@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/coordinator"
 	"github.com/helenusdb/helenus/cluster/internal/gossip"
+	"github.com/helenusdb/helenus/cluster/internal/health"
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -46,8 +47,10 @@ func (n *Node) newPeers() *peers {
 		}
 		return 0
 	})
+	n.Health.monitor = health.New(monitorHost{p})
+	hung := func() bool { return n.disks.stalls.Status().Hung }
 	for _, v := range dataVerbs {
-		p.Messenger.Handle(v, func(r *messaging.Request, reply func([]byte, error)) {
+		p.Messenger.Handle(v, health.Shed(hung, func(r *messaging.Request, reply func([]byte, error)) {
 			if h := p.late[v].Load(); h != nil {
 				if r.Trace != [16]byte{} && reply != nil {
 					reply = n.Proxy.tracer.Serve(v, r, reply)
@@ -56,7 +59,7 @@ func (n *Node) newPeers() *peers {
 			} else if reply != nil {
 				reply(nil, errStarting)
 			}
-		})
+		}))
 	}
 	p.Messenger.Handle(messaging.TraceEvents, n.Proxy.tracer.Receive)
 	p.Messenger.Handle(messaging.ReadClock, n.clock.Serve)
@@ -87,6 +90,7 @@ func (n *Node) serve() {
 	if n.opts.PurgeByTime && n.opts.Dir != "" {
 		n.background.Go(n.Repairs.renewHeartbeat)
 	}
+	n.Health.start()
 	n.Gossiper.gossipStates()
 	n.background.Go(n.Gossiper.gossipLoad)
 	n.background.Go(n.Reporter.logWaits)

@@ -71,7 +71,7 @@ func TestPartition(t *testing.T) {
 	})
 }
 
-// TestChangeWithoutNode checks that a schema change waits for a vanished node only until it is marked down.
+// TestChangeWithoutNode checks that a schema change waits for a vanished node only until that node is found to be silent.
 func TestChangeWithoutNode(t *testing.T) {
 	harness.Bubble(t, func(t *testing.T) {
 		nodes, networks := openRingWithNetworks(t, 3)
@@ -81,7 +81,7 @@ func TestChangeWithoutNode(t *testing.T) {
 		res, err := nodes[0].Schemas.ApplySchema(t.Context(), func(*schema.Snapshot, *schema.Env) (schema.Result, error) {
 			return schema.Result{Change: &schema.PutKeyspace{Name: "late", Replication: map[string]string{"class": "SimpleStrategy", "replication_factor": "1"}}}, nil
 		})
-		if err != nil || len(res.Warnings) > 0 || len(nodes[0].livePeers()) != 1 || time.Since(begun) > 8*time.Second {
+		if err != nil || len(res.Warnings) != len(nodes[0].livePeers())-1 || time.Since(begun) > 4*time.Second {
 			t.Errorf("%v, warnings %q after %v, when %v are up", err, res.Warnings, time.Since(begun), nodes[0].livePeers())
 		}
 		if nodes[1].Schema().Keyspaces.At("late") == nil {

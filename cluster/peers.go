@@ -63,7 +63,11 @@ type PeerOptions struct {
 	FullRepairInterval time.Duration
 	// NoSchedule stands for the setting auto_repair: false. Repairs then run only on request.
 	NoSchedule bool
-	Limits     messaging.Limits
+	// UnsyncedVotes stands for the setting sync_conditional_writes: false.
+	UnsyncedVotes bool
+	// ServeWhenSick stands for the setting refuse_clients_when_sick: false.
+	ServeWhenSick bool
+	Limits        messaging.Limits
 	// Compression and Encryption select the peers whose connections are compressed and encrypted. Encryption may be
 	// nil.
 	Compression messaging.Scope

@@ -53,6 +53,7 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 		_, _ = encryption.Status(recount) // after a failure, the last count is used
 	}
 	f.Encryption = rep.tableOps.encryption.Summary()
+	f.Fault, f.SickPeers = rep.health.ownFault(), rep.health.sickPeers()
 	f.Stuck = rep.replica.Stuck().Writes()
 	shortage := rep.engine.Stats().SSTableMemory.Shortage
 	f.MemoryLacking, f.MemoryRaise = shortage.Bytes, shortage.Raise

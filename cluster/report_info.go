@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -16,6 +17,7 @@ import (
 // reporter collects the state of a node's other parts, for nodetool, the system tables and the metrics. It changes nothing.
 type reporter struct {
 	*core
+	health   *healthService
 	proxy    *proxy
 	views    *viewBuilder
 	gossiper *gossipService
@@ -109,5 +111,5 @@ func (rep *reporter) Ready() error {
 	case !rep.gossiper.GossipRunning():
 		return errors.New("gossip is not running")
 	}
-	return rep.Healthy()
+	return cmp.Or(rep.Healthy(), rep.health.unready())
 }

@@ -123,6 +123,9 @@ func (in *Inspector) ask(ctx context.Context, x *ring.Node, question string, pat
 	if x.ID == in.rep.self.ID {
 		return in.answer(ctx, question)
 	}
+	if in.rep.health.isSick(x.Internode) {
+		patience = min(patience, vitalsTime)
+	}
 	var answer []byte
 	ended := make(chan error, 1)
 	in.rep.net.Call(x.Internode, messaging.Message{Verb: messaging.Inspect, To: x.ID, Body: []byte(question), Timeout: patience}, func(b []byte, err error) {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/metrics"
 	"github.com/helenusdb/helenus/cluster/system"
 	"github.com/helenusdb/helenus/cql/schema"
@@ -60,8 +59,7 @@ func diskMetrics(n *core) (all []metrics.Disk) {
 
 // nodeMetrics adds the metrics of the node as a whole. The names of these metrics are defined only here.
 func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
-	var hints int64
-	rep.hints.onHints(func(k *hint.Keeper) { hints, _ = k.Counts() })
+	hints, _ := rep.hints.counts()
 	m.Counter("storage_hints_total", "storage_totalhints_count", "Hints written.", hints)
 
 	statements := systemSource{rep}.Metrics()
@@ -90,6 +88,9 @@ func (rep *reporter) nodeMetrics(m *metrics.Node, engine *storage.EngineStats) {
 	m.Own("encryption_plain_files", "Files that are still plain although new files are encrypted.", int64(encryption.Plain))
 	m.Own("encryption_other_key_files", "Encrypted files that have another key than new files.", int64(encryption.OtherKeys))
 	m.Own("ready", "1 if the node serves clients.", metrics.One(rep.Ready() == nil))
+	m.Own("sick", "1 while this node's disk stalls, its links fail, or it falls behind the schema.", metrics.One(rep.health.ownFault() != ""))
+	m.Own("disk_stalled", "1 while this node's disk takes far too long for reads, writes or syncs.", metrics.One(rep.health.Suspect(rep.self)))
+	m.Own("sick_peers", "Other nodes that are up, but that requests avoid.", int64(len(rep.health.sickPeers())))
 	m.Own("writes_refused", "1 while a full disk or failing flushes stop writes.", metrics.One(engine.WritesRefused != nil))
 	m.Own("compaction_slowed_tables", "Tables whose writes are slowed because their compaction is behind.", int64(engine.TablesSlowed))
 	m.Own("compaction_write_delay_milliseconds_total", "Time that writes have waited because compaction was behind.", engine.WritesDelayed.Milliseconds())

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/helenusdb/helenus/cluster/admin"
-	"github.com/helenusdb/helenus/cluster/hint"
 	"github.com/helenusdb/helenus/cluster/messaging"
 )
 
@@ -77,7 +76,7 @@ func (rep *reporter) PoolStats() admin.PoolStats {
 		}
 	}
 	hints := admin.Pool{Name: "HintsDispatcher"}
-	rep.hints.onHints(func(k *hint.Keeper) { _, hints.Completed = k.Counts() })
+	_, hints.Completed = rep.hints.counts()
 	native := admin.Pool{Name: "Native-Transport-Requests"}
 	if f := rep.facts.Load().Requests; f != nil {
 		native.Active, native.Completed = f()

@@ -41,9 +41,11 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 		// If the disk fails, its free space is reported as 0.
 		v.DiskFree, _, _ = rep.opts.FS.Space(rep.opts.Dir)
 	}
-	rep.hints.onHints(func(k *hint.Keeper) {
-		v.Hints = sliceutil.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes })
-	})
+	if !rep.health.Suspect(rep.self) { // counting the hints writes them to the disk
+		rep.hints.onHints(func(k *hint.Keeper) {
+			v.Hints = sliceutil.Sum(k.Pending(), func(p hint.Pending) int64 { return p.Bytes })
+		})
+	}
 	// The error is ignored. It means that the node keeps its data only in memory, and so has no compactions.
 	v.Compactions, _ = rep.tableOps.CompactionStats()
 

@@ -22,6 +22,9 @@ func (rep *reporter) waits() []string {
 		return waits
 	}
 	waits = append(waits, rep.metadata().Waits(rep.alive)...)
+	if rep.health.Suspect(rep.self) { // the goroutine of the metadata log may wait for the disk
+		return waits
+	}
 	if w := rep.meta.Outvoted(rep.alive); w != "" {
 		waits = append(waits, w)
 	}

@@ -31,11 +31,14 @@ const (
 	catchUpTimeout = 5 * time.Second
 	// changeAgain is the longest delay before retrying a change that lost a race.
 	changeAgain = 20 * time.Millisecond
+	// sickPeerTime is how long a change waits for a sick peer. Such a peer refuses its clients once it finds that it lacks the change.
+	sickPeerTime = 300 * time.Millisecond
 )
 
 // schemaService proposes changes of the schema, and builds the indexes that they add.
 type schemaService struct {
 	*core
+	health *healthService
 	// indexes holds the index builds that no statement has waited for yet. It is a set, whose keys have the type *indexBuild.
 	indexes sync.Map
 }
@@ -44,6 +47,9 @@ type schemaService struct {
 // commits first. When ApplySchema returns, the change is visible on this node. The change is also visible on all other nodes that are up,
 // unless the result has a warning that says otherwise.
 func (ss *schemaService) ApplySchema(ctx context.Context, make func(*schema.Snapshot, *schema.Env) (schema.Result, error)) (schema.Result, error) {
+	if err := ss.health.schemaRefusal(); err != nil {
+		return schema.Result{}, err
+	}
 	var changing *schema.Table
 	res, err := ss.propose(ctx, func(s *schema.Snapshot, env *schema.Env) (schema.Result, error) {
 		res, err := make(s, env)
@@ -133,8 +139,17 @@ func (ss *schemaService) propose(ctx context.Context, make func(*schema.Snapshot
 
 // awaitPeers waits until all live peers have applied the metadata up to epoch. If some are late, it returns a warning that names them.
 func (ss *schemaService) awaitPeers(epoch uint64) (warnings []string) {
-	up := func(a netip.AddrPort) bool { return slices.Contains(ss.livePeers(), a) }
-	if late := ss.meta.Await(epoch, ss.livePeers(), ss.coord.Timeouts().Misc, up); len(late) > 0 {
+	var skipped []netip.AddrPort
+	begun := time.Now()
+	awaited := func(a netip.AddrPort) bool {
+		if ss.health.isSick(a) && time.Since(begun) >= sickPeerTime {
+			skipped = append(skipped, a)
+			return false
+		}
+		return slices.Contains(ss.livePeers(), a)
+	}
+	late := ss.meta.Await(epoch, ss.livePeers(), ss.coord.Timeouts().Misc, awaited)
+	if late = append(late, skipped...); len(late) > 0 {
 		return []string{fmt.Sprintf("The schema change is made, but was not seen by %v yet", late)}
 	}
 	return nil

@@ -151,7 +151,14 @@ func (n *Node) CutOff() { n.node.CutOff() }
 // Slow delays everything that clients and other nodes send to the node by d, from now on.
 func (n *Node) Slow(d time.Duration) { n.node.Slow(d) }
 
-// Heal undoes CutOff and Slow.
+// SlowLink delays everything that the other nodes send to the node by d, from now on. In a ring of three or more, a node whose link takes
+// over 200 ms counts as sick after a few seconds, and sends its clients to the other nodes.
+func (n *Node) SlowLink(d time.Duration) { n.node.SlowLink(d) }
+
+// SlowDisk delays each read, write and sync of the node's files by d, from now on. A node whose disk takes a second or more counts as sick.
+func (n *Node) SlowDisk(d time.Duration) { n.node.SlowDisk(d) }
+
+// Heal undoes CutOff, Slow, SlowLink and SlowDisk.
 func (n *Node) Heal() { n.node.Heal() }
 
 // output writes to a test's log until the test ends. It discards later output, because package testing does not allow logging after the

@@ -17,6 +17,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/tuning"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/arrivals"
 	"github.com/helenusdb/helenus/storage/cdc"
@@ -101,12 +102,12 @@ type Engine struct {
 	wakeCleaner chan struct{} // capacity 1
 	idle        idle          // belongs to the maintenance loop
 
-	locks [1024]sync.Mutex // partition locks, by hash (LockPartition)
+	locks [1024]longlock.Disk // partition locks, by hash (LockPartition)
 	// These are the partition locks for writes to tables with materialized views. They are separate from Engine.locks, because the caller
 	// of such a write may already hold a lock from Engine.locks.
-	bases [256]sync.Mutex
+	bases [256]longlock.Disk
 	// This mutex serialises SetSchema and Truncate, and guards the fields below. It is taken before the locks of table.Set.
-	change sync.Mutex
+	change longlock.Disk
 	// This field records the latest schema. During Replay it holds the schema of the node's previous run, or nil if that is unknown.
 	before *manifest.Run
 	// This is the generation number for the next schema.

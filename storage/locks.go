@@ -3,9 +3,9 @@ package storage
 import (
 	"hash/maphash"
 	"slices"
-	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 )
 
 // lockSeed seeds the hash that maps partitions to locks. It never changes.
@@ -27,7 +27,7 @@ func (e *Engine) LockPartition(t *schema.Table, key []byte) (unlock func()) {
 
 // lockInOrder acquires the locks with the given indexes. To avoid deadlock, it acquires each lock once, in ascending order. It sorts the
 // slice of indexes in place and keeps a reference to it.
-func lockInOrder(locks []sync.Mutex, stripes []int) (unlock func()) {
+func lockInOrder(locks []longlock.Disk, stripes []int) (unlock func()) {
 	slices.Sort(stripes)
 	stripes = slices.Compact(stripes)
 	for _, s := range stripes {

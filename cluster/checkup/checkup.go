@@ -57,6 +57,9 @@ type Facts struct {
 	// Clock is the node's warning about its own clock, or "".
 	Clock string `json:"clock"`
 
+	// Fault says why the node is sick, or is empty. SickPeers lists the other nodes that it has found to be sick.
+	Fault     string     `json:"fault,omitempty"`
+	SickPeers []SickPeer `json:"sick_peers,omitempty"`
 	// Schedule is the state of the node's repair scheduler: running, paused or off.
 	Schedule string `json:"schedule"`
 	// Unrepaired lists the keyspaces that have a range whose repair is overdue.
@@ -101,7 +104,7 @@ var checks = []struct {
 	ofNodes    bool
 	find       func(*Cluster) []admin.Finding
 }{
-	{"nodes", "All nodes are up and answer.", false, silentNodes},
+	{"nodes", "All nodes are up and answer.", false, func(c *Cluster) []admin.Finding { return append(sickNodes(c), silentNodes(c)...) }},
 	{"logins", "Clients must log in, and the first password is gone.", true, logins},
 	{"permissions", "Roles may do only what they are granted.", true, permissions},
 	{"node-port", "Strangers cannot join through the port for nodes.", true, openPorts},

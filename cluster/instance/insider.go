@@ -22,6 +22,7 @@ type Insider struct {
 
 func (t *nativeTransport) inside() *Insider {
 	o := t.options
+	o.Refusal = nil // these clients have no other node to turn to
 	o.Limits.RequestsPerSecond, o.Limits.IdleTimeout = 0, 0
 	if o.Auth != nil {
 		o.Auth = superuser(t.superuser)

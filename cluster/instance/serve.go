@@ -179,6 +179,7 @@ func (f *Options) listenForPeers(cfg *config.Config, own netip.AddrPort, log *sl
 		Dial: f.Dial, Batchlog: cfg.Internode.BatchlogStrategy, StableName: cfg.StableName, StayInDefaultRack: cfg.StayInDefaultRack,
 		JoinWithoutData: !cfg.AutoBootstrap, PhiConvictThreshold: cfg.PhiConvictThreshold, Hints: hintOptions(&cfg.Internode.Hints),
 		NoHintsFor: cfg.Internode.Hints.DisabledDCs, NoSchedule: !cfg.Internode.AutoRepair, StayOutside: !cfg.Streaming.JoinRing, EnterLater: true,
+		UnsyncedVotes: !cfg.Internode.SyncVotes, ServeWhenSick: !cfg.Internode.RefuseWhenSick,
 		FullRepairInterval: cmp.Or(cfg.Internode.FullRepairInterval, -1),
 	}
 	if err := connections(&cfg.Internode, p, log); err != nil {
@@ -315,7 +316,7 @@ func serveCQL(ctx context.Context, tasks *sync.WaitGroup, cfg *config.Config, f 
 	native.onlyV5.Store(!cfg.OlderProtocols)
 	native.options = server.Options{
 		OnlyV5: &native.onlyV5, History: &native.history, MirrorPayloads: f.MirrorPayloads,
-		Handler: sessions, FlushLog: node.FlushLog, Logger: native.log,
+		Handler: sessions, FlushLog: node.FlushLog, Refusal: node.Health.Refusal, Logger: native.log,
 		Limits: server.Limits{
 			MaxFrame: int(cfg.MaxFrameBytes), MaxBytes: b.requests, MaxLargeBytes: b.large, Memory: native.memory,
 			MaxConnections: max(cfg.MaxConnections, 0), MaxConnectionsPerAddress: max(cfg.MaxConnectionsPerIP, 0),

@@ -26,6 +26,7 @@ type Node struct {
 	budget  instance.Budget
 	ports   ports
 	dial    dialer.Func
+	disk    slowDisk
 	log     *slog.Logger
 
 	mu  longlock.Mutex     // guards the rest
@@ -78,7 +79,7 @@ func (x *Node) Start(ctx context.Context) error {
 		return nil
 	}
 	x.peers, x.clients = faultnet.New(x.dial), faultnet.New(x.dial)
-	x.options.Dial, x.options.Listen = x.peers.Dial, x.listen
+	x.options.Dial, x.options.Listen, x.options.Disk = x.peers.Dial, x.listen, x.disk.wrap
 	x.dead = new(atomic.Bool)
 	run, err := instance.Launch(ctx, x.cfg, &x.options, &x.budget, slog.New(mortal{x.log.Handler(), x.dead}))
 	if err != nil {
@@ -128,6 +129,7 @@ func (x *Node) killLocked() error {
 	x.dead.Store(true)
 	x.peers.Cut()
 	x.clients.Cut()
+	x.disk.set(0)
 	return run.Kill()
 }
 
@@ -150,20 +152,29 @@ func (x *Node) IsCutOff() (cut bool) {
 	return cut
 }
 
-// Slow delays everything that clients and peers send to the node by d.
+// Slow delays everything that clients and peers send to the node by d. The node goes on serving its clients, however slowly.
 func (x *Node) Slow(d time.Duration) {
 	x.with(func() {
 		x.peers.Slow(d)
 		x.clients.Slow(d)
+		x.run.Node.Health.KeepServing(d > 0)
 	})
 }
 
-// Heal undoes CutOff and Slow.
+// SlowLink delays everything that the other nodes send to the node by d. Clients still reach it quickly.
+func (x *Node) SlowLink(d time.Duration) { x.with(func() { x.peers.Slow(d) }) }
+
+// SlowDisk delays each read, write and sync of the node's files by d.
+func (x *Node) SlowDisk(d time.Duration) { x.disk.set(d) }
+
+// Heal undoes CutOff, Slow, SlowLink and SlowDisk.
 func (x *Node) Heal() {
+	x.disk.set(0)
 	x.with(func() {
 		x.peers.Slow(0)
 		x.clients.Slow(0)
 		x.peers.Plug()
+		x.run.Node.Health.KeepServing(false)
 	})
 }
 

@@ -48,7 +48,9 @@ type Options struct {
 	Hook func(node int, op vfs.Op, name string) error
 	// Network replaces the network of the machine, unless it is nil.
 	Network Network
-	Log     *slog.Logger
+	// WrapDial, unless nil, wraps the function with which a node connects to the other nodes.
+	WrapDial func(node int, dial dialer.Func) dialer.Func
+	Log      *slog.Logger
 }
 
 // Network is a network that a ring does not share with other programs, and that has all loopback addresses. Tests give one in memory.
@@ -168,6 +170,9 @@ func (r *Ring) grow(p ports) error {
 	}
 	if r.opts.Network != nil {
 		x.dial = r.opts.Network.Dial
+	}
+	if r.opts.WrapDial != nil {
+		x.dial = r.opts.WrapDial(number, x.dial)
 	}
 	if !r.opts.Alone {
 		x.log = x.log.With(slog.Int("node", number))

@@ -226,6 +226,11 @@ func (m *Messenger) enlist(c *inbound) bool {
 	c.p.mu.Lock()
 	old := c.p.from[c.hello.lane]
 	c.p.from[c.hello.lane] = c
+	// The same peer may have replaced a silent connection, on which it still hopes for answers. Only one such connection is kept.
+	if old != nil && old.host == c.host {
+		old.closeAt.Store(m.clock() + int64(lingerTime))
+		old, c.p.superseded[c.hello.lane] = c.p.superseded[c.hello.lane], old
+	}
 	c.p.mu.Unlock()
 	if old != nil {
 		old.hangUp()
@@ -245,6 +250,9 @@ func (m *Messenger) delist(c *inbound) {
 	}
 	c.p.mu.Lock()
 	c.p.past[c.hello.lane].merge(&c.total)
+	if c.p.superseded[c.hello.lane] == c {
+		c.p.superseded[c.hello.lane] = nil
+	}
 	if c.p.from[c.hello.lane] == c {
 		c.p.from[c.hello.lane] = nil
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/helenusdb/helenus/cql"
@@ -18,8 +19,10 @@ type inbound struct {
 	hello hello
 	// member is set if the peer belongs to this node's cluster.
 	member bool
-	r      reader
-	tasks  tasks
+	// closeAt, unless 0, is the time at which the connection ends because the peer has opened a newer one.
+	closeAt atomic.Int64
+	r       reader
+	tasks   tasks
 	// These are the statistics since the last call of inbound.flush. The next call adds them to inbound.total.
 	count InboundStats
 	now   int64 // a recent clock reading, for deadlines

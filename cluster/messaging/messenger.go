@@ -255,7 +255,8 @@ func (m *Messenger) tick() {
 		// This runs once a second.
 		if n%25 == 0 {
 			for _, c := range m.connections() {
-				if c.expire(now); !c.member && now-c.p.heard.Load() > int64(strangerTime) {
+				closeAt := c.closeAt.Load()
+				if c.expire(now); closeAt != 0 && now > closeAt || !c.member && now-c.p.heard.Load() > int64(strangerTime) {
 					c.hangUp()
 				}
 			}

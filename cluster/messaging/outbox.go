@@ -4,6 +4,8 @@ import (
 	"crypto/tls"
 	"net"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/longlock"
 )
 
 // link is a connection between two nodes after its handshake.
@@ -12,6 +14,8 @@ type link struct {
 	// host is the host id that the other end gave in the handshake.
 	host     [16]byte
 	compress bool // frames may be compressed, in both directions
+	// writing is held during a write, because a stateless request may overtake the lane's goroutine.
+	writing longlock.Mutex
 }
 
 // Close closes the connection without TLS's close_notify, which could block.
@@ -91,8 +95,13 @@ func (m *Messenger) write(c *link, batch []outgoing) (w written, err error) {
 	defer e.free()
 	flush := func() {
 		if b := e.bytes(); err == nil && len(b) > 0 {
-			if err = m.opts.FlushLog(); err == nil {
+			if len(batch) > 1 || !batch[0].verb.trait().stateless {
+				err = m.opts.FlushLog()
+			}
+			if err == nil {
+				c.writing.Lock()
 				_, err = c.Write(b)
+				c.writing.Unlock()
 			}
 			now = m.clock()
 		}

@@ -15,7 +15,9 @@ type peer struct {
 	m    *Messenger
 	addr netip.AddrPort
 	// This is the time at which data last came from the peer, as read from Messenger.clock. It is 0 if no data have come.
-	heard         atomic.Int64
+	heard atomic.Int64
+	// answered is the time at which data last came on a connection that this node has opened.
+	answered      atomic.Int64
 	send, receive reserve // byte budgets that the peer's queues share
 
 	mu     sync.Mutex // guards the rest
@@ -25,6 +27,9 @@ type peer struct {
 	lanes  [lanes]outbound
 	// This array holds the peer's newest inbound connection for each lane.
 	from [lanes]*inbound
+	// superseded holds the inbound connection before the newest one, which may still owe answers.
+	superseded [lanes]*inbound
+	progress   Progress
 	// This array holds the statistics of the inbound connections that have ended.
 	past [lanes]InboundStats
 }
@@ -45,6 +50,11 @@ type outbound struct {
 	wait    time.Duration // the reconnect backoff; 0 after a success
 	retryAt int64         // messages are refused until then
 	stats   OutboundStats
+	// silentSince is the time of the first request since the last data on this lane that the peer should have answered at once, or 0.
+	silentSince atomic.Int64
+	// replaced is the lane's previous connection while that stays open, and redialled is the time of the last attempt to replace one.
+	replaced  *link
+	redialled int64
 }
 
 // newPeer returns a peer without connections or calls.
@@ -88,6 +98,19 @@ func (p *peer) sendLocked(o *outgoing, done func(reply []byte, err error)) error
 		if o.id = p.calls.add(call{done, o.verb, lane, o.queued}, o.deadline); o.id == 0 {
 			return ErrOverload
 		}
+	}
+	if done != nil && o.verb.trait().pace == instant {
+		l.silentSince.CompareAndSwap(0, o.queued)
+	}
+	// The lane's goroutine may be waiting for a hung commit log, and the node must still be able to say so.
+	if c := l.conn; c != nil && o.verb.trait().stateless {
+		alone := []outgoing{*o}
+		p.m.running.Go(func() {
+			if _, err := p.m.write(c, alone); err != nil {
+				p.lose(lane, c)
+			}
+		})
+		return nil
 	}
 	if !l.push(o) {
 		if done != nil {
@@ -159,6 +182,7 @@ func (p *peer) connect(lane Lane) {
 	l.stats.ConnectionAttempts++
 	if err == nil && !p.closed {
 		l.conn = c
+		l.silentSince.Store(0)
 		p.retryLocked()
 		l.stats.SuccessfulConnectionAttempts++
 		p.m.running.Add(1)
@@ -206,6 +230,10 @@ func (p *peer) listen(lane Lane, c *link) {
 	err := r.fill()
 	for err == nil {
 		p.heard.Store(r.now)
+		p.answered.Store(r.now)
+		if silent := &p.lanes[lane].silentSince; silent.Load() != 0 {
+			silent.Store(0)
+		}
 		var m *message
 		for m, err = r.next(); m != nil; m, err = r.next() {
 			if m.kind == kindRequest {
@@ -226,6 +254,9 @@ func (p *peer) listen(lane Lane, c *link) {
 func (p *peer) answer(m *message, now int64, later *tasks) {
 	p.mu.Lock()
 	c, ok := p.calls.take(m.id)
+	if ok {
+		p.progress.noteAnswer(&c, now)
+	}
 	p.mu.Unlock()
 	// The reply came too late, or the call has already failed with ErrLost.
 	if !ok {
@@ -291,10 +322,14 @@ func (p *peer) end(id uint64, reply []byte, err error) {
 	}
 }
 
-// expire ends the calls that have expired.
+// expire ends the calls that have expired, and replaces the connections that have fallen silent.
 func (p *peer) expire(now int64) {
 	p.mu.Lock()
 	over := p.calls.expire(now, nil)
+	for i := range over {
+		p.progress.noteExpiry(&over[i], now)
+	}
+	p.redialSilentLocked(now)
 	p.mu.Unlock()
 	for i := range over {
 		over[i].done(nil, ErrTimeout)
@@ -306,6 +341,10 @@ func (p *peer) expire(now int64) {
 func (p *peer) traffic() (heard int64, waiting bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	// While a probe is unanswered, the peer's own requests prove nothing: the link may work in one direction only.
+	if p.lanes[Urgent].silentSince.Load() != 0 {
+		return p.answered.Load(), p.calls.count > 0
+	}
 	return p.heard.Load(), p.calls.count > 0
 }
 
@@ -327,8 +366,10 @@ func (p *peer) disconnect(is func(net.Conn) bool) {
 	p.mu.Lock()
 	var open []*link
 	for i := range p.lanes {
-		if c := p.lanes[i].conn; c != nil {
-			open = append(open, c)
+		for _, c := range [...]*link{p.lanes[i].conn, p.lanes[i].replaced} {
+			if c != nil {
+				open = append(open, c)
+			}
 		}
 	}
 	p.mu.Unlock()
@@ -360,6 +401,7 @@ func (p *peer) close() {
 func (p *peer) retire(now int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.progress.relax()
 	idle := p.calls.count == 0 && now-max(p.used, p.heard.Load()) > int64(forgetTime) && p.from == [lanes]*inbound{}
 	for i := range p.lanes {
 		idle = idle && p.lanes[i].conn == nil && !p.lanes[i].writing

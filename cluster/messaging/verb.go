@@ -27,6 +27,13 @@ const (
 	// ReadClock asks for the readings of a node's clocks. The package cluster/internal/clock handles it.
 	ReadClock Verb = 10
 
+	// The package cluster/internal/health handles these verbs, which are sent only while something is amiss.
+
+	// Probe tests the connection that carries data. The request and its answer are larger than a packet.
+	Probe Verb = 11
+	// Health exchanges what two nodes know of their own faults.
+	Health Verb = 12
+
 	// The package cluster/metadata handles these verbs of the metadata log.
 
 	// Discover asks which cluster the receiver belongs to.

@@ -26,11 +26,25 @@ type trait struct {
 	open bool // accepted from nodes outside the cluster too
 	// This flag is set if the messages of the verb may be handled in any order, and on several goroutines at once.
 	shared bool
+	pace   pace
+	// stateless is set if the messages reveal nothing that is in the commit log, so that they need not wait for Options.FlushLog.
+	stateless bool
 }
+
+// pace says how soon the answer to a verb is due.
+type pace uint8
+
+const (
+	unhurried pace = iota // the request may rightly take long
+	awaited               // a client's request waits for the answer
+	instant               // the peer answers without doing any work
+)
 
 // traits is the table of all verbs. Source: org.apache.cassandra.net.Verb.
 var traits = [...]trait{
-	Echo:         {name: "ECHO_REQ", lane: Urgent},
+	Echo:         {name: "ECHO_REQ", lane: Urgent, pace: instant},
+	Probe:        {name: "_PROBE", lane: Small, pace: instant},
+	Health:       {name: "_HEALTH", lane: Urgent, pace: instant, stateless: true},
 	GossipPacket: {name: "GOSSIP_PACKET", lane: Urgent},
 	GossipStream: {name: "GOSSIP_STREAM", lane: Urgent},
 	StateSyn:     {name: "GOSSIP_DIGEST_SYN", lane: Urgent},
@@ -49,35 +63,35 @@ var traits = [...]trait{
 	LogAwait:    {name: "TCM_CURRENT_EPOCH_REQ", lane: Urgent, open: true},
 	LogFetch:    {name: "TCM_FETCH_PEER_LOG_REQ", lane: Urgent},
 
-	Write:        {name: "MUTATION_REQ", lane: Small, shared: true},
-	Read:         {name: "READ_REQ", lane: Small, shared: true},
-	ReadRange:    {name: "RANGE_REQ", lane: Small},
-	ReadParts:    {name: "_READ_PARTS", lane: Small},
-	PaxosRead:    {name: "_PAXOS_READ", lane: Small},
-	ReadRepair:   {name: "READ_REPAIR_REQ", lane: Small},
-	CounterLead:  {name: "COUNTER_MUTATION_REQ", lane: Small},
+	Write:        {name: "MUTATION_REQ", lane: Small, shared: true, pace: awaited},
+	Read:         {name: "READ_REQ", lane: Small, shared: true, pace: awaited},
+	ReadRange:    {name: "RANGE_REQ", lane: Small, pace: awaited},
+	ReadParts:    {name: "_READ_PARTS", lane: Small, pace: awaited},
+	PaxosRead:    {name: "_PAXOS_READ", lane: Small, pace: awaited},
+	ReadRepair:   {name: "READ_REPAIR_REQ", lane: Small, pace: awaited},
+	CounterLead:  {name: "COUNTER_MUTATION_REQ", lane: Small, pace: awaited},
 	Hint:         {name: "HINT_REQ", lane: Small},
 	SiftedHint:   {name: "_SIFTED_HINT", lane: Small},
-	BatchStore:   {name: "BATCH_STORE_REQ", lane: Small},
+	BatchStore:   {name: "BATCH_STORE_REQ", lane: Small, pace: awaited},
 	BatchRemove:  {name: "BATCH_REMOVE_REQ", lane: Small},
 	Truncate:     {name: "TRUNCATE_REQ", lane: Urgent},
 	TruncateStep: {name: "_TRUNCATE_STEP", lane: Urgent},
-	PaxosPrepare: {name: "PAXOS2_PREPARE_REQ", lane: Small},
-	PaxosPropose: {name: "PAXOS2_PROPOSE_REQ", lane: Small},
-	PaxosCommit:  {name: "PAXOS_COMMIT_REQ", lane: Small},
+	PaxosPrepare: {name: "PAXOS2_PREPARE_REQ", lane: Small, pace: awaited},
+	PaxosPropose: {name: "PAXOS2_PROPOSE_REQ", lane: Small, pace: awaited},
+	PaxosCommit:  {name: "PAXOS_COMMIT_REQ", lane: Small, pace: awaited},
 	Compare:      {name: "VALIDATION_REQ", lane: Small},
 	RepairNote:   {name: "FINALIZE_COMMIT_MSG", lane: Small},
 	TraceEvents:  {name: "_TRACE", lane: Small},
 
-	Relay:   {name: "_RELAY", lane: Small},
+	Relay:   {name: "_RELAY", lane: Small, pace: awaited},
 	Relayed: {name: "_RELAYED", lane: Small},
 	Survey:  {name: "_SURVEY", lane: Small},
 
 	Migration: {name: "_MIGRATION", lane: Urgent},
 
 	TransactionPrepare: {name: "_TRANSACTION_PREPARE", lane: Small},
-	TransactionAccept:  {name: "_TRANSACTION_ACCEPT", lane: Small},
-	TransactionCommit:  {name: "_TRANSACTION_COMMIT", lane: Small},
+	TransactionAccept:  {name: "_TRANSACTION_ACCEPT", lane: Small, pace: awaited},
+	TransactionCommit:  {name: "_TRANSACTION_COMMIT", lane: Small, pace: awaited},
 	TransactionFinish:  {name: "_TRANSACTION_FINISH", lane: Small, late: true},
 	TransactionOrder:   {name: "_TRANSACTION_ORDER", lane: Small},
 	TransactionNewest:  {name: "_TRANSACTION_NEWEST", lane: Small},

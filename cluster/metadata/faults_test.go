@@ -12,7 +12,7 @@ import (
 	"github.com/helenusdb/helenus/internal/testutil/simulator"
 )
 
-// TestFaults creates keyspaces, tables and columns through all nodes while nodes crash, pause and are partitioned. Soon
+// TestFaults creates keyspaces, tables and columns through all nodes while nodes crash, pause, get sick and are partitioned. Soon
 // after the faults end, every node must have every acknowledged change, ids must be unique, and the number of voters
 // must be right. At all times, nodes at the same epoch must have the same state. Every other seed uses small limits,
 // large changes and a slow network.
@@ -80,6 +80,9 @@ func faults(t *testing.T, seed uint64) (trace uint64, acknowledged int) {
 	}
 	for at := time.Duration(0); at < time.Minute; at += time.Duration(random.IntN(4000)) * time.Millisecond {
 		w.After(at, func() { r.fault(random.IntN(7), r.nodes[random.IntN(len(r.nodes))]) })
+	}
+	if simulator.SickSeed(seed) {
+		w.SickenHosts(time.Minute)
 	}
 	if seed%3 == 0 {
 		r.restless(time.Minute)

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"path"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/raft/v3"
@@ -112,6 +113,9 @@ type Machine struct {
 	// election starts when the count reaches the timeout.
 	quiet, patience int
 	ticking         bool
+	// inContact is true if the leader, or a follower of this leader, has been heard since the last tick.
+	inContact  bool
+	leadership atomic.Pointer[leadership]
 	// lastSeen counts the ticks since each member's last message. The leader keeps these counts.
 	lastSeen map[uint64]int
 	// This is the highest log index that may contain a change of the Raft membership. The next such change must wait until that index is

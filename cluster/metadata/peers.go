@@ -144,8 +144,10 @@ func (m *Machine) take(from netip.AddrPort, b []byte) (err error) {
 	switch msg.GetType() {
 	case raftpb.MsgApp, raftpb.MsgHeartbeat, raftpb.MsgSnap:
 		if msg.GetTerm() >= m.disk.hard.GetTerm() {
-			m.quiet = 0
+			m.quiet, m.inContact = 0, true
 		}
+	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
+		m.inContact = m.inContact || m.leader == m.id
 	}
 	m.step(m.node.Step(msg))
 	return nil
@@ -206,6 +208,7 @@ func (m *Machine) startTicking() {
 
 func (m *Machine) tick() {
 	m.ticking = false
+	m.noteLeadership()
 	if m.silent() || m.Stalled() != nil {
 		m.startTicking()
 		return

@@ -220,6 +220,8 @@ func TestDemo(t *testing.T) {
 		t.Error("a node that is cut off writes at QUORUM")
 	}
 	d.say("add", "heal first")
+	d.say("slowdisk 2", "The disk of node 2 is slow")
+	d.say("slowlink 2", "The link of node 2 is slow")
 	d.say("heal", "can reach each other")
 	d.awaitStatus("node 1", "up, reaches 2 and 4")
 	d.say("USE shop;\nkill 1", "Node 1 is dead.")

@@ -22,7 +22,9 @@ const demoHelp = `  kill N        end node N without a word to anybody, as when 
   add           start one more node, which takes over its share of the data
   remove N      let node N give its data to the others and leave
   partition N   cut node N off from the other nodes, but not from its clients
-  heal          let all nodes reach each other again
+  slowdisk N    let each read, write and sync of node N's disk take a second
+  slowlink N    let the messages of other nodes take a second to reach node N
+  heal          let all nodes reach each other again, with quick disks and links
   status        which nodes run, and whom each of them can reach
   quit          end the demo
 CQL and the commands of cqlsh go to the first node that runs: SELECT * FROM shop.items;
@@ -36,7 +38,7 @@ const demoPatience = time.Minute
 func (d *demo) obey(ctx context.Context, in io.Reader, out io.Writer) error {
 	host, port, _ := net.SplitHostPort(d.ring.Nodes[0].Address().String())
 	shell := cqlsh.Embedded{
-		Name: "demo", Connect: d.connect, Client: d.login, Host: host, Port: port, Words: strings.Fields("ADD HEAL KILL PARTITION REMOVE REVIVE STATUS"),
+		Name: "demo", Connect: d.connect, Client: d.login, Host: host, Port: port, Words: strings.Fields("ADD HEAL KILL PARTITION REMOVE REVIVE SLOWDISK SLOWLINK STATUS"),
 		Command: func(ctx context.Context, line string) bool {
 			words := strings.Fields(strings.ToLower(strings.ReplaceAll(line, ";", " ")))
 			if len(words) == 0 || cqlsh.BeginsStatement(line) && !slices.Equal(words, []string{"help"}) {
@@ -99,7 +101,7 @@ func (d *demo) command(ctx context.Context, out io.Writer, words []string) {
 		if err != nil {
 			fmt.Fprintln(out, err)
 		}
-	case "kill", "revive", "partition":
+	case "kill", "revive", "partition", "slowdisk", "slowlink":
 		x, err := d.find(words)
 		if err == nil {
 			err = injectFault(ctx, out, x, words[0])
@@ -173,6 +175,12 @@ func injectFault(ctx context.Context, out io.Writer, x *localring.Node, what str
 			return err
 		}
 		fmt.Fprintf(out, "Node %d is back at %s.\n", x.Number, x.Address())
+	case "slowdisk":
+		x.SlowDisk(time.Second)
+		fmt.Fprintf(out, "The disk of node %d is slow. Once the node has used it, requests avoid the node, and nodetool checkup says why.\n", x.Number)
+	case "slowlink":
+		x.SlowLink(time.Second)
+		fmt.Fprintf(out, "The link of node %d is slow. In some seconds requests avoid the node, and nodetool checkup says why.\n", x.Number)
 	case "partition":
 		x.CutOff()
 		fmt.Fprintf(out, "Node %d is cut off from the others, which notice in some seconds. Clients still reach it at %s.\n", x.Number, x.Address())

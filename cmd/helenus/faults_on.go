@@ -7,11 +7,11 @@ import (
 	"github.com/helenusdb/helenus/internal/testutil/faults"
 )
 
-// takeFaults lets the parent process make the node's clock and disk fail.
+// takeFaults lets the parent process make the node's clock, disk and links fail.
 func takeFaults(o *instance.Options) error {
 	m, err := faults.FromEnvironment()
 	if m != nil {
-		o.Wall, o.Disk = m.Wall, m.Disk
+		o.Wall, o.Disk, o.Dial = m.Wall, m.Disk, m.Dialer()
 	}
 	return err
 }

@@ -67,7 +67,8 @@ var allowedImports = map[string]string{
 		"internal/workers planner/exec storage storage/archive storage/arrivals storage/cdc storage/compaction storage/disks " +
 		"storage/folder storage/format storage/manifest storage/request storage/reserve storage/row storage/sampler " +
 		"storage/snapshot storage/sstable storage/table storage/transfer storage/vfs cluster/internal/atrest storage/crypt " +
-		"cluster/feed storage/notice",
+		"cluster/feed storage/notice cluster/internal/health storage/stall",
+	"cluster/internal/health": "cluster/messaging cql storage/stall",
 	"cluster/feed": "cluster/admin cluster/feed/envelope cluster/internal/coordinator cluster/messaging cluster/metadata cluster/ring cql internal/redact " +
 		"cql/schema cql/types storage/answer storage/merge storage/notice storage/request storage/row",
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
@@ -162,6 +163,7 @@ var allowedImports = map[string]string{
 	"storage/notice":                "cql/schema storage/commitlog storage/format storage/request storage/row storage/vfs",
 	"storage/disks":                 "storage/sstable storage/vfs",
 	"storage/crypt":                 "storage/vfs",
+	"storage/stall":                 "storage/vfs",
 	"storage/reserve":               "storage/vfs",
 	"storage/sampler":               "cql/schema",
 	"storage/answer":                "cql/schema cql/token storage/merge storage/request storage/row",
@@ -211,9 +213,10 @@ var allowedImports = map[string]string{
 	"internal/sliceutil":             "",
 	"internal/socket":                "",
 	"internal/testutil/cputime":      "",
-	"internal/testutil/faults":       "storage/vfs",
+	"internal/testutil/faults":       "internal/testutil/sicknet storage/vfs",
 	"internal/testutil/linearizable": "",
 	"internal/testutil/serializable": "",
+	"internal/testutil/sicknet":      "",
 	"internal/testutil/simulator":    "internal/harness cluster/messaging storage/vfs",
 	"internal/testutil/spareport":    "",
 	"internal/textfile":              "",

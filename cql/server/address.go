@@ -30,7 +30,9 @@ func (a *address) enter(done <-chan struct{}) bool {
 // leaveHandshake releases the connection's handshake slot, once. The connection's goroutine calls it when the client is
 // READY or the connection ends.
 func (c *Conn) leaveHandshake() {
-	if c.seated {
+	if c.unadmitted {
+		c.srv.leave(c)
+	} else if c.seated {
 		c.seated = false
 		<-c.group.slots
 		c.srv.leave(c)

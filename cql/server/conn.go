@@ -17,6 +17,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/wire"
+	"github.com/helenusdb/helenus/internal/longlock"
 )
 
 // stage is the stage of a connection's handshake.
@@ -107,9 +108,13 @@ type Conn struct {
 	crowded bool
 	ahead   *ahead // nil unless requests are being shared
 
-	wmu   sync.Mutex // held while writing to the socket; taken before mu
-	iov   net.Buffers
-	spare []*wire.Output // guarded by wmu
+	// unadmitted is true if the connection has bypassed the limit on handshakes. It may be refused, but never served.
+	unadmitted bool
+
+	socket sync.Mutex    // held while writing to the socket; taken after wmu
+	wmu    longlock.Disk // held while answers wait for the commit log and are written; taken before mu
+	iov    net.Buffers
+	spare  []*wire.Output // guarded by wmu
 	// This field is how many bytes of the current socket write count against Limits.Memory. It is guarded by wmu.
 	writing int64
 
@@ -199,7 +204,10 @@ func (c *Conn) Close() {
 
 // serve is the connection's first goroutine.
 func (c *Conn) serve() {
-	if c.seated = c.group.enter(c.ctx.Done()); !c.seated {
+	// Handshakes that hang on a sick node may hold all places. A connection that will only be refused needs none.
+	if c.srv.refusal() != nil {
+		c.unadmitted = true
+	} else if c.seated = c.group.enter(c.ctx.Done()); !c.seated {
 		c.srv.leave(c)
 		c.end(false)
 		return

@@ -11,6 +11,9 @@ import (
 
 // This method handles one message, and reports whether the calling goroutine should go on with the next message.
 func (c *Conn) dispatch(e *wire.Envelope) bool {
+	if err := c.srv.refusal(); err != nil && c.turnAway(e, err) {
+		return c.ctx.Err() == nil
+	}
 	if stage(c.stage.Load()) != stageReady {
 		return c.handshake(e)
 	}

@@ -8,6 +8,9 @@ import (
 // handshake handles a message before READY. Source: ServerConnection.validateNewMessage, StartupMessage.execute,
 // AuthResponse.execute.
 func (c *Conn) handshake(e *wire.Envelope) bool {
+	if c.unadmitted {
+		return false
+	}
 	if c.early++; c.early > maxEarlyMessages {
 		return c.fault(&wire.Fault{Err: cql.Protocolf("Too many messages before STARTUP"), Stream: e.Stream, Version: e.Version,
 			Close: true})

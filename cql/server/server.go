@@ -42,6 +42,8 @@ type Options struct {
 	// FlushLog, unless nil, is called before any answer is sent. It must make sure that the writes which the answers acknowledge would
 	// survive a kill of the process. If it returns an error, the connection is closed and the answers are not sent.
 	FlushLog func() error
+	// Refusal, unless nil, is called for each message. If it returns an error, the client gets that error, and the handler is not called.
+	Refusal func() error
 	// Logger receives messages about connections; nil discards them.
 	Logger *slog.Logger
 }
@@ -52,6 +54,7 @@ type Server struct {
 	auth     Authenticator
 	mirror   bool
 	flushLog func() error
+	refusal  func() error
 	limits   Limits
 	onlyV5   *atomic.Bool
 	history  *History
@@ -95,12 +98,15 @@ var ErrClosed = errors.New("server closed")
 // New returns a server without listeners.
 func New(o Options) *Server {
 	s := &Server{
-		handler: o.Handler, auth: o.Auth, mirror: o.MirrorPayloads, flushLog: o.FlushLog, limits: o.Limits.withDefaults(), log: o.Logger,
+		handler: o.Handler, auth: o.Auth, mirror: o.MirrorPayloads, flushLog: o.FlushLog, refusal: o.Refusal, limits: o.Limits.withDefaults(), log: o.Logger,
 		listeners: make(map[net.Listener]struct{}), conns: make(map[*Conn]struct{}), places: make(map[*Conn]*list.Element),
 		addresses: make(map[netip.Addr]*address), done: make(chan struct{}), ended: make(chan struct{}),
 	}
 	s.onlyV5, s.history = cmp.Or(o.OnlyV5, new(atomic.Bool)), cmp.Or(o.History, new(History))
 	s.log = cmp.Or(s.log, slog.New(slog.DiscardHandler))
+	if s.refusal == nil {
+		s.refusal = func() error { return nil }
+	}
 	if s.flushLog == nil {
 		s.flushLog = func() error { return nil }
 	}

@@ -210,11 +210,12 @@ func (c *Conn) write(queue []*wire.Output, last *wire.Output) bool {
 	}
 	ok := c.ctx.Err() == nil && c.srv.flushLog() == nil
 	if ok {
-		if len(queue) == 1 {
+		if c.socket.Lock(); len(queue) == 1 {
 			ok = c.writeBytes(queue[0].Bytes())
 		} else {
 			ok = c.writeAll(queue)
 		}
+		c.socket.Unlock()
 	}
 	for i, out := range queue {
 		putOutput(out)

@@ -64,16 +64,19 @@ func (c *cache[V]) get(ctx context.Context, name string) (*V, error) {
 	return c.reload(context.WithoutCancel(ctx), name)
 }
 
-// reload reads an entry. Concurrent callers share the read.
+// reload reads an entry. Callers within the same second share the read. Later ones do not, because that read may hang on a sick disk.
 func (c *cache[V]) reload(ctx context.Context, name string) (*V, error) {
 	epoch := c.epoch.Load()
-	v, err, _ := c.loading.Do(fmt.Sprint(epoch, "/", name), func() (any, error) {
+	v, err, _ := c.loading.Do(fmt.Sprint(epoch, "/", time.Now().Unix(), "/", name), func() (any, error) {
 		began := time.Now()
 		v, err := c.load(ctx, name)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if err != nil || c.epoch.Load() != epoch {
 			return v, err
+		}
+		if newer, ok := c.entries.Load(name); ok && newer.(*entry[V]).read.After(began) {
+			return v, nil
 		}
 		if v == nil {
 			c.remove(name)

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -234,9 +235,20 @@ func (r *rights) check(n auth.Need) error {
 	return nil
 }
 
-// This function returns the error for a role whose permissions cannot be read. Such a role is denied everything.
+// unreadable returns the error for a role whose permissions cannot be read. Such a role is denied everything. If this node merely cannot
+// reach the replicas of system_auth, another node may, so the error is one that drivers retry there. Deviation: Cassandra always answers
+// Unauthorized.
 func unreadable(err error) error {
-	return cql.Unauthorizedf("Unable to perform authorization of permissions: %s", err)
+	denied := cql.Unauthorizedf("Unable to perform authorization of permissions: %s", err)
+	if cause, ok := errors.AsType[*cql.Error](err); ok {
+		switch cause.Code {
+		case cql.CodeUnavailable:
+			denied.Code, denied.Detail = cause.Code, cause.Detail
+		case cql.CodeReadTimeout, cql.CodeOverloaded:
+			denied.Code = cql.CodeOverloaded
+		}
+	}
+	return denied
 }
 
 // Superuser reports whether a role is a superuser or a member of one. It is false if the role cannot be read.

@@ -8,8 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"sync"
 
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -39,7 +39,7 @@ const (
 
 // Journal is a durable log of few, small records. Methods are safe for concurrent use.
 type Journal struct {
-	mu      sync.Mutex // guards the rest
+	mu      longlock.Disk // guards the rest
 	file    vfs.File
 	end     int64
 	version format.Version

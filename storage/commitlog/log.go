@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -130,7 +131,7 @@ type Log struct {
 	closing bool
 	err     error // the reason why appends fail
 
-	releasing sync.Mutex    // held by Release; taken before mu
+	releasing longlock.Disk // held by Release; taken before mu
 	kick      chan struct{} // capacity 1: wakes the syncer
 	rolled    chan struct{} // capacity 1: wakes the goroutine that prepares segments
 	done      sync.WaitGroup
@@ -140,10 +141,10 @@ type Log struct {
 	last, written atomic.Uint64
 	flushers      flushers
 
-	writing sync.Mutex // held while writing records; guards the fields below; taken before mu
-	file    file       // the segment being written
-	ended   []file     // earlier segments that are not synced yet, oldest first
-	past    []part     // a list whose records were written; its memory is reused
+	writing longlock.Disk // held while writing records; guards the fields below; taken before mu
+	file    file          // the segment being written
+	ended   []file        // earlier segments that are not synced yet, oldest first
+	past    []part        // a list whose records were written; its memory is reused
 
 	// The following fields belong to the goroutine that syncs the log. The field "taken" is the sequence number of the oldest record that
 	// this goroutine has not seen yet. The field "crowd" estimates the number of concurrent writers. The estimate is the number of records

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"path"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/compaction"
 	"github.com/helenusdb/helenus/storage/format"
@@ -28,7 +28,7 @@ type History struct {
 	now    func() time.Time
 	report func(err error, doing string)
 
-	mu      sync.Mutex // guards the rest
+	mu      longlock.Disk // guards the rest
 	read    bool
 	journal *commitlog.Journal // nil before it is loaded, and after a failure
 	entries []compaction.Entry // oldest first

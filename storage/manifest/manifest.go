@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -29,7 +30,7 @@ type Manifest struct {
 	name   string
 	folder *format.Folder
 	// This mutex is held while the file is written. Take it before mu.
-	writing sync.Mutex
+	writing longlock.Disk
 	journal *commitlog.Journal // nil after a failure
 	content int64              // bytes of the state when it was last encoded
 	mu      sync.Mutex

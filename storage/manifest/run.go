@@ -7,10 +7,10 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/immutable"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/commitlog"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/row"
@@ -173,7 +173,7 @@ type RunJournal struct {
 	FS  vfs.FS
 	Dir string // the engine's folder
 
-	mu      sync.Mutex         // guards the rest
+	mu      longlock.Disk      // guards the rest
 	run     *Run               // nil before the first record
 	journal *commitlog.Journal // nil before the first record, and after a failure
 	// truncation is the last truncation. It is written first whenever the journal is rewritten.

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"maps"
 	"path"
-	"sync"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/row"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -26,7 +26,7 @@ type TTLs struct {
 	// These flags are true if the file was missing, or damaged, when it was opened.
 	missing, damaged bool
 
-	mu    sync.Mutex // guards saved and the file
+	mu    longlock.Disk // guards saved and the file
 	saved map[schema.UUID]int32
 }
 

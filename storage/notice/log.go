@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/internal/wake"
 	"github.com/helenusdb/helenus/storage/request"
@@ -40,7 +41,7 @@ type Log struct {
 	// Due receives a value when there are new feeds, and when a checkpoint should move notices out of memory.
 	Due chan struct{}
 
-	saving sync.Mutex // guards the files and the fields below, and is held while the set of queues changes; taken before the lock of a queue
+	saving longlock.Disk // guards the files and the fields below, and is held while the set of queues changes; taken before the lock of a queue
 	// covered is the sequence number of the commit log up to which the files have all notices.
 	covered uint64
 	// hasFiles is true if the folder has a state, and savedQueues is the number of queues in that state.

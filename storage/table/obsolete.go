@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/helenusdb/helenus/internal/invariant"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/background"
 	"github.com/helenusdb/helenus/storage/manifest"
@@ -20,8 +21,8 @@ type obsoleteFiles struct {
 	bg       *background.Group
 	wake     func() // asks for a call of DeleteObsolete
 
-	deleteMu sync.Mutex // held while files are removed, so that a caller of DeleteObsolete finds them gone
-	mu       sync.Mutex // guards files
+	deleteMu longlock.Disk // held while files are removed, so that a caller of DeleteObsolete finds them gone
+	mu       sync.Mutex    // guards files
 	files    []*File
 }
 

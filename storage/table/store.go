@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/attached"
 	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/internal/cache"
@@ -32,7 +33,7 @@ type Store struct {
 	mu    sync.Mutex // held while state is replaced
 	// The lock "publishing" is held while the store's set of SSTables changes. The change is made first in the manifest, and then in the
 	// store's State.
-	publishing sync.Mutex
+	publishing longlock.Disk
 	gone       atomic.Bool // the table was dropped
 	release    func()      // called to allow the removal of the table's folder
 	unlisted   atomic.Bool // the schema lacks the table, but no DROP is known

@@ -155,6 +155,7 @@ func Default() *Config {
 		ListenAddress: "127.0.0.1", RPCAddress: "127.0.0.1", NativePort: 9042, StoragePort: 7000, AutoBootstrap: true, PhiConvictThreshold: 8,
 		Internode: Internode{
 			Compression: "dc", BatchlogStrategy: "dynamic_remote", Hints: Hints{Enabled: true, Throttle: 1 << 20}, AutoRepair: true,
+			SyncVotes: true, RefuseWhenSick: true,
 			FullRepairInterval: cluster.DefaultFullRepair,
 		},
 		Streaming: defaultStreaming,

@@ -24,7 +24,8 @@ type Internode struct {
 	SecretOptional                                  bool // nodes without the secret are accepted too
 	Hints                                           Hints
 	BatchlogStrategy                                string
-	AutoRepair                                      bool          // nodes schedule their own repairs
+	AutoRepair                                      bool // nodes schedule their own repairs
+	SyncVotes, RefuseWhenSick                       bool
 	FullRepairInterval                              time.Duration // auto_repair_full_interval
 }
 
@@ -59,6 +60,8 @@ var internodeSettings = []setting{
 		func(c *Config) *time.Duration { return &c.Internode.UserTimeout }),
 	choice("batchlog_endpoint_strategy", func(c *Config) *string { return &c.Internode.BatchlogStrategy }, "",
 		"random_remote", "prefer_local", "dynamic_remote", "dynamic"),
+	truth("sync_conditional_writes", func(c *Config) *bool { return &c.Internode.SyncVotes }),
+	truth("refuse_clients_when_sick", func(c *Config) *bool { return &c.Internode.RefuseWhenSick }),
 	truth("hinted_handoff_enabled", func(c *Config) *bool { return &c.Internode.Hints.Enabled }),
 	{name: "hinted_handoff_disabled_datacenters", set: func(c *Config, v *yaml.Node, _ bool) error {
 		dcs, err := words(v)

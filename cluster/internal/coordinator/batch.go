@@ -11,6 +11,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -44,8 +45,8 @@ func (c *Coordinator) StartLogged(ms []request.Mutation, cl cql.Consistency, don
 	}
 	ms = request.Clone(ms)
 	made := c.made()
-	b := &batch{c: c, id: c.newID(), keepers: keepers, spares: spares, acks: newCount(level, len(keepers), len(keepers)+len(spares))}
-	b.store(request.EncodeMutations(nil, ms), func(err error) {
+	b := &batch{c: c, id: c.newID()}
+	b.store(request.EncodeMutations(nil, ms), keepers, spares, level, func(err error) {
 		if err != nil {
 			done(err)
 			return
@@ -80,7 +81,7 @@ func (c *Coordinator) writeAll(ms []request.Mutation, cl cql.Consistency, made t
 // level for storing the batch. In a data center of one or two nodes, all nodes are chosen, whether they are up or down. In a larger data
 // center the BatchlogStrategy chooses two other live nodes.
 //
-// The result "spares" lists the nodes to ask if a keeper refuses the batch: the remaining live nodes, followed by this node.
+// The result "spares" lists the nodes to ask if a keeper fails or is silent: the remaining live nodes, followed by this node.
 func (c *Coordinator) keepers(t *ring.Topology, cl cql.Consistency) (keepers, spares []*ring.Node, _ cql.Consistency, _ error) {
 	var here, near, far []*ring.Node
 	for _, n := range t.Nodes() {
@@ -176,79 +177,60 @@ type batch struct {
 	id   schema.UUID
 	body []byte // the id and the mutations
 
-	mu      sync.Mutex   // guards the rest
-	keepers []*ring.Node // the nodes that were asked
-	// If a node refuses to store the batch, the next node in this list is asked instead.
-	spares []*ring.Node
-	acks   *Acks
-	// This counts the nodes that were asked to store the batch, and whose results are still missing.
-	left int
-	done func(error) // nil once it was called
+	keepers []*ring.Node
+
+	mu   sync.Mutex // guards acks
+	acks *Acks
 }
 
-// This method sends the batch to the nodes that keep it in their batch logs. It calls "done" when enough of those nodes have stored the
-// batch, or when the attempt has failed.
-func (b *batch) store(record []byte, done func(error)) {
-	b.left, b.done, b.body = len(b.keepers), done, append(b.id[:], record...)
-	for _, n := range b.keepers {
-		b.ask(n)
+// store sends the batch to the nodes that keep it in their batch logs. It calls "done" when as many nodes have stored the batch as there
+// are keepers, or when the attempt has failed. Suspected nodes are asked last.
+func (b *batch) store(record []byte, keepers, spares []*ring.Node, level cql.Consistency, done func(error)) {
+	nodes := slices.Concat(keepers, spares)
+	if suspects := sliceutil.Filter(nodes, b.c.Suspect); suspects != nil {
+		nodes = append(slices.DeleteFunc(nodes, func(n *ring.Node) bool { return slices.Contains(suspects, n) }), suspects...)
 	}
+	b.body, b.acks = append(b.id[:], record...), newCount(level, len(keepers), len(nodes))
+	(&kOfN{c: b.c, nodes: nodes, need: len(keepers), patient: true, ask: b.ask, done: func(met bool, asked []*ring.Node) {
+		switch b.keepers = asked; {
+		case met:
+			done(nil)
+		case b.acks.Status() == Failed:
+			done(b.acks.WriteFailure(cql.WriteBatchLog))
+		default:
+			done(b.acks.WriteTimeout(cql.WriteBatchLog))
+		}
+	}}).start()
 }
 
 // ask asks one node to store the batch in its batch log.
-func (b *batch) ask(n *ring.Node) {
-	if b.c.isSelf(n) {
-		b.end(n, b.c.local.KeepBatch(b.id, b.body[len(b.id):]))
+func (b *batch) ask(n *ring.Node, done func(error)) {
+	end := func(err error) {
+		if b.mu.Lock(); err == nil {
+			b.acks.Ack(n)
+		} else if !isSilent(err) {
+			b.acks.Fail(n, failure(n, err))
+		}
+		b.mu.Unlock()
+		done(err)
+	}
+	if b.c.inline(n) {
+		end(b.c.local.KeepBatch(b.id, b.body[len(b.id):]))
 		return
 	}
 	m := messaging.Message{Verb: messaging.BatchStore, Body: b.body, Timeout: b.c.timeouts.Load().Write}
 	begun := b.c.clock.Now()
 	b.c.call(n, m, func(_ []byte, err error) {
 		b.c.speeds.add(n, b.c.clock.Now().Sub(begun), err)
-		b.end(n, err)
+		end(err)
 	})
-}
-
-// This method records a node's answer to the request to store the batch. If the node has refused, a spare node is asked instead.
-func (b *batch) end(n *ring.Node, err error) {
-	b.mu.Lock()
-	b.left--
-	switch {
-	case err == nil:
-		b.acks.Ack(n)
-	case !isSilent(err):
-		b.acks.Fail(n, failure(n, err))
-	}
-	if isRefusal(err) && b.done != nil && len(b.spares) > 0 {
-		spare := b.spares[0]
-		b.keepers, b.spares, b.left = append(b.keepers, spare), b.spares[1:], b.left+1
-		b.mu.Unlock()
-		b.ask(spare)
-		return
-	}
-	done := b.done
-	status := b.acks.Status()
-	if done == nil || status == Waiting && b.left > 0 {
-		b.mu.Unlock()
-		return
-	}
-	b.done = nil
-	b.mu.Unlock()
-	switch status {
-	case Met:
-		done(nil)
-	case Failed:
-		done(b.acks.WriteFailure(cql.WriteBatchLog))
-	default:
-		done(b.acks.WriteTimeout(cql.WriteBatchLog))
-	}
 }
 
 // This method asks the nodes that store the batch to delete it, because the batch has been applied. No lock is needed, because b.keepers
 // no longer changes at this point.
 func (b *batch) remove() {
 	for _, n := range b.keepers {
-		if b.c.isSelf(n) {
+		if b.c.inline(n) {
 			_ = b.c.local.DropBatch(b.id) // on failure the batch is replayed, which is harmless
 			continue
 		}

@@ -49,11 +49,11 @@ type block struct {
 	levels bool
 	failed atomic.Pointer[ReplicaError]
 
-	mu    sync.Mutex // guards the rest
-	acks  *Acks
-	asked []contact // asked[i] belongs to replicas[i]
-	stop  func()    // stops the speculative retry timer; may be nil
-	done  func(*answer.Answer, error)
+	mu          sync.Mutex // guards the rest
+	acks        *Acks
+	asked       []contact // asked[i] belongs to replicas[i]
+	speculation speculation
+	done        func(*answer.Answer, error)
 
 	// The arrays "three" and "two" provide the storage for the slices "replicas" and "asked". They save allocations at the usual
 	// replication factor.
@@ -163,10 +163,10 @@ func (b *block) send(i int, data bool) {
 	b.c.ask(b.ctx, b.epoch, b.replicas[i], b.rd, kind, func(reply []byte, err error) { b.take(i, reply, err) })
 }
 
-// This method sends a read to one replica. A local read runs synchronously. The parameter "epoch" is the metadata epoch of the placement
+// This method sends a read to one replica. A local read usually runs synchronously. The parameter "epoch" is the metadata epoch of the placement
 // from which the replica was chosen.
 func (c *Coordinator) ask(ctx context.Context, epoch uint64, n *ring.Node, rd *request.Read, kind byte, done func(reply []byte, err error)) {
-	if c.isSelf(n) {
+	if c.inline(n) {
 		var reply []byte
 		err := c.fenced(epoch, func() (err error) {
 			reply, err = Reply(ctx, c.local, nil, rd, kind)
@@ -249,7 +249,9 @@ func (b *block) take(i int, reply []byte, err error) {
 	var next func()
 	switch {
 	case err == nil:
-		b.acks.Ack(n)
+		if b.acks.Ack(n) == Met {
+			b.speculation.learn(b.c.clock.Now().Sub(b.begun), i >= b.need, b.rd)
+		}
 	case isSilent(err):
 		if isEarly(err) && len(b.asked) < len(b.replicas) {
 			next = b.nextLocked() // this replica is unavailable; try another
@@ -272,13 +274,6 @@ func isSilent(err error) bool {
 		return f.Reason == cql.ReasonTimeout
 	}
 	return errors.Is(err, messaging.ErrTimeout) || errors.Is(err, messaging.ErrUnreachable)
-}
-
-// isRefusal reports whether a replica has answered with an error, for example because its disk is full or failing. Another node may then
-// take the write instead.
-func isRefusal(err error) bool {
-	_, answered := errors.AsType[*messaging.Failure](err)
-	return answered || err != nil && !isSilent(err)
 }
 
 // isEarly reports whether a request failed before its timeout, so that there is time to ask another replica.
@@ -316,10 +311,10 @@ func (b *block) compareLocked(data *contact) func() {
 	if !slices.ContainsFunc(b.asked, differs) {
 		return b.endLocked(answer.DecodeFor(b.rd.Memory, data.answer, b.rd.Table))
 	}
-	m := &readRepair{block: b, layout: b.c.layoutOf(b.rd.Table)}
+	m := &readRepair{block: b, layout: b.c.layoutOf(b.rd.Table), answers: make([][]byte, len(b.replicas))}
 	for i := range b.asked {
 		if x := &b.asked[i]; x.ended && x.err == nil {
-			m.nodes, m.answers = append(m.nodes, b.replicas[i]), append(m.answers, x.answer)
+			m.nodes, m.answers[i] = append(m.nodes, b.replicas[i]), x.answer
 		}
 	}
 	m.done = b.done
@@ -349,9 +344,7 @@ func (b *block) errorLocked(data bool) error {
 func (b *block) endLocked(a *answer.Answer, err error) func() {
 	done := b.done
 	b.done = nil
-	if b.stop != nil {
-		b.stop()
-	}
+	b.speculation.cancel()
 	return func() { done(a, err) }
 }
 

@@ -3,6 +3,7 @@ package coordinator
 import (
 	"cmp"
 	"context"
+	"sync"
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/ring"
@@ -44,6 +45,9 @@ func (c *Coordinator) CAS(ctx context.Context, w Conditional) (applied bool, err
 	if !ok {
 		return false, c.newRound(ctx, w.Placement, w.Read, w.Serial).timeout(0)
 	}
+	// A round that hangs on the local disk must not keep the partition from later rounds, which can do without that disk.
+	end = sync.OnceFunc(end)
+	defer c.clock.AfterFunc(c.timeouts.Load().CAS, end)()
 	defer end()
 	err = wait(func(done func(error)) {
 		c.StartCAS(ctx, w, func(ok bool, err error) {

@@ -95,7 +95,7 @@ type Timeouts = cql.Timeouts
 
 // Options configure a Coordinator. Self, Replica, Net and Clock must be set.
 type Options struct {
-	// Self is this node. Its address and tokens are not used.
+	// Self is this node. Its tokens are not used.
 	Self    *ring.Node
 	Replica Replica
 	Net     Network
@@ -134,6 +134,10 @@ type Options struct {
 	Contended func(t *schema.Table, key []byte)
 	// MaxMessage is the largest message between nodes, in bytes. 0 means messaging.DefaultMaxMessage.
 	MaxMessage int
+	// Health says which replicas are sick. If it is nil, none is.
+	Health Health
+	// VotesSync is true if the local replica syncs its Paxos votes, so that a vote always waits for the disk.
+	VotesSync bool
 	// Hints stores the writes that other nodes have missed. It is nil if this node stores no hints.
 	Hints    Hints
 	Batchlog BatchlogStrategy
@@ -183,6 +187,8 @@ type state struct {
 	// This counter makes this node's Paxos ballots unique. It starts at a random number.
 	rounds atomic.Uint32
 
+	health      Health
+	votesSync   bool
 	maxMessage  int
 	relays      relays
 	batchlog    BatchlogStrategy
@@ -229,6 +235,7 @@ func New(o Options) *Coordinator {
 		c.relays.tickets.Store(uint64(o.Random(1 << 62)))
 	}
 	c.contended, c.batchlog, c.maxMessage = o.Contended, o.Batchlog, cmp.Or(o.MaxMessage, messaging.DefaultMaxMessage)
+	c.health, c.votesSync = cmp.Or[Health](o.Health, noSuspects{}), o.VotesSync
 	c.SetTimeouts(o.Timeouts)
 	return c
 }

@@ -50,7 +50,11 @@ func (c *Coordinator) StartCounter(p *ring.Placement, ms []request.Mutation, cl 
 // overloaded, another replica is asked.
 func (c *Coordinator) startCounter(p *ring.Placement, ms []request.Mutation, cl cql.Consistency, done func(error)) {
 	replicas := p.Replicas(ms[0].Token)
-	if c.holds(replicas) && !slices.ContainsFunc(ms, c.lacksShard) {
+	// No spare can take over from a leader, because the increment might then count twice. So a node whose disk is doubted does not lead.
+	canLead := func(n *ring.Node) bool {
+		return !c.isSelf(n) && n.DC == c.self.DC && c.alive(n) && (!c.Suspect(n) || c.Suspect(c.self))
+	}
+	if c.holds(replicas) && !slices.ContainsFunc(ms, c.lacksShard) && (c.inline(c.self) || !slices.ContainsFunc(replicas, canLead)) {
 		c.lead(p, ms, cl, c.timeouts.Load().Counter, func(err error) {
 			if !isOverloaded(err) {
 				done(err)
@@ -77,7 +81,7 @@ func (c *Coordinator) askLeader(p *ring.Placement, ms []request.Mutation, cl cql
 		done(cql.UnavailableError(cl, "", p.BlockFor(cl, c.self.DC), 0))
 		return
 	}
-	at := max(slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.DC == c.self.DC }), 0)
+	at := max(slices.IndexFunc(nodes, func(n *ring.Node) bool { return n.DC == c.self.DC && !c.Suspect(n) }), 0)
 	leader := nodes[at]
 	m := messaging.Message{Verb: messaging.CounterLead, Body: request.EncodeMutations([]byte{byte(cl)}, ms), Timeout: c.timeouts.Load().Counter, Epoch: p.Epoch}
 	c.call(leader, m, func(reply []byte, err error) {

@@ -17,7 +17,11 @@ import (
 // for this node.
 func (c *Coordinator) serveRelays(s Server) {
 	s.Handle(messaging.Relay, c.forward)
-	s.Handle(messaging.Relayed, func(q *messaging.Request, _ func([]byte, error)) { c.takeReport(q.From, q.Body) })
+	s.Handle(messaging.Relayed, func(q *messaging.Request, reply func([]byte, error)) {
+		if c.takeReport(q.From, q.Body); reply != nil {
+			reply(nil, nil)
+		}
+	})
 }
 
 // This method runs on the node that receives a write for its whole data center. It sends the write to the replicas there, as an ordinary

@@ -53,7 +53,7 @@ func (c *Coordinator) pickForwarder(nodes []*ring.Node) (at int, picked *forward
 	for i, f := range all {
 		if took, trusted := f.state(); !trusted || took > best+best/4+evenTrip {
 			c.probe(nodes[i], f)
-		} else if picked == nil {
+		} else if picked == nil && !c.Suspect(nodes[i]) {
 			at, picked = i, f
 		}
 	}

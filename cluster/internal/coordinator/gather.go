@@ -37,10 +37,10 @@ type gather struct {
 	met int
 	// This is the position in g.pieces of the first partition or token range that cannot get enough answers. g.err holds the error for
 	// that position. If all of them can get enough answers, the position is len(g.pieces).
-	end  int
-	err  error
-	stop func() // stops the speculative retry timer; may be nil
-	done func(fetched)
+	end         int
+	err         error
+	speculation speculation
+	done        func(fetched)
 }
 
 // A piece is one of several partitions or token ranges that are read in one round trip (see the type "gather").
@@ -59,9 +59,11 @@ type call struct {
 	// This list says which partitions or token ranges the replica is asked for. It holds their positions in gather.pieces, in ascending
 	// order.
 	pieces []int
-	ended  bool
-	err    error
-	reply  []byte
+	// spare is true if the replica was asked because another was late or had failed.
+	spare bool
+	ended bool
+	err   error
+	reply []byte
 
 	// While the replies are merged, this cursor holds the current position in this replica's reply.
 	cursor answer.Cursor
@@ -146,7 +148,7 @@ func (g *gather) assignLocked(more func(*piece) int) (fresh []*call) {
 		for n := more(x); n > 0 && x.next < len(x.replicas); n-- {
 			to := x.replicas[x.next]
 			if x.next++; of[to] == nil {
-				of[to] = &call{to: to}
+				of[to] = &call{to: to, spare: len(g.calls) > 0}
 				fresh = append(fresh, of[to])
 			}
 			of[to].pieces, x.calls = append(of[to].pieces, i), append(x.calls, of[to])
@@ -188,16 +190,7 @@ func (g *gather) speculateLocked() {
 	if !slices.ContainsFunc(g.pieces[:g.end], func(x piece) bool { return x.next < len(x.replicas) }) {
 		return
 	}
-	p, wait, ok := g.c.patience(g.rd)
-	done := g.done
-	g.done = func(o fetched) {
-		p.add(g.c.clock.Now().Sub(g.begun), g.rd.Table.Options.SpeculativeRetry)
-		done(o)
-	}
-	if !ok {
-		return
-	}
-	g.stop = g.c.clock.AfterFunc(wait, func() {
+	g.speculation = g.c.speculate(g.rd, g.pieces[0].replicas, func() {
 		var fresh []*call
 		if g.mu.Lock(); g.done != nil {
 			fresh = g.assignLocked(func(x *piece) int { return min(g.need-x.good, 1) })
@@ -218,8 +211,10 @@ func (g *gather) proceedAndUnlock(fresh []*call) {
 		g.send(fresh)
 		return
 	}
-	if g.done = nil; g.stop != nil {
-		g.stop()
+	g.done = nil
+	if g.speculation.cancel(); g.err == nil {
+		bySpare := slices.ContainsFunc(g.calls, func(x *call) bool { return !x.spare && !x.good() })
+		g.speculation.learn(g.c.clock.Now().Sub(g.begun), bySpare, g.rd)
 	}
 	g.mu.Unlock()
 	g.finish(done)

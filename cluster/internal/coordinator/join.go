@@ -5,7 +5,9 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
+	"time"
 
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
@@ -157,7 +159,7 @@ func (g *gather) joinPartition(block *answer.Answer, p *answer.Partition, first 
 	return nil
 }
 
-// errNotRepaired means that a replica has refused a read repair. The scan then tries again with fewer partitions or token ranges. When the
+// errNotRepaired means that a replica has not taken a read repair. The scan then tries again with fewer partitions or token ranges. When the
 // scan is down to a single one, the read repair can write to another replica instead.
 var errNotRepaired = errors.New("a replica has refused a read repair")
 
@@ -175,31 +177,54 @@ func (g *gather) repair(done func(error)) {
 		return
 	}
 	var left atomic.Int64
-	var failed atomic.Bool
+	var sent, over atomic.Bool
+	stop := func() {}
 	end := func(err error) {
-		switch {
+		if err == nil && left.Add(-1) > 0 || over.Swap(true) {
+			return
+		}
+		switch stop(); {
 		case err == nil:
-			if left.Add(-1) == 0 {
-				done(nil)
-			}
-		case failed.Swap(true):
+			done(nil)
 		case isEarly(err):
 			done(errNotRepaired)
 		default:
 			done((&Acks{Consistency: g.cl, Need: g.need, received: g.need}).ReadTimeout(true))
 		}
 	}
+	// If a replica is silent and others could take its place, the read starts again, and then prefers those others.
+	unanswered := make([]atomic.Int32, len(g.calls))
+	if replicas := g.pieces[0].replicas; len(replicas) > g.need {
+		bytes := sliceutil.Sum(g.calls, func(x *call) int { return request.EncodedSize(x.repairs) })
+		delay := g.c.spareDelay(replicas) + time.Duration(bytes)*byteTime
+		stop = g.c.clock.AfterFunc(delay, func() {
+			for i, x := range g.calls {
+				if unanswered[i].Load() > 0 {
+					g.c.speeds.add(x.to, delay, errNotRepaired)
+				}
+			}
+			// The repairs must have been sent, because the memory of their rows is released when the read starts again.
+			if sent.Load() && !over.Swap(true) {
+				done(errNotRepaired)
+			}
+		})
+	}
 	left.Store(1)
-	for _, x := range g.calls {
+	for i, x := range g.calls {
 		for ms := x.repairs; len(ms) > 0; {
 			n, size := 0, 0
 			for ; n < len(ms) && size < answer.MaxBytes/4; n++ {
 				size += len(ms[n].Data)
 			}
 			left.Add(1)
-			g.c.writeRepair(x.to, g.p.Epoch, ms[:n], end)
+			unanswered[i].Add(1)
+			g.c.writeRepair(x.to, g.p.Epoch, ms[:n], func(err error) {
+				unanswered[i].Add(-1)
+				end(err)
+			})
 			ms = ms[n:]
 		}
 	}
+	sent.Store(true)
 	end(nil)
 }

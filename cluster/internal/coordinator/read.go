@@ -109,7 +109,7 @@ func (c *Coordinator) judge(p *ring.Placement, rd *request.Read, cl cql.Consiste
 		if err != nil {
 			return false, err
 		}
-		local = local && c.holds(replicas)
+		local = local && c.holds(replicas) && (len(replicas) == 1 || c.inline(c.self))
 	}
 	return local && !c.lacks(rd), nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/stuck"
 	"github.com/helenusdb/helenus/cluster/messaging"
 	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -20,73 +21,51 @@ import (
 type readRepair struct {
 	*block
 	layout *row.Layout
-	nodes  []*ring.Node
-	// answers[i] is the encoded answer of nodes[i]. It is nil if that node has sent only a digest.
-	answers [][]byte
-	done    func(*answer.Answer, error)
+	// nodes lists the replicas that have answered the read.
+	nodes []*ring.Node
+	done  func(*answer.Answer, error)
 
 	mu sync.Mutex // guards the rest
-	// This is the number of pending requests in the current phase. A read repair has two phases: reading the missing answers, and writing
-	// the repairs.
-	left int
-	// This is the number of further failures that the read can tolerate and still meet its consistency level.
-	spare  int
+	// answers[i] is the encoded answer of block.replicas[i]. It is nil if that replica has sent no rows.
+	answers [][]byte
+	// result is the merged answer. It is nil again when the read is over, because its memory may then be reused.
 	result *answer.Answer
-	// This callback runs when the current phase has no pending request. The field is nil once the callback was called.
-	next func()
-	// standIns lists replicas that were not part of the read. Each of them was sent the whole result, in place of a replica that refused
-	// its read repair.
-	standIns []*ring.Node
 }
 
-// This method begins the read repair. It asks for data from the replicas that have sent only a digest.
+// start begins the read repair. It asks for data from the replicas that have sent only a digest, or from spares in their place.
 func (m *readRepair) start() {
 	m.c.repairs.Add(1)
-	m.spare = len(m.nodes) - m.need
-	m.await(m.merge)
-	for i, n := range m.nodes {
-		if m.answers[i] == nil {
-			m.expect()
-			m.c.ask(m.ctx, m.epoch, n, m.rd, AskData, func(reply []byte, err error) {
-				m.mu.Lock()
-				if err == nil {
-					m.answers[i] = reply
-				}
-				m.mu.Unlock()
-				m.end(err)
-			})
+	digested := sliceutil.Filter(m.nodes, func(n *ring.Node) bool { return m.answers[slices.Index(m.replicas, n)] == nil })
+	(&kOfN{
+		c: m.c, nodes: append(digested, m.replicasBut(m.nodes)...), need: m.need - (len(m.nodes) - len(digested)),
+		ask: m.fetch, done: m.orTimeout(m.merge),
+	}).start()
+}
+
+func (m *readRepair) replicasBut(some []*ring.Node) []*ring.Node {
+	return sliceutil.Filter(m.replicas, func(n *ring.Node) bool { return !slices.Contains(some, n) })
+}
+
+func (m *readRepair) fetch(from *ring.Node, done func(error)) {
+	m.c.ask(m.ctx, m.epoch, from, m.rd, AskData, func(reply []byte, err error) {
+		if err == nil {
+			m.mu.Lock()
+			m.answers[slices.Index(m.replicas, from)] = reply
+			m.mu.Unlock()
 		}
-	}
-	m.end(nil)
+		done(err)
+	})
 }
 
-// This method starts a phase of the read repair. The callback "next" runs when all requests of the phase have ended, or when too many have
-// failed. After sending the requests, the caller must call the method "end" once.
-func (m *readRepair) await(next func()) { m.left, m.next = 1, next }
-
-func (m *readRepair) expect() {
-	m.mu.Lock()
-	m.left++
-	m.mu.Unlock()
-}
-
-func (m *readRepair) end(err error) {
-	m.mu.Lock()
-	if m.left--; err != nil {
-		m.spare--
-	}
-	next := m.next
-	switch {
-	case next == nil || m.left > 0 && m.spare >= 0:
-		next = nil
-	case m.spare < 0:
-		m.next = nil
-		next = func() { m.done(nil, m.acks.ReadTimeout(true)) }
-	default:
-		m.next = nil
-	}
-	m.mu.Unlock()
-	if next != nil {
+// orTimeout returns the callback for the end of a phase. It calls "next" if enough replicas have answered, and fails the read otherwise.
+func (m *readRepair) orTimeout(next func()) func(bool, []*ring.Node) {
+	return func(met bool, _ []*ring.Node) {
+		m.mu.Lock()
+		m.result = nil
+		if m.mu.Unlock(); !met {
+			m.done(nil, m.acks.ReadTimeout(true))
+			return
+		}
 		next()
 	}
 }
@@ -114,16 +93,19 @@ func (m *readRepair) merged(answers []*answer.Answer) (*answer.Answer, error) {
 func (m *readRepair) merge() {
 	var answers []*answer.Answer
 	var from []*ring.Node
-	for i, b := range m.answers {
+	m.mu.Lock()
+	encoded := slices.Clone(m.answers)
+	m.mu.Unlock()
+	for i, b := range encoded {
 		if b == nil {
 			continue
 		}
 		a, err := answer.DecodeFor(m.rd.Memory, b, m.rd.Table)
 		if err != nil {
-			m.done(nil, fmt.Errorf("answer of %v: %w", m.nodes[i].Internode, err))
+			m.done(nil, fmt.Errorf("answer of %v: %w", m.replicas[i].Internode, err))
 			return
 		}
-		answers, from = append(answers, a), append(from, m.nodes[i])
+		answers, from = append(answers, a), append(from, m.replicas[i])
 	}
 	merged, err := m.merged(answers)
 	defer m.c.Depart().Add(-1)
@@ -131,26 +113,37 @@ func (m *readRepair) merge() {
 		m.done(merged, err)
 		return
 	}
-	m.result = merged
-	m.await(func() { m.done(m.result, nil) })
+	var stale []*ring.Node
+	lacking := map[*ring.Node][]request.Mutation{}
 	for i, a := range answers {
-		ms := answer.Diff(m.layout, merged, a, m.rd.Columns, m.rd.Reversed)
-		if len(ms) == 0 {
-			continue
+		if ms := answer.Diff(m.layout, merged, a, m.rd.Columns, m.rd.Reversed); len(ms) > 0 {
+			stale, lacking[from[i]] = append(stale, from[i]), ms
 		}
-		m.expect()
-		m.write(from[i], ms)
 	}
-	m.end(nil)
+	m.result = merged
+	(&kOfN{
+		c: m.c, nodes: append(stale, m.replicasBut(from)...), need: m.need - (len(from) - len(stale)), first: len(stale),
+		ask:  func(to *ring.Node, done func(error)) { m.write(to, lacking[to], done) },
+		done: m.orTimeout(func() { m.done(merged, nil) }),
+	}).start()
 }
 
-// This method sends a read repair to a replica. If that replica refuses the repair, the whole result is written instead to a replica that
-// was not part of the read.
-func (m *readRepair) write(to *ring.Node, ms []request.Mutation) {
+// write sends a replica the mutations that it lacks. If they are nil, the replica was not part of the read, and gets the whole result in
+// place of a replica that has failed or is silent. Source: BlockingPartitionRepair.maybeSendAdditionalWrites.
+func (m *readRepair) write(to *ring.Node, ms []request.Mutation, done func(error)) {
+	defer m.c.Depart().Add(-1)
+	m.mu.Lock()
+	if ms == nil && m.result != nil && !m.c.truncating(m.rd.Table.ID, m.begun) {
+		ms = answer.Diff(m.layout, m.result, &answer.Answer{}, m.rd.Columns, m.rd.Reversed)
+	}
+	m.mu.Unlock()
+	if ms == nil {
+		done(errNotRepaired)
+		return
+	}
 	m.c.writeRepair(to, m.epoch, ms, func(err error) {
-		if m.blame(to, err); !isRefusal(err) || !m.writeElsewhere() {
-			m.end(err)
-		}
+		m.blame(to, err)
+		done(err)
 	})
 }
 
@@ -162,27 +155,9 @@ func (c *Coordinator) writeRepair(to *ring.Node, epoch uint64, ms []request.Muta
 		defer flying.Add(-1)
 		done(err)
 	}
-	if c.isSelf(to) {
+	if c.inline(to) {
 		end(nil, c.fenced(epoch, func() error { return c.local.ApplyDecided(stuck.BatchOrRepair, ms) }))
 		return
 	}
 	c.call(to, messaging.Message{Verb: messaging.ReadRepair, Body: request.EncodeMutations(nil, ms), Timeout: c.timeouts.Load().Write, Epoch: epoch}, end)
-}
-
-// writeElsewhere sends the whole result of the read to a replica that was not part of the read. It reports whether it has sent the result.
-// Source: BlockingPartitionRepair.maybeSendAdditionalWrites.
-func (m *readRepair) writeElsewhere() bool {
-	defer m.c.Depart().Add(-1)
-	var ms []request.Mutation
-	m.mu.Lock()
-	i := slices.IndexFunc(m.replicas, func(n *ring.Node) bool { return !slices.Contains(m.nodes, n) && !slices.Contains(m.standIns, n) })
-	// If m.next is nil, the read is over, and the memory of its result may have been reused.
-	if i >= 0 && m.next != nil && !m.c.truncating(m.rd.Table.ID, m.begun) {
-		m.standIns, ms = append(m.standIns, m.replicas[i]), answer.Diff(m.layout, m.result, &answer.Answer{}, m.rd.Columns, m.rd.Reversed)
-	}
-	m.mu.Unlock()
-	if len(ms) > 0 {
-		m.write(m.replicas[i], ms)
-	}
-	return len(ms) > 0
 }

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"sync"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -37,6 +37,10 @@ type round struct {
 	// reading is true if the round serves a read. Such a round has no change of its own.
 	reading   bool
 	unanimous bool // every replica must take each step
+	// digests is true if the other voters send only digests with their promises, because this node reads the rows itself.
+	digests bool
+	// synced is true if the voters sync their votes.
+	synced bool
 	// looked is set once a serial read has tried the fast path, which reads without a Paxos ballot (see the method "look").
 	looked              bool
 	voterLacksPaxosRead bool // a voter does not know PaxosRead
@@ -56,6 +60,7 @@ type round struct {
 func (c *Coordinator) newRound(ctx context.Context, p *ring.Placement, rd *request.Read, serial cql.Consistency) *round {
 	r := &round{c: c, ctx: ctx, p: p, rd: rd, serial: serial}
 	r.elect()
+	r.synced = c.votesSync && len(r.writers) > 1
 	r.deadline = c.clock.Now().Add(c.timeouts.Load().CAS)
 	return r
 }
@@ -75,119 +80,6 @@ func (r *round) elect() {
 	if len(r.writers) > len(r.replicas) {
 		r.electorate.Voters = ring.Elect(r.writers, r.serial, r.c.self.DC).Voters
 	}
-}
-
-// votes gathers the replies to one step.
-type votes struct {
-	mu   sync.Mutex // guards the rest
-	acks *Acks
-	// left is the number of requests that have not ended. It includes an extra 1 until all requests have been sent.
-	left    int
-	replies []vote // from the voters that agreed
-	// refused is the number of voters that have rejected the step.
-	refused  int
-	silent   int  // voters that did not answer and may have agreed
-	unserved bool // a voter does not know the verb
-	// held is true if the step must wait for this node's own vote, even when a majority has already agreed. This node's vote carries the
-	// rows of the read, and the other votes carry only digests.
-	held bool
-	next func(*votes) // nil once it was called
-}
-
-type vote struct {
-	from *ring.Node
-	*paxos.Reply
-}
-
-// ask sends a Paxos step to the voters. It calls "next" when a majority has agreed, or when a majority is no longer possible.
-func (r *round) ask(v messaging.Verb, change []byte, next func(*votes)) {
-	q := &paxos.Request{Table: r.rd.Table.ID, Key: r.rd.Keys[0], Ballot: r.ballot, Electorate: paxos.ElectorateOf(r.rd.Table, r.electorate.ID), Change: change}
-	body := q.Append(nil)
-	s := &votes{acks: newCount(r.serial, r.electorate.Majority, len(r.electorate.Voters)), left: 1, next: next}
-	if v == messaging.PaxosRead {
-		q.Read, s.held = r.readHere, true
-	}
-	s.acks.joint(r.p, r.c.self.DC, r.electorate.Voters, r.c.token(q.Key))
-	var self *ring.Node
-	for _, n := range r.electorate.Voters {
-		switch {
-		case r.c.isSelf(n):
-			self = n
-		case r.c.net.Alive(n):
-			s.mu.Lock()
-			s.left++
-			s.mu.Unlock()
-			r.call(n, v, body, func(b []byte, err error) {
-				var reply *paxos.Reply
-				if err == nil {
-					reply, err = paxos.DecodeReply(b)
-				}
-				r.take(s, n, reply, err)
-			})
-		}
-	}
-	if self != nil {
-		s.mu.Lock()
-		s.left++
-		s.mu.Unlock()
-		var reply *paxos.Reply
-		err := r.c.fenced(r.p.Epoch, func() (err error) {
-			reply, err = r.c.local.Paxos(v, q)
-			return err
-		})
-		r.take(s, self, reply, err)
-	}
-	r.take(s, nil, nil, nil)
-}
-
-// call sends a step to another node.
-func (r *round) call(n *ring.Node, v messaging.Verb, body []byte, done func([]byte, error)) {
-	flying := r.flying.Load()
-	flying.Add(1)
-	r.c.call(n, messaging.Message{Verb: v, Body: body, Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, func(b []byte, err error) {
-		done(b, err)
-		flying.Add(-1)
-	})
-}
-
-// take counts one voter's reply, and calls s.next once the outcome of the step is known. A call in which "from" is nil signals that all
-// requests were sent.
-func (r *round) take(s *votes, from *ring.Node, reply *paxos.Reply, err error) {
-	s.mu.Lock()
-	// The step has already ended, because a voter does not know the verb. A late reply must not change the votes, because round.lost may
-	// be reading them without the lock.
-	if s.next == nil && s.unserved {
-		s.mu.Unlock()
-		return
-	}
-	s.left--
-	switch {
-	case from == nil:
-		s.held = false
-	case errors.Is(err, messaging.ErrUnreachable):
-	case messaging.IsUnserved(err):
-		s.unserved = true
-	// A voter that has not answered may still have agreed. The same holds for a voter that reports an outdated epoch, because a voter
-	// checks the epoch again after voting.
-	case err != nil && isSilent(err):
-		s.silent++
-	case err != nil:
-		s.acks.Fail(from, failure(from, err))
-	case reply.Done:
-		s.replies = append(s.replies, vote{from, reply})
-		s.acks.Ack(from)
-	default:
-		s.refused++
-		r.know(max(reply.Promised.Time, reply.Committed.Time))
-	}
-	next := s.next
-	if next == nil || s.held || s.acks.Status() == Waiting && s.left > 0 && !s.unserved {
-		s.mu.Unlock()
-		return
-	}
-	s.next = nil
-	s.mu.Unlock()
-	next(s)
 }
 
 // This method records the time of a ballot that the round has seen, so that the round's next ballot is higher.
@@ -275,15 +167,11 @@ func (r *round) unknown(accepted int) error {
 
 // untouched reports whether it is certain that no voter accepted the step.
 func (s *votes) untouched() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.left == 0 && s.silent == 0 && len(s.replies) == 0 && len(s.acks.failures) == 0
+	return len(s.pending) == 0 && s.silent == 0 && len(s.replies) == 0 && len(s.acks.failures) == 0
 }
 
 // This method returns the error that the client gets when a proposal has no majority, but some voters may have accepted it.
 func (r *round) doubtful(s *votes) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	switch {
 	case s.acks.Status() == Failed:
 		return s.acks.WriteFailure(cql.WriteCAS)
@@ -318,9 +206,7 @@ func (r *round) prepared(s *votes) {
 		r.lost(s)
 		return
 	}
-	s.mu.Lock()
 	replies := s.replies
-	s.mu.Unlock()
 	var last, open *paxos.Reply
 	for _, v := range replies {
 		if last == nil || v.Committed.Compare(last.Committed) > 0 {
@@ -348,8 +234,15 @@ func (r *round) prepared(s *votes) {
 		}
 		return
 	}
-	r.commit(&paxos.Request{Ballot: last.Committed, Change: last.Update, Electorate: paxos.Repeated}, behind, len(behind), func(ok int) {
-		if ok < len(behind) {
+	// Any majority may hold the change, so the voters that have not promised are spares. A move needs two majorities, and has no spares.
+	need := len(behind)
+	for _, n := range r.electorate.Voters {
+		if r.p.Other() == nil && r.c.alive(n) && !slices.ContainsFunc(replies, func(v vote) bool { return v.from == n }) {
+			behind = append(behind, n)
+		}
+	}
+	r.commit(&paxos.Request{Ballot: last.Committed, Change: last.Update, Electorate: paxos.Repeated}, behind, need, need, func(met bool) {
+		if !met {
 			r.again()
 			return
 		}
@@ -364,38 +257,26 @@ func (r *round) finish(change []byte) {
 			r.lost(s)
 			return
 		}
-		r.commit(&paxos.Request{Ballot: r.ballot, Change: change}, r.electorate.Voters, r.electorate.Majority, func(int) { r.begin() })
+		r.commit(&paxos.Request{Ballot: r.ballot, Change: change}, r.electorate.Voters, len(r.electorate.Voters), r.electorate.Majority, func(bool) { r.begin() })
 	})
 }
 
-// commit sends a decided change to the given nodes. It calls "next" when "need" nodes have acknowledged the change, or when all requests
-// have ended. The callback gets the number of acknowledgements.
-func (r *round) commit(q *paxos.Request, nodes []*ring.Node, need int, next func(ok int)) {
+// commit sends a decided change to the first nodes of a list, whose other nodes are spares. It tells "next" whether "need" nodes have
+// acknowledged the change.
+func (r *round) commit(q *paxos.Request, nodes []*ring.Node, first, need int, next func(met bool)) {
 	q.Table, q.Key = r.rd.Table.ID, r.rd.Keys[0]
-	body := q.Append(nil)
-	var mu sync.Mutex
-	left, ok, told := len(nodes), 0, false
-	end := func(err error) {
-		mu.Lock()
-		left--
-		if err == nil {
-			ok++
-		}
-		tell := !told && (ok == need || left == 0)
-		told = told || tell
-		n := ok
-		mu.Unlock()
-		if tell {
-			next(n)
-		}
-	}
-	for _, n := range nodes {
-		if r.c.isSelf(n) {
-			end(r.commitHere(q))
-			continue
-		}
-		r.call(n, messaging.PaxosCommit, body, func(_ []byte, err error) { end(err) })
-	}
+	m := r.message(messaging.PaxosCommit, q)
+	(&kOfN{
+		c: r.c, nodes: nodes, first: first, need: need, done: func(met bool, _ []*ring.Node) { next(met) },
+		ask: func(n *ring.Node, done func(error)) {
+			if !r.votesInline(n) {
+				r.call(n, m, func(_ []byte, err error) { done(err) })
+				return
+			}
+			_, err := r.stepHere(m, q)
+			done(err)
+		},
+	}).start()
 }
 
 // read is the read step of the Paxos round. It reads the requested rows from a quorum of the replicas, and then starts the propose step. A
@@ -476,9 +357,14 @@ func (r *round) carryOut(change []byte) {
 		}
 		r.done(nil, true, err)
 	}
+	m := r.message(messaging.PaxosCommit, q)
+	commitHere := func() error {
+		_, err := r.stepHere(m, q)
+		return err
+	}
 	self := ring.Has(r.writers, r.c.self.ID)
 	if self && len(r.rd.Table.Views) > 0 {
-		w.hold(func() error { return r.commitHere(q) })
+		w.hold(m, commitHere)
 		self = false
 	}
 	live := make([]*ring.Node, 0, len(r.writers))
@@ -491,16 +377,11 @@ func (r *round) carryOut(change []byte) {
 			w.end(n, messaging.ErrUnreachable)
 		}
 	}
-	w.spread(live, messaging.Message{Verb: messaging.PaxosCommit, Body: q.Append(nil), Timeout: r.c.timeouts.Load().Write, Epoch: r.p.Epoch}, r.flying.Load())
-	if self {
-		w.end(r.c.self, r.commitHere(q))
+	w.spread(live, m, r.flying.Load())
+	if self && !r.c.inline(r.c.self) {
+		w.send(r.c.self, m, r.flying.Load(), nil)
+	} else if self {
+		w.end(r.c.self, commitHere())
 	}
 	w.end(nil, nil)
-}
-
-func (r *round) commitHere(q *paxos.Request) error {
-	return r.c.fenced(r.p.Epoch, func() error {
-		_, err := r.c.local.Paxos(messaging.PaxosCommit, q)
-		return err
-	})
 }

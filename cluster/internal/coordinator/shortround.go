@@ -16,11 +16,11 @@ func (r *round) isShort() bool {
 		r.p.BlockFor(ring.QuorumOf(r.serial), r.c.self.DC) <= r.electorate.Majority
 }
 
-// question returns the encoded read that a PaxosRead request carries. If this node is a voter, it reads the data itself, and the other
-// voters are asked for digests.
+// question returns the encoded read that a PaxosRead request carries. If this node is a voter with a sound disk, it reads the data itself,
+// and the other voters are asked for digests.
 func (r *round) question() []byte {
 	kind := AskData
-	if r.c.holds(r.electorate.Voters) {
+	if r.digests = r.c.holds(r.electorate.Voters) && r.c.inline(r.c.self); r.digests {
 		kind = AskDigest
 	}
 	return request.AppendRead(append(make([]byte, 0, 64), kind), r.rd)
@@ -37,9 +37,7 @@ func (r *round) look() {
 			r.lost(s)
 			return
 		}
-		s.mu.Lock()
 		replies := s.replies
-		s.mu.Unlock()
 		if noOpenRound(replies) {
 			if a := r.agreed(replies); a != nil {
 				r.done(a, false, nil)
@@ -64,13 +62,12 @@ func noOpenRound(votes []vote) bool {
 func (r *round) agreed(votes []vote) *answer.Answer {
 	var data []byte
 	var digest answer.Digest
-	digests := r.c.holds(r.electorate.Voters)
 	for i, v := range votes {
 		if v.Seen == nil || len(v.Seen.Answer) == 0 {
 			return nil
 		}
 		var d answer.Digest
-		if digests && !r.c.isSelf(v.from) {
+		if r.digests && !r.c.isSelf(v.from) {
 			copy(d[:], v.Seen.Answer)
 		} else {
 			data, d = v.Seen.Answer, answer.DigestOf(v.Seen.Answer)

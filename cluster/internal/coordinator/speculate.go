@@ -1,15 +1,16 @@
 package coordinator
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/internal/latency"
 	"github.com/helenusdb/helenus/internal/percore"
-	"github.com/helenusdb/helenus/storage/answer"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -21,7 +22,7 @@ type pace struct {
 	reads atomic.Int64
 	// offered counts all reads. When many cores read the table, only a sample of the reads is recorded.
 	offered percore.Counter
-	// wait is the delay before a speculative retry, in microseconds. While it is 0, half the timeout is used.
+	// wait is the delay before a speculative retry, in microseconds. It is 0 until a read has ended.
 	wait atomic.Int64
 	// policy is the value of speculative_retry from which the current delay was computed.
 	policy atomic.Pointer[string]
@@ -53,7 +54,7 @@ const leastWide = 50 * time.Millisecond
 
 // This method returns the latency statistics for reads like rd. It also returns how long to wait before a speculative retry asks one more
 // replica. The result "ok" is false if there must be no speculative retry.
-func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, ok bool) {
+func (c *Coordinator) patience(rd *request.Read, replicas []*ring.Node) (p *pace, wait time.Duration, ok bool) {
 	wide, timeout := len(rd.Keys) != 1, c.timeouts.Load().Read
 	if rd.Keys == nil {
 		timeout = c.timeouts.Load().Range
@@ -64,7 +65,7 @@ func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, o
 	case policy == "ALWAYS":
 		return p, 0, true
 	case wait == 0:
-		return p, timeout / 2, policy != "NONE"
+		return p, min(c.spareDelay(replicas), timeout/2), policy != "NONE"
 	case wait >= timeout:
 		return p, 0, false
 	case wide && !strings.Contains(strings.ToLower(policy), "ms"):
@@ -73,24 +74,55 @@ func (c *Coordinator) patience(rd *request.Read) (p *pace, wait time.Duration, o
 	return p, wait, true
 }
 
+// speculation is the timer after which a read asks one more replica. The zero value belongs to a read that has no spare replica.
+type speculation struct {
+	pace  *pace
+	delay time.Duration
+	stop  func() // nil if there is no timer
+}
+
+// speculate calls askSpare when the read has taken longer than the table's speculative_retry allows.
+func (c *Coordinator) speculate(rd *request.Read, replicas []*ring.Node, askSpare func()) speculation {
+	p, delay, ok := c.patience(rd, replicas)
+	if !ok {
+		return speculation{pace: p}
+	}
+	return speculation{p, delay, c.clock.AfterFunc(delay, askSpare)}
+}
+
+func (s *speculation) cancel() {
+	if s.stop != nil {
+		s.stop()
+	}
+}
+
+// learn records how long a read has waited for its replicas. If a spare replica has saved the read, that time includes the delay, and
+// would make the next delay longer. So such a read counts only with the time after which it would have asked a spare.
+func (s *speculation) learn(took time.Duration, bySpare bool, rd *request.Read) {
+	if s.pace == nil {
+		return
+	}
+	if bySpare {
+		took = min(took, cmp.Or(time.Duration(s.pace.wait.Load())*time.Microsecond, s.delay))
+	}
+	s.pace.add(took, rd.Table.Options.SpeculativeRetry)
+	s.pace = nil
+}
+
 // speculateLocked arranges to ask one more replica if the answers take longer than usual.
 func (b *block) speculateLocked() {
 	if len(b.asked) == len(b.replicas) || len(b.acks.quotas) > 1 {
 		return
 	}
-	p, wait, ok := b.c.patience(b.rd)
-	done := b.done
-	b.done = func(a *answer.Answer, err error) {
-		p.add(b.c.clock.Now().Sub(b.begun), b.rd.Table.Options.SpeculativeRetry)
-		done(a, err)
-	}
-	if !ok {
-		return
-	}
-	b.stop = b.c.clock.AfterFunc(wait, func() {
+	b.speculation = b.c.speculate(b.rd, b.replicas, func() {
 		b.mu.Lock()
 		var next func()
 		if b.done != nil && len(b.asked) < len(b.replicas) {
+			for i := range b.asked {
+				if !b.asked[i].ended {
+					b.c.speeds.stillSilent(b.replicas[i], b.speculation.delay)
+				}
+			}
 			next = b.nextLocked()
 		}
 		b.mu.Unlock()

@@ -55,7 +55,14 @@ func (s *speeds) add(n *ring.Node, took time.Duration, err error) {
 	x.micros.Store(old + (took.Microseconds()-old)/smoothing) // a lost update does no harm
 }
 
-// order sorts nodes for a read: this node, the local data center, remote data centers, then unresponsive nodes. Each
+// stillSilent records that a node has not answered after the given time. Later requests can then avoid it before this one times out.
+func (s *speeds) stillSilent(n *ring.Node, waited time.Duration) {
+	if waited.Microseconds() > s.of(n.ID).micros.Load() {
+		s.add(n, waited, nil)
+	}
+}
+
+// order sorts nodes for a read: this node, the local data center, remote data centers, unresponsive nodes, then suspects. Each
 // group is sorted by latency. Nodes of similar latency keep their ring order.
 func (c *Coordinator) order(nodes []*ring.Node) {
 	type place struct {
@@ -68,7 +75,11 @@ func (c *Coordinator) order(nodes []*ring.Node) {
 		micros := c.speeds.of(n.ID).micros.Load()
 		p := place{n: n, speed: bucket(micros)}
 		switch {
-		case c.isSelf(n):
+		case c.Suspect(n):
+			if p.far = 5; c.isSelf(n) { // if all replicas are sick, the local one at least needs no network
+				p.far = 4
+			}
+		case c.inline(n):
 			p = place{n: n, far: -1}
 		default:
 			if n.DC != c.self.DC {

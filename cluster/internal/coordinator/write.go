@@ -223,17 +223,21 @@ func (c *Coordinator) startWrite(p *ring.Placement, ms []request.Mutation, cl cq
 		}
 	}
 	w.acks, w.left = newWriteAcks(p, cl, c.self.DC, live, ms[0].Token), len(live)+1
-	if self && !applied && len(live) > 1 && slices.ContainsFunc(ms, func(m request.Mutation) bool { return len(m.Table.Views) > 0 }) {
-		own := request.Clone(ms)
-		w.hold(func() error { return c.applyHere(p, own) })
-		self = false
-	}
 	m := messaging.Message{Verb: messaging.Write, Body: w.body, Timeout: timeout, Epoch: p.Epoch}
 	if c.replaying {
 		m.Verb = messaging.ReadRepair
 	}
+	if self && !applied && len(live) > 1 && slices.ContainsFunc(ms, func(m request.Mutation) bool { return len(m.Table.Views) > 0 }) {
+		own := request.Clone(ms)
+		w.hold(m, func() error { return c.applyHere(p, own) })
+		self = false
+	}
 	flying := c.Depart()
 	w.spread(slices.DeleteFunc(live, c.isSelf), m, flying)
+	if self && !applied && !c.inline(c.self) {
+		w.send(c.self, m, flying, nil)
+		self = false
+	}
 	flying.Add(-1)
 	if self && applied {
 		w.end(c.self, nil)
@@ -300,7 +304,7 @@ func (w *writing) end(n *ring.Node, err error) {
 		w.release()
 	}
 	done := w.done
-	if done == nil || w.held != nil || status == Waiting && w.left > 0 && !kept {
+	if done == nil || w.held != nil && w.held.inline || status == Waiting && w.left > 0 && !kept {
 		w.mu.Unlock()
 		return
 	}

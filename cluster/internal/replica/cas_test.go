@@ -33,7 +33,7 @@ func valueOf(it row.Iterator) int {
 func TestConditionalWrites(t *testing.T) { many(t, 15, conditional) }
 
 func conditional(t *testing.T, seed uint64) (got tally) {
-	r := newRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
+	r := newSickRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
 	defer r.close()
 	w := r.world
 	for _, n := range r.nodes {
@@ -55,7 +55,7 @@ func conditional(t *testing.T, seed uint64) (got tally) {
 // has an earlier version.
 func TestLoneProposals(t *testing.T) {
 	many(t, 10, func(t *testing.T, seed uint64) (got tally) {
-		r := newRing(t, seed, 3+int(seed%2), 3)
+		r := newSickRing(t, seed, 3+int(seed%2), 3)
 		defer r.close()
 		w, random := r.world, r.world.Rand()
 		if seed%4 == 3 {
@@ -74,6 +74,7 @@ func TestLoneProposals(t *testing.T) {
 			}
 			n.step(in, done)
 		})
+		r.sicken(competing)
 		w.Run(competing + 20*time.Second)
 		got.trace = w.Trace()
 		if err := history.Check(30 * time.Second); err != nil {

@@ -17,7 +17,7 @@ import (
 // replicas equal.
 func TestHints(t *testing.T) {
 	for seed := range simulator.Seeds(t, 10) {
-		r := newRing(t, seed, 3, 3)
+		r := newSickRing(t, seed, 3, 3)
 		w := r.world
 		random := w.Rand()
 		const length = time.Minute
@@ -44,6 +44,7 @@ func TestHints(t *testing.T) {
 		for at := time.Duration(0); at < length; at += time.Duration(random.IntN(8000)) * time.Millisecond {
 			w.After(at, func() { r.fault(random.IntN(6), r.nodes[1+random.IntN(2)]) })
 		}
+		r.sicken(length)
 		w.Run(length)
 		w.Heal()
 		r.fault(2, nil) // restart the nodes that are down

@@ -72,7 +72,7 @@ func newChanging(r *testRing, seed uint64, seen map[string]int) *changing {
 }
 
 func movesOf(t *testing.T, seed uint64, seen map[string]int) (got tally) {
-	c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)), seed, seen)
+	c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)).withSickness(seed), seed, seen)
 	defer c.close()
 	load := c.load(&got)
 	history := c.compete([][]byte{intBytes(0), intBytes(1), intBytes(2), intBytes(3), intBytes(4), intBytes(5)}, &got)
@@ -95,6 +95,7 @@ func (c *changing) change() bool {
 	}
 	c.rough, w.Faults.Drop = true, random.Float64()*0.02
 	w.After(0, c.disturb) // so that replicas differ when the first move begins
+	c.sicken(competing)
 	c.run(competing)
 	c.rough, w.Faults.Drop, c.streamDelay = false, 0, time.Millisecond
 	c.run(longestFault)

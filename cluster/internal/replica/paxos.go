@@ -16,6 +16,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
 )
@@ -69,7 +70,7 @@ func (a *acceptor) isEmpty() bool {
 }
 
 // Paxos runs a messaging.PaxosPrepare, PaxosRead, PaxosPropose or PaxosCommit step. When the method returns, the new state is as durable
-// as commitlog_sync requires.
+// as commitlog_sync and Options.SyncVotes require.
 func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error) {
 	a := r.acceptor
 	if q.Ballot.Time > lastBallot {
@@ -123,7 +124,7 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		s.Promised.Time = max(s.Promised.Time, at)
 		return limits.reply(false, s), nil
 	}
-	done, before := false, s.Promised
+	done, before, synced := false, s.Promised, a.mustSync(v, q)
 	switch v {
 	case messaging.PaxosPrepare, messaging.PaxosRead:
 		done = s.Prepare(q.Ballot)
@@ -139,6 +140,9 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 		if len(ms) > 0 && q.Electorate != paxos.Repeated {
 			err = r.ApplyDecided(stuck.Conditional, ms)
 		}
+		if err == nil && v == messaging.PaxosCommit && synced {
+			err = r.engine.Sync()
+		}
 		return limits.reply(false, s), err
 	}
 	commit, err := r.applyDecided(stuck.Conditional, append(ms, a.save(q.Table, q.Key, s, version+1, v == messaging.PaxosCommit)))
@@ -146,16 +150,30 @@ func (r *Replica) Paxos(v messaging.Verb, q *paxos.Request) (*paxos.Reply, error
 	if v == messaging.PaxosRead && err == nil {
 		reply.Seen = seen(q, before)
 	}
-	if v == messaging.PaxosPropose && err == nil && !commit.Done() {
+	if v == messaging.PaxosPropose && err == nil && (synced || !commit.Done()) {
 		waiting := a.unsynced.of(q.Key)
 		waiting.Add(1)
 		defer waiting.Add(-1)
 	}
 	unlock()
-	if err == nil {
+	if err == nil && synced && commit == (storage.Commit{}) {
+		err = r.engine.Sync() // concurrent votes share one sync
+	} else if err == nil {
 		err = commit.Wait()
 	}
 	return reply, err
+}
+
+// mustSync reports whether a step must survive a power cut before it is answered. A voter that forgot a promise or an accepted change could
+// help a second majority to decide otherwise. A lost commit does no harm, because the next round finds the accepted change again. The
+// exception is a commit that a later round repeats, because that round is about to overwrite the accepted change.
+func (a *acceptor) mustSync(v messaging.Verb, q *paxos.Request) bool {
+	t := a.r.opts.Table(q.Table)
+	if !a.r.opts.SyncVotes || t == nil || v == messaging.PaxosCommit && q.Electorate != paxos.Repeated {
+		return false
+	}
+	p := a.r.opts.Placement(t)
+	return p != nil && len(p.Writers(a.r.opts.Token(q.Key))) > 1
 }
 
 // checkProposal returns an error if a proposal has a new change that the replica could not apply now. It never refuses an earlier change

@@ -28,7 +28,7 @@ func TestRepair(t *testing.T) {
 }
 
 func repairs(t *testing.T, seed uint64) (got tally) {
-	r := newRing(t, seed, 3+int(seed%2), 2+int(seed/2%2))
+	r := newSickRing(t, seed, 3+int(seed%2), 2+int(seed/2%2))
 	r.hintless = true
 	w := r.world
 	random := w.Rand()

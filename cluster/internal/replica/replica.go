@@ -58,6 +58,8 @@ type Options struct {
 	// Purged returns a time in Unix seconds for a token. All replicas of the token have every write from before that time, and may have
 	// purged the tombstones among those writes. Purged may be nil.
 	Purged func(t *schema.Table, at token.Token) int64
+	// SyncVotes makes the Paxos votes for a partition with several replicas durable in every mode of the commit log.
+	SyncVotes bool
 	// FailWrites, unless empty, names a keyspace in which all writes fail. The tests of drivers use it.
 	FailWrites string
 	// Gaps says which rows this node has lost. It may be nil.

@@ -57,6 +57,8 @@ type testRing struct {
 	hintless   bool // nodes keep no hints
 	olderPeers bool // coordinators take the others for an earlier version
 	tombstones reading.TombstoneLimits
+	// getsSick says that the faults of this run include sick nodes. syncVotes is Options.SyncVotes.
+	getsSick, syncVotes bool
 	// sent, unless nil, is told of each request of a coordinator.
 	sent func(to netip.AddrPort, m messaging.Message)
 	// stops, unless nil, may keep a request of a coordinator from being sent. Calling send delivers it after all.
@@ -86,6 +88,8 @@ type node struct {
 	stale *ring.Placement
 	// away says that clients do not know the node yet.
 	away bool
+	// opinion decides which nodes the coordinator suspects. If it is nil, the coordinator suspects none.
+	opinion opinion
 	// life is cancelled when the node stops.
 	life context.Context
 	end  context.CancelFunc
@@ -210,7 +214,7 @@ func (n *node) start() {
 	}
 	r := New(Options{
 		Engine: e, Host: n.self.ID, Micros: clock, Count: clock, Now: n.host.Now, Token: token.Murmur3{}.Token, Table: n.ring.tableOf, Placement: placement, DC: n.self.DC,
-		Transactions: n.voterOptions(), HasTransactions: func() bool { return n.ring.lists != nil },
+		Transactions: n.voterOptions(), HasTransactions: func() bool { return n.ring.lists != nil }, SyncVotes: n.ring.syncVotes,
 		NewID: newID, Alive: n.Alive, Send: func(to *ring.Node, _ schema.UUID, record []byte, done func(error)) {
 			m := messaging.Message{Verb: messaging.Write, Body: record, Timeout: n.coord.Timeouts().Write}
 			n.host.Call(to.Internode, m, func(_ []byte, err error) { done(err) })
@@ -243,7 +247,7 @@ func (n *node) start() {
 	k.Start()
 	n.coord = coordinator.New(coordinator.Options{
 		Hints: keeper{k, n.ring}, Self: n.self, Replica: r, Net: n, Clock: n.host, Token: token.Murmur3{}.Token, Micros: clock, Random: n.host.Rand().Int64N,
-		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage,
+		Table: n.ring.tableOf, Placement: placement, NewID: newID, Fence: n.fence, MaxMessage: n.ring.maxMessage, Health: n, VotesSync: n.ring.syncVotes,
 		Held: func(t *schema.Table) request.Held { return storage.HeldBy(e, t.ID) }, PeerLacksPaxosRead: func() bool { return n.ring.olderPeers },
 	})
 	n.coord.Serve(n.host, func(f func()) { f() })
@@ -371,7 +375,7 @@ type tally struct {
 }
 
 func registers(t *testing.T, seed uint64) (got tally) {
-	r := newRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
+	r := newSickRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
 	defer r.close()
 	w := r.world
 	random := w.Rand()
@@ -401,6 +405,7 @@ func registers(t *testing.T, seed uint64) (got tally) {
 
 // trouble injects faults for the given time.
 func (r *testRing) trouble(length time.Duration) {
+	r.sicken(length)
 	random := r.world.Rand()
 	for at := time.Duration(0); at < length; at += time.Duration(random.IntN(3000)) * time.Millisecond {
 		r.world.After(at, func() { r.fault(random.IntN(6), r.nodes[random.IntN(len(r.nodes))]) })

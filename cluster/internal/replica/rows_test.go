@@ -61,7 +61,7 @@ func TestRows(t *testing.T) {
 }
 
 func rows(t *testing.T, seed uint64) (got tally) {
-	r := newRing(t, seed, 3+2*int(seed%3), 1+int(seed/3%3))
+	r := newSickRing(t, seed, 3+2*int(seed%3), 1+int(seed/3%3))
 	w := r.world
 	random := w.Rand()
 	if seed%4 == 3 {

@@ -49,6 +49,7 @@ func transactions(t *testing.T, seed uint64) tally {
 	l.hintless = random.IntN(2) == 0
 	count := 2 + random.IntN(9)
 	l.spread(length, 60*time.Millisecond, count)
+	l.getsSick = simulator.SickSeed(seed)
 	l.trouble(length)
 	for range 3 {
 		w.After(time.Duration(random.Int64N(int64(length))), l.nodes[random.IntN(len(l.nodes))].purgeVotes)
@@ -153,7 +154,7 @@ func (l *listLoad) leaveHalfDone(transactions int) int {
 func TestTransactionsInMoves(t *testing.T) {
 	many(t, 6, func(t *testing.T, seed uint64) (got tally) {
 		synctest.Test(t, func(t *testing.T) {
-			c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)).withLists(time.Second), seed, map[string]int{})
+			c := newChanging(emptyRing(t, seed, testTable(1, types.TInt)).withLists(time.Second).withSickness(seed), seed, map[string]int{})
 			defer c.close()
 			c.returned = func(*member) {}
 			l, random := &listLoad{testRing: c.testRing, leaseEvery: 3}, c.world.Rand()

@@ -38,7 +38,7 @@ func viewedTable() *schema.Table {
 // fault, when the replicas of the table agree again, the view must match the table.
 func TestViews(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
-		r := newRing(t, seed, 3+int(seed%4), 1+int(seed/4%3))
+		r := newSickRing(t, seed, 3+int(seed%4), 1+int(seed/4%3))
 		defer r.close()
 		w := r.world
 		random := w.Rand()

@@ -16,7 +16,7 @@ import (
 // acknowledged when it began and no more than what was tried; in the end all replicas count the same.
 func TestCounters(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
-		r := newRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
+		r := newSickRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
 		defer r.close()
 		w := r.world
 		random := w.Rand()
@@ -105,7 +105,7 @@ func (n *node) total(key []byte, cl cql.Consistency, done func(int64, error)) {
 // that one cannot hide the gaps of another.
 func TestBatches(t *testing.T) {
 	many(t, 15, func(t *testing.T, seed uint64) (got tally) {
-		r := newRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
+		r := newSickRing(t, seed, 3+int(seed%3), 1+int(seed/3%3))
 		defer r.close()
 		w := r.world
 		random := w.Rand()

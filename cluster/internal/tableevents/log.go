@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/internal/replica"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/cql/token"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -39,7 +40,7 @@ type Log struct {
 
 	// mu is held while a change is made in memory (Log.known or Log.repairs) and written to system.local. So the changes reach both places
 	// in the same order.
-	mu sync.Mutex
+	mu longlock.Disk
 	// This pointer holds all records except the repairs.
 	known atomic.Pointer[Records]
 	// This ledger holds the time at which each range was repaired. It differs from the repair scheduler's ledger in two ways. Its entries

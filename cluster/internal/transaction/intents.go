@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -18,7 +19,7 @@ type intents struct {
 	mu sync.Mutex // guards in
 	in map[partition]withIntent
 
-	finding sync.Mutex // guards found, and is held during the search
+	finding longlock.Disk // guards found, and is held during the search
 	// This flag is set once the list includes the unfinished transactions from before the node's last start.
 	found bool
 }

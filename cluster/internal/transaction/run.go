@@ -15,6 +15,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/ring"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 )
 
@@ -302,6 +303,8 @@ func (x *run) ask(p *poll, verb messaging.Verb, s step) {
 					return
 				}
 				c.ended, c.reply, c.err = true, r, err
+				// After a refusal, a new ballot is quicker than waiting for sick voters.
+				p.hasty = p.hasty || sliceutil.All(p.calls, func(c *call) bool { return c.ended || x.c.Suspect(c.node) })
 				if p.judge(); p.then != nil && c.refused() {
 					x.after(patienceAfterRefusal, func() {
 						p.hasty = true

@@ -6,10 +6,10 @@ import (
 	"context"
 	"hash/crc32"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/helenusdb/helenus/cql/schema"
+	"github.com/helenusdb/helenus/internal/longlock"
 	"github.com/helenusdb/helenus/internal/sliceutil"
 	"github.com/helenusdb/helenus/storage/request"
 	"github.com/helenusdb/helenus/storage/row"
@@ -30,10 +30,10 @@ type store struct {
 	horizon atomic.Pointer[horizon]
 	// locks keep the state and the rows of a partition from changing while a step reads both. A lock is held until the step's change is
 	// synced, so that nobody relies on a vote that a power cut could take back.
-	locks   [1024]sync.Mutex
+	locks   [1024]longlock.Disk
 	intents intents
 
-	raising sync.Mutex // orders the changes of horizon
+	raising longlock.Disk // orders the changes of horizon
 }
 
 // horizon lets voters drop old states. It holds two ballot times, in microseconds, that only go up. Over is never above Bar.

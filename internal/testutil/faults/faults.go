@@ -1,4 +1,4 @@
-// Package faults makes the clock and the disk of a running node fail, on the orders of the node's parent process. The package is only
+// Package faults makes the clock, the disk and the links of a running node fail, on the orders of the node's parent process. The package is only
 // compiled into programs with the build tag "faults". The fault test in integration/badweek gives the orders.
 //
 // The first order is in an environment variable, so it holds from the start. Later orders come on standard input, and each gets an Answer
@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/testutil/sicknet"
 )
 
 // Variable is the name of the environment variable that holds the first Order. If it is not set, the simulated machine has no faults.
@@ -35,6 +37,9 @@ const (
 // Order can set them.
 type FileSystem struct{ IgnoresCase, NoLinks bool }
 
+// Delays say how long each read, each change and each sync of a sick disk takes. A later Order also shortens the calls that are waiting.
+type Delays struct{ Read, Write, Sync time.Duration }
+
 // Order is a command from the parent process. It describes the faults that the simulated machine has from now on.
 type Order struct {
 	// Clock is how far the wall clock is ahead of the true time.
@@ -45,6 +50,12 @@ type Order struct {
 	Only string
 	// Stall makes all changes and syncs of the disk block for this long, counted from now.
 	Stall time.Duration
+	// Delays make the disk slow.
+	Delays Delays
+	// Link is the fault of the connections that this node opens to other nodes, so all nodes must get the same one. It needs Address, the
+	// node's own IP address, in the first Order. Without an Address, the node uses plain sockets.
+	Link    sicknet.Fault
+	Address string
 	// Fuse, if positive, counts down with each change or sync of the disk. The operation that brings it to zero, and all later ones, block
 	// until the power is cut.
 	Fuse int

@@ -14,17 +14,25 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/helenusdb/helenus/internal/testutil/sicknet"
 )
 
-// Machine is a wall clock and a disk that obey orders. It is safe for concurrent use.
+// Machine is a wall clock, a disk and a network that obey orders. It is safe for concurrent use.
 type Machine struct {
 	ahead  atomic.Int64 // how far the wall clock is ahead, as a time.Duration
 	system FileSystem
+	// These are the fields of Order.Delays.
+	readDelay, writeDelay, syncDelay atomic.Int64
+	// address is Order.Address. If it is empty, network is nil.
+	address string
+	network *sicknet.Network
 
 	// mu is held during each change of the disk, and guards all the fields below.
 	mu        sync.Mutex
 	condition Condition
 	only      string
+	link      sicknet.Fault
 	room      int64 // the free bytes of a full disk
 	inodes    int   // the free inodes of a disk that has run out of them
 	stalled   time.Time
@@ -44,7 +52,10 @@ func FromEnvironment() (*Machine, error) {
 	if err := json.Unmarshal([]byte(text), &first); err != nil {
 		return nil, fmt.Errorf("%s: %w", Variable, err)
 	}
-	m := &Machine{system: first.System}
+	m := &Machine{system: first.System, address: first.Address}
+	if m.address != "" {
+		m.network = sicknet.New(1)
+	}
 	if _, err := m.Obey(first); err != nil {
 		return nil, err
 	}
@@ -83,6 +94,7 @@ func (m *Machine) Obey(o Order) (a Answer, err error) {
 		m.condition, m.room, m.inodes = o.Disk, 0, 0
 	}
 	m.only, m.stalled, m.fuse = o.Only, time.Now().Add(o.Stall), o.Fuse
+	m.sickenLocked(o)
 	if o.Cut != 0 {
 		m.dead = true
 		a.Left, err = m.unsynced.cut(rand.New(rand.NewPCG(o.Cut, 0)))
@@ -102,6 +114,11 @@ func (m *Machine) has(c Condition, name string) bool {
 // This method runs the callback "do", which writes to the disk, under the simulated faults. The method waits while the disk is stalled,
 // and for ever once the power is cut. If writes are failing, it returns EIO without running the callback.
 func (m *Machine) change(op, name string, do func() error) error {
+	if op == opSync {
+		wait(m.syncDelay.Load)
+	} else {
+		wait(m.writeDelay.Load)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fuse--; m.fuse == 0 {

@@ -22,6 +22,8 @@ type Host struct {
 	up          bool
 	skew        time.Duration
 	pausedUntil time.Time
+	sickness    Sickness
+	sickUntil   time.Time
 	epoch       func() uint64
 	handlers    map[messaging.Verb]messaging.Handler
 	asked       []*call // requests received since the last start
@@ -150,11 +152,12 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 	}
 	peer.asked = append(peer.asked, c)
 	epoch, life := cmp.Or(m.Epoch, h.epoch()), h.life
-	w.deliver(h, peer, m.Verb, m.Body, func() {
+	w.deliver(h, peer, requestMessage, m.Verb, m.Body, func() {
 		f := peer.handlers[m.Verb]
 		if f == nil {
 			return
 		}
+		f = peer.behindDisk(m.Verb, f)
 		r := &messaging.Request{From: h.addr, Epoch: epoch, Trace: m.Trace, Deadline: peer.Now().Add(m.Timeout), Body: m.Body}
 		if done == nil {
 			f(r, nil)
@@ -165,18 +168,27 @@ func (h *Host) Call(to netip.AddrPort, m messaging.Message, done func(reply []by
 				err = messaging.FailureOf(err)
 			}
 			if h.life == life {
-				w.deliver(peer, h, m.Verb, reply, func() { c.end(reply, err) })
+				w.deliver(peer, h, replyMessage, m.Verb, reply, func() { c.end(reply, err) })
 			}
 		})
 	})
 }
 
+// messageKind tells the two messages of a call apart.
+type messageKind uint8
+
+const (
+	requestMessage messageKind = iota
+	replyMessage
+)
+
 // deliver schedules the callback "run" on the receiving host once, twice or never, depending on the network's faults.
-func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func()) {
+func (w *World) deliver(from, to *Host, kind messageKind, v messaging.Verb, body []byte, run func()) {
 	from.sent++
 	n := 1
+	slowness, lost := w.crossLink(from, to, kind, len(body))
 	if from != to {
-		if w.cut[[2]*Host{from, to}] || w.rand.Float64() < w.Faults.Drop {
+		if lost || w.cut[[2]*Host{from, to}] || w.rand.Float64() < w.Faults.Drop {
 			w.Note("%v -> %v: verb %d lost", from.addr, to.addr, v)
 			return
 		}
@@ -185,7 +197,7 @@ func (w *World) deliver(from, to *Host, v messaging.Verb, body []byte, run func(
 		}
 	}
 	for range n {
-		w.push(&event{at: w.now.Add(w.delay() + time.Duration(len(body))*w.Faults.PerByte), host: to, life: to.life, run: func() {
+		w.push(&event{at: w.now.Add(w.delay() + slowness + time.Duration(len(body))*w.Faults.PerByte), host: to, life: to.life, run: func() {
 			w.Note("%v -> %v: verb %d, %x", from.addr, to.addr, v, sum(body))
 			run()
 		}})

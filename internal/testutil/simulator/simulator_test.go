@@ -30,6 +30,7 @@ func TestOneSeedOneRun(t *testing.T) {
 	run := func(seed uint64) uint64 {
 		w := world(seed, 4)
 		w.Faults = Faults{Drop: 0.1, Duplicate: 0.1, MinDelay: time.Millisecond, MaxDelay: 50 * time.Millisecond}
+		w.SickenHosts(time.Minute)
 		for i := range 500 {
 			w.After(time.Duration(w.Rand().Int64N(int64(time.Minute))), func() {
 				from, to := w.Hosts()[w.Rand().IntN(4)], w.Hosts()[w.Rand().IntN(4)]

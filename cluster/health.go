@@ -1,0 +1,157 @@
+package cluster
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/checkup"
+	"github.com/helenusdb/helenus/cluster/internal/health"
+	"github.com/helenusdb/helenus/cluster/ring"
+	"github.com/helenusdb/helenus/cql"
+	"github.com/helenusdb/helenus/internal/backoff"
+	"github.com/helenusdb/helenus/internal/wake"
+)
+
+// healthService connects package health to the node. It feeds the monitor, acts on its verdicts, and tells operators of them.
+type healthService struct {
+	*core
+	// monitor is nil on a standalone node.
+	monitor *health.Monitor
+	// keepServing is true if the node must not refuse clients, however sick it is.
+	keepServing atomic.Bool
+}
+
+// monitorHost gives the monitor the node's network and the real clock.
+type monitorHost struct{ *peers }
+
+func (monitorHost) Now() time.Time { return time.Now() }
+
+// start runs the monitor until the node stops. Another goroutine logs the verdicts, because the log may be on a disk that hangs.
+func (h *healthService) start() {
+	changed := make(chan struct{}, 1)
+	h.background.Go(func() {
+		logged := new(health.Verdict)
+		for range changed {
+			next := h.monitor.Verdict()
+			h.logChanges(logged, next)
+			logged = next
+		}
+	})
+	h.background.Go(func() {
+		defer close(changed)
+		for backoff.Sleep(h.life, health.Interval) == nil {
+			old, v := h.monitor.Verdict(), h.monitor.Tick(h.observe())
+			if v.Successor.IsValid() {
+				h.meta.GiveWay(v.Successor)
+			}
+			if v.Fault+old.Fault != "" || len(v.Suspects)+len(old.Suspects) > 0 {
+				wake.Up(changed)
+			}
+		}
+	})
+}
+
+func (h *healthService) observe() *health.Observation {
+	o := &health.Observation{Disk: h.disks.stalls.Status(), Epoch: h.state.Load().epoch}
+	o.HearsLeader, o.Successors = h.meta.Leadership()
+	// The list begins behind this node, so that the nodes of a large cluster do not all choose the same witnesses.
+	nodes := h.nodes()
+	at := slices.IndexFunc(nodes, func(x *ring.Node) bool { return x.ID == h.self.ID })
+	for i := 1; i < len(nodes) && at >= 0; i++ {
+		x := nodes[(at+i)%len(nodes)]
+		o.Peers = append(o.Peers, health.Peer{Address: x.Internode, Up: h.alive(x), SameDC: x.DC == h.self.DC, Progress: h.peers.Progress(x.Internode)})
+	}
+	return o
+}
+
+func (h *healthService) logChanges(old, next *health.Verdict) {
+	log := h.opts.Log
+	switch {
+	case next.Refusing && !old.Refusing && h.Refusal() != nil:
+		log.Warn("This node sends its clients to other nodes, because it is sick: " + next.Fault)
+	case next.Unready && !old.Unready:
+		log.Warn("This node is not ready, because it is sick: " + next.Fault)
+	case old.Unready && !next.Unready:
+		log.Info("This node is ready again")
+	}
+	for at, s := range next.Suspects {
+		if s.Confirmed && !old.Suspects[at].Confirmed {
+			log.Warn(fmt.Sprintf("Requests avoid node %v, because it is sick: %s", at, s.Cause))
+		}
+	}
+	for at, s := range old.Suspects {
+		if _, still := next.Suspects[at]; s.Confirmed && !still {
+			log.Info(fmt.Sprintf("Node %v is well again", at))
+		}
+	}
+}
+
+// Suspect implements coordinator.Health.
+func (h *healthService) Suspect(x *ring.Node) bool {
+	if x.ID == h.self.ID {
+		return h.disks.stalls.Status().Fault != ""
+	}
+	_, suspected := h.monitor.Verdict().Suspects[x.Internode]
+	return suspected
+}
+
+// DiskDoubted implements coordinator.Health.
+func (h *healthService) DiskDoubted() bool { return h.disks.stalls.Status().Doubted && h.HasPeers() }
+
+// isSick reports whether the suspicion against a peer is confirmed.
+func (h *healthService) isSick(peer netip.AddrPort) bool {
+	return h.monitor.Verdict().Suspects[peer].Confirmed
+}
+
+// ownFault says what is wrong with this node, or returns "".
+func (h *healthService) ownFault() string {
+	return cmp.Or(h.disks.stalls.Status().Fault, h.monitor.Verdict().Fault)
+}
+
+// sickPeers lists the peers that this node has found to be sick.
+func (h *healthService) sickPeers() (sick []checkup.SickPeer) {
+	suspects := h.monitor.Verdict().Suspects
+	for _, x := range h.nodes() {
+		if s := suspects[x.Internode]; s.Confirmed {
+			sick = append(sick, checkup.SickPeer{HostID: uuidText(x.ID), Cause: s.Cause})
+		}
+	}
+	return sick
+}
+
+// unready returns an error while the node is sick and other nodes serve clients better.
+func (h *healthService) unready() error {
+	if v := h.monitor.Verdict(); v.Unready {
+		return errors.New("the node is sick: " + v.Fault)
+	}
+	return nil
+}
+
+// Refusal returns the error with which the node answers all clients while it cannot coordinate their requests, or nil.
+func (h *healthService) Refusal() error {
+	v := h.monitor.Verdict()
+	return h.refuseIf(v.Refusing, v)
+}
+
+// schemaRefusal returns the error for a schema change that this node could not complete, or nil.
+func (h *healthService) schemaRefusal() error {
+	v := h.monitor.Verdict()
+	return h.refuseIf(v.RefusingSchema, v)
+}
+
+// refuseIf returns an error that sends the client to another node. It has the code IS_BOOTSTRAPPING, because drivers then try the next node
+// even for a statement that is not marked as idempotent. After OVERLOADED, the Java driver would not.
+func (h *healthService) refuseIf(sick bool, v *health.Verdict) error {
+	if !sick || h.opts.Peers.ServeWhenSick || h.keepServing.Load() {
+		return nil
+	}
+	return &cql.Error{Code: cql.CodeBootstrapping, Message: "Nothing was applied. Try another node, because this one is sick: " + v.Fault}
+}
+
+// KeepServing turns the refusal of clients off, or back on.
+func (h *healthService) KeepServing(keep bool) { h.keepServing.Store(keep) }

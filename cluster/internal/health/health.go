@@ -1,0 +1,205 @@
+// Package health finds sick nodes: nodes that still run, but complete their work late or never. The failure detector cannot find them,
+// because it asks only whether a node sends anything. DESIGN.md in this folder explains the rules.
+//
+// The main type is Monitor, a state machine that takes its clock and its network from a Host. It sends nothing while all is well.
+package health
+
+import (
+	"encoding/json"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/messaging"
+	"github.com/helenusdb/helenus/storage/stall"
+)
+
+// Interval is how often Monitor.Tick must be called.
+const Interval = 250 * time.Millisecond
+
+// Host gives a Monitor its clock and its network.
+type Host interface {
+	Now() time.Time
+	Call(to netip.AddrPort, m messaging.Message, done func(reply []byte, err error))
+	Handle(v messaging.Verb, f messaging.Handler)
+}
+
+// Observation is what a node knows of itself and of its peers at one tick.
+type Observation struct {
+	Disk stall.Status
+	// Epoch is the epoch of the metadata that the node has applied.
+	Epoch uint64
+	// HearsLeader is true if the node is in contact with the leader of the metadata log, or is that leader.
+	HearsLeader bool
+	// Successors lists the other voters of the metadata log while this node leads it.
+	Successors []netip.AddrPort
+	// Peers must keep their order from tick to tick.
+	Peers []Peer
+}
+
+// Peer is what a node has observed of another node.
+type Peer struct {
+	Address    netip.AddrPort
+	Up, SameDC bool
+	Progress   messaging.Progress
+}
+
+// Verdict is the result of a tick. It must not be changed. The zero value says that all is well.
+type Verdict struct {
+	// Fault says what is wrong with this node, or is empty. Like all causes here, it completes the sentence "The node is sick: ...".
+	Fault string
+	// Unready is true if clients are better served by other nodes. Refusing is true if this node cannot even coordinate their requests.
+	Unready, Refusing bool
+	// RefusingSchema is true if clients should take their schema changes to other nodes. Such a change needs this node's own log and its
+	// link to the leader, so no other replica can stand in.
+	RefusingSchema bool
+	// Suspects holds the peers that requests should not wait for.
+	Suspects map[netip.AddrPort]Suspicion
+	// Successor, if valid, is a node that should take over the leadership of the metadata log from this node.
+	Successor netip.AddrPort
+}
+
+// Suspicion says why a peer is avoided.
+type Suspicion struct {
+	Cause string
+	// Confirmed is true if the trouble was more than a hiccup, and this node has no fault that could explain it.
+	Confirmed bool
+}
+
+// report is what a node says of itself, in both directions of a messaging.Health call. Nodes of different versions exchange it, so a field
+// must keep its name and its meaning.
+type report struct {
+	Fault       string `json:"fault,omitempty"`
+	Epoch       uint64 `json:"epoch"`
+	HearsLeader bool   `json:"hears_leader"`
+	// Unreached counts the peers that are down or whose links are slow.
+	Unreached int `json:"unreached"`
+	// SuspectsReceiver is true if the sender has seen lasting trouble with the node that gets the report.
+	SuspectsReceiver bool `json:"suspects_receiver,omitempty"`
+	// LinkFails is true if the sender's probes of that node are late.
+	LinkFails bool `json:"link_fails,omitempty"`
+}
+
+// Monitor judges a node and its peers. It is safe for concurrent use.
+type Monitor struct {
+	host    Host
+	verdict atomic.Pointer[Verdict]
+
+	mu     sync.Mutex // guards the rest, and all peers
+	peers  map[netip.AddrPort]*peer
+	self   self
+	ticked time.Time
+}
+
+// New returns a Monitor that answers the probes of other nodes.
+func New(host Host) *Monitor {
+	m := &Monitor{host: host, peers: map[netip.AddrPort]*peer{}}
+	m.verdict.Store(new(Verdict))
+	host.Handle(messaging.Probe, func(q *messaging.Request, reply func([]byte, error)) {
+		if reply != nil {
+			reply(q.Body, nil)
+		}
+	})
+	host.Handle(messaging.Health, func(q *messaging.Request, reply func([]byte, error)) {
+		m.mu.Lock()
+		own := m.self.report
+		if p := m.peers[q.From]; p != nil {
+			p.takeReport(q.Body, host.Now())
+			own = m.reportFor(p, host.Now())
+		}
+		m.mu.Unlock()
+		if reply != nil {
+			reply(json.Marshal(own))
+		}
+	})
+	return m
+}
+
+// Verdict returns the result of the last tick, without taking a lock. A node without peers has a nil Monitor, which finds nothing.
+func (m *Monitor) Verdict() *Verdict {
+	if m == nil {
+		return &allWell
+	}
+	return m.verdict.Load()
+}
+
+var allWell Verdict
+
+// Tick judges an observation, publishes the verdict, and sends the probes and reports that are due.
+func (m *Monitor) Tick(o *Observation) *Verdict {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := m.host.Now()
+	var ownDelay time.Duration
+	if !m.ticked.IsZero() {
+		ownDelay = now.Sub(m.ticked) - Interval
+	}
+	m.ticked = now
+	peers := m.track(o.Peers)
+	for _, p := range peers {
+		p.judge(now, ownDelay)
+	}
+	v := m.self.judge(o, peers, now, ownDelay)
+	for _, p := range peers {
+		if s, suspected := p.suspicion(now); suspected {
+			if v.Suspects == nil {
+				v.Suspects = map[netip.AddrPort]Suspicion{}
+			}
+			s.Confirmed = s.Confirmed && v.Fault == ""
+			v.Suspects[p.Address] = s
+		}
+		m.contact(p, o, now)
+	}
+	m.verdict.Store(v)
+	return v
+}
+
+// track returns the state of each observed peer, and forgets the nodes that are no longer peers.
+func (m *Monitor) track(observed []Peer) []*peer {
+	peers := make([]*peer, len(observed))
+	for i, o := range observed {
+		if peers[i] = m.peers[o.Address]; peers[i] == nil {
+			peers[i] = new(peer)
+		}
+		peers[i].Peer = o
+	}
+	clear(m.peers)
+	for _, p := range peers {
+		m.peers[p.Address] = p
+	}
+	return peers
+}
+
+func (m *Monitor) reportFor(p *peer, now time.Time) report {
+	own := m.self.report
+	own.SuspectsReceiver, own.LinkFails = p.troubleLasts(now), p.linkFails()
+	return own
+}
+
+// contact sends a peer a probe and this node's report, if they are due. A host never runs a callback before its Call has returned.
+func (m *Monitor) contact(p *peer, o *Observation, now time.Time) {
+	call := func(busy *bool, message messaging.Message, done func([]byte, error)) {
+		*busy = true
+		m.host.Call(p.Address, message, func(reply []byte, err error) {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			*busy = false
+			done(reply, err)
+		})
+	}
+	probed := p.needsProbe(now)
+	if probed && !p.probing {
+		call(&p.probing, messaging.Message{Verb: messaging.Probe, Body: p.probe(), Timeout: p.limit()}, p.takeProbe)
+	}
+	announce := m.self.report.Fault != "" && now.Sub(p.reportSent) >= announceEvery
+	// A stalled log holds back heartbeats, so peers that seem to be down may still get a report.
+	if (p.Up || o.Disk.LogStalled) && !p.reporting && (probed || announce || p.reportWanted) {
+		body, _ := json.Marshal(m.reportFor(p, now)) // it cannot fail
+		p.reportSent = now
+		call(&p.reporting, messaging.Message{Verb: messaging.Health, Body: body, Timeout: reportTimeout}, func(reply []byte, _ error) {
+			p.takeReport(reply, m.host.Now())
+		})
+	}
+	p.reportWanted = false
+}

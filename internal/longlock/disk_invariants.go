@@ -1,0 +1,6 @@
+//go:build invariants
+
+package longlock
+
+// Disk is the mutex for code that keeps a lock while it waits for the disk. In this build, a wait for it lets a bubble's time advance.
+type Disk = Mutex

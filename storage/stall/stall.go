@@ -1,0 +1,186 @@
+// Package stall notices disk operations that take far too long. A sick disk seldom returns an error, so a node cannot learn of it from the
+// results of its reads and writes. The main type is Watch, which wraps a file system.
+package stall
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// kind is a class of disk operations that have the same time limit.
+type kind int
+
+const (
+	read kind = iota
+	logWrite
+	logSync
+	otherChange
+	kinds
+)
+
+// limits says how long each kind of operation may run before it counts as stalled. The sync of a large SSTable takes seconds on a sound
+// disk, and no request waits for it, so its limit is much longer.
+var limits = [kinds]struct {
+	name string
+	most time.Duration
+}{
+	read:        {"reads", 750 * time.Millisecond},
+	logWrite:    {"writes of the log", 750 * time.Millisecond},
+	logSync:     {"syncs of the log", 1500 * time.Millisecond},
+	otherChange: {"writes or syncs of data files", 30 * time.Second},
+}
+
+const (
+	// tick is the time between two checks. No check runs while the disk is idle.
+	tick = 150 * time.Millisecond
+	// slowRead is the time after which a single read makes the disk doubted.
+	slowRead = 300 * time.Millisecond
+	// hungAfter is how long a stalled operation must have run for the disk to count as hung.
+	hungAfter = 3 * time.Second
+	// A disk that is avoided has little to do, and so looks sound. Therefore a stall is reported for firstHold after its end. That time
+	// doubles up to longestHold with each stall that comes while the disk is still doubted.
+	firstHold, longestHold = 10 * time.Second, 160 * time.Second
+	// doubtTime is how long the disk stays doubted after a slow read, or after the report of a stall has ended.
+	doubtTime = time.Minute
+)
+
+// Status is what a Watch knows of its disk. The zero value describes a sound disk.
+type Status struct {
+	// Fault describes a current or recent stall, or is empty.
+	Fault string
+	// Doubted is true if the disk has been slow lately, so that no request should depend on it alone.
+	Doubted bool
+	// LogStalled is true if a write or a sync of a log is stalled, or was a moment ago.
+	LogStalled bool
+	// Hung is true if an operation has been running for seconds.
+	Hung bool
+}
+
+// Watch measures how long the operations of a file system run. It is safe for concurrent use.
+type Watch struct {
+	log     *slog.Logger
+	running [kinds]running
+	status  atomic.Pointer[Status]
+	ticking atomic.Bool
+
+	mu    sync.Mutex // guards the rest, and running.age
+	timer *time.Timer
+due time.Time // of the next check
+	hold  time.Duration
+	// These times count down with the ticks. Ticks are counted in place of the clock, so that a pause of the process is no stall.
+	faultLeft, doubtLeft, logStallLeft time.Duration
+	closed                             bool
+}
+
+// running counts the operations in progress in two groups, so that an operation need not read the clock. New operations join the current
+// group. The groups change roles only when the other group is empty, so the operations in the other group have run for at least age.
+type running struct {
+	groups  [2]atomic.Int32
+	current atomic.Int32
+	age     time.Duration
+}
+
+// New returns a Watch that logs the beginning and the end of each stall.
+func New(log *slog.Logger) *Watch {
+	w := &Watch{log: log}
+	w.status.Store(new(Status))
+	return w
+}
+
+// Status returns the result of the last check.
+func (w *Watch) Status() Status { return *w.status.Load() }
+
+// Close ends the checks.
+func (w *Watch) Close() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed = true; w.timer != nil {
+		w.timer.Stop()
+	}
+}
+
+// begin counts an operation as running. The caller subtracts 1 from the result when the operation has ended.
+func (w *Watch) begin(k kind) *atomic.Int32 {
+	r := &w.running[k]
+	group := &r.groups[r.current.Load()]
+	group.Add(1)
+	w.keepTicking()
+	return group
+}
+
+func (w *Watch) keepTicking() {
+	if w.ticking.Load() || w.ticking.Swap(true) {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.closed {
+		w.timer, w.due = time.AfterFunc(tick, w.check), time.Now().Add(tick)
+	}
+}
+
+// check publishes a new status, and schedules the next check unless the disk is sound and idle.
+func (w *Watch) check() {
+	old := w.Status()
+	now := w.judge(old.Fault)
+	if now != old {
+		w.status.Store(new(now))
+	}
+	w.ticking.Store(false)
+	for k := range w.running {
+		if r := &w.running[k]; now.Doubted || r.groups[0].Load() > 0 || r.groups[1].Load() > 0 {
+			w.keepTicking()
+		}
+	}
+	// The log comes last, because it may be on the stalled disk.
+	if now.Fault != "" && old.Fault == "" {
+		w.log.Warn("This node is sick: " + now.Fault)
+	} else if now.Fault == "" && old.Fault != "" {
+		w.log.Info("The disk of this node is quick again")
+	}
+}
+
+// judge advances the ages of the running operations by one tick, and returns the status that follows from them.
+func (w *Watch) judge(oldFault string) (s Status) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.faultLeft, w.doubtLeft, w.logStallLeft = max(w.faultLeft-tick, 0), max(w.doubtLeft-tick, 0), max(w.logStallLeft-tick, 0)
+	if w.doubtLeft == 0 {
+		w.hold = 0
+	}
+	for k := range kinds {
+		r := &w.running[k]
+		if older := 1 - r.current.Load(); r.groups[older].Load() == 0 {
+			r.age = 0
+			r.current.Store(older)
+			continue
+		}
+		// If even this check is late, the operation may be waiting for a processor and not for the disk.
+if time.Since(w.due) < tick {
+r.age += tick
+}
+if r.age >= limits[k].most {
+			s.Fault = cmp.Or(s.Fault, fmt.Sprintf("its disk takes more than %v for %s", limits[k].most, limits[k].name))
+			s.Hung = s.Hung || r.age >= hungAfter
+			if k == logWrite || k == logSync {
+				w.logStallLeft = hungAfter // long enough for the next slow operation to reach its limit
+			}
+		} else if k == read && r.age >= slowRead {
+			w.doubtLeft = max(w.doubtLeft, doubtTime)
+		}
+	}
+	if s.Fault != "" {
+		if oldFault == "" {
+			w.hold = min(max(2*w.hold, firstHold), longestHold)
+		}
+		w.faultLeft, w.doubtLeft = w.hold, w.hold+doubtTime
+	} else if w.faultLeft > 0 {
+		s.Fault = oldFault
+	}
+	s.Doubted, s.LogStalled = w.doubtLeft > 0, w.logStallLeft > 0
+	return s
+}
