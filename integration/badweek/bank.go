@@ -56,7 +56,7 @@ func (b *bank) transfer(s session, address string, level cql.Consistency, r *ran
 	switch {
 	case err == nil:
 		b.change(func(l *ledger) { l.acked, l.doubtful = l.acked+1, l.doubtful-1 })
-	case hasCode(err, cql.CodeUnavailable, cql.CodeReadTimeout, cql.CodeReadFailure): // these say "not committed"
+	case turnedAway(err), hasCode(err, cql.CodeUnavailable, cql.CodeReadTimeout, cql.CodeReadFailure): // these say "not committed"
 		b.change(func(l *ledger) { l.doubtful-- })
 	}
 	return err

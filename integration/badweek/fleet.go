@@ -29,6 +29,8 @@ type fleet struct {
 	launched func(addresses []string)
 	// watch ends the week if the load has seen a wrong answer.
 	watch func()
+	// sickLinks says that the nodes connect to each other through package sicknet. Weeks that need no sick link use plain sockets.
+	sickLinks bool
 
 	block string // 127.x.y
 	claim net.Listener
@@ -123,6 +125,9 @@ func (f *fleet) launch(n *node, words ...string) {
 		}
 	}
 	f.note("  start %v %s (older version: %v)", n, strings.Join(words, " "), n.old)
+	if f.sickLinks {
+		n.machine.Address = n.address
+	}
 	n.launch(program, env, flags)
 	var addresses []string
 	for _, x := range f.made {

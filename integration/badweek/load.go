@@ -16,6 +16,8 @@ type tally struct {
 	acked int
 	// cut were sent on a connection that a stopped node had closed or then closed. failed got an error from a node.
 	cut, failed int
+	// turnedAway counts the failed operations that a sick node has refused.
+	turnedAway int
 }
 
 // load is the application. It runs one operation at a time, through any node that takes clients.
@@ -103,7 +105,9 @@ func (l *load) through(operation func(address string) (*fault, error)) {
 	case invalid(err):
 		f = faultf(wrong, "%v", err)
 	case answered:
-		l.tally.failed++
+		if l.tally.failed++; turnedAway(err) {
+			l.tally.turnedAway++
+		}
 	case err != nil:
 		l.tally.cut++
 	default:
@@ -148,7 +152,7 @@ func (l *load) change(address string, h *history, value int, keys []int, format 
 	for i := range keys {
 		if err == nil {
 			acks[i]()
-		} else if l.consistency() == cql.One && hasCode(err, cql.CodeOverloaded) { // a lone node with a full disk
+		} else if turnedAway(err) || l.consistency() == cql.One && hasCode(err, cql.CodeOverloaded) { // a lone node with a full disk is overloaded
 			refusals[i]()
 		}
 	}
@@ -208,6 +212,8 @@ func (l *load) increment(address string) (*fault, error) {
 	_, err := l.session.query(address, l.consistency(), fmt.Sprint("UPDATE week.counters SET v = v + 1 WHERE k = ", k))
 	if err == nil {
 		ack()
+	} else if turnedAway(err) {
+		l.tables.counters.withdraw(k, 1)
 	}
 	return nil, err
 }
@@ -232,6 +238,9 @@ func (l *load) writeLock(address string) (*fault, error) {
 	since := h.acknowledged()
 	ack, refuse := h.begin(k, v, int(l.step.Load()))
 	rows, err := l.session.query(address, cql.Quorum, text)
+	if turnedAway(err) {
+		refuse()
+	}
 	if err != nil {
 		return nil, err
 	}

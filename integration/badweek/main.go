@@ -146,7 +146,7 @@ func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			sum = tally{sum.acked + res.tally.acked, sum.cut + res.tally.cut, sum.failed + res.tally.failed}
+			sum = tally{sum.acked + res.tally.acked, sum.cut + res.tally.cut, sum.failed + res.tally.failed, sum.turnedAway + res.tally.turnedAway}
 			if res.fault != nil {
 				failures = append(failures, &failure{seed, p[:cmp.Or(res.steps, 1)], res})
 				fmt.Fprintln(c.out, failures[len(failures)-1])
@@ -169,7 +169,7 @@ func (c *campaign) run(seeds []uint64, planOf func(seed uint64) plan) error {
 }
 
 func (t tally) String() string {
-	return fmt.Sprintf("%d operations were answered, %d failed, %d met a closed connection", t.acked, t.failed, t.cut)
+	return fmt.Sprintf("%d operations were answered, %d failed (%d refused by a sick node), %d met a closed connection", t.acked, t.failed, t.turnedAway, t.cut)
 }
 
 // shorten returns a plan with fewer steps that fails in the same way.

@@ -58,6 +58,9 @@ func (h *history) raise(key, by int) (ack func()) {
 	return func() { h.locked(func() { h.counts[key] = count{h.counts[key].acked + by, h.counts[key].sent} }) }
 }
 
+// withdraw takes back an increment that surely had no effect.
+func (h *history) withdraw(key, by int) { h.raise(key, -by) }
+
 func (h *history) locked(f func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

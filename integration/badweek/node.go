@@ -178,15 +178,18 @@ func (n *node) tool(verb string, arguments any) {
 }
 
 // healthy returns an error unless /health says that the node is well.
-func (n *node) healthy() error {
+func (n *node) healthy() error { return n.probe("/health") }
+
+// probe returns an error unless the node answers a path with the status 200.
+func (n *node) probe(path string) error {
 	c := http.Client{Timeout: patience, Transport: adminTransport}
-	res, err := c.Get(fmt.Sprintf("http://%s:%d/health", n.address, admin.DefaultPort))
+	res, err := c.Get(fmt.Sprintf("http://%s:%d%s", n.address, admin.DefaultPort, path))
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
 	if text, _ := io.ReadAll(res.Body); res.StatusCode != http.StatusOK {
-		return fmt.Errorf("/health says %s", bytes.TrimSpace(text))
+		return fmt.Errorf("%s says %s", path, bytes.TrimSpace(text))
 	}
 	return nil
 }

@@ -69,6 +69,10 @@ var kinds = []kind{
 	{"powercut", 5, calm | sound, (*week).powerCut},
 	{"badindex", 2, calm, (*week).damageIndex},
 
+	{"sicklink", 4, calm | three, (*week).sickLink},
+	{"sickdisk", 3, calm | three, (*week).sickDisk},
+	{"stutter", 1, calm | three, (*week).stutter},
+
 	{"join", 3, calm, (*week).join},
 	{"barejoin", 1, calm | sound, (*week).joinBare},
 	{"deadjoin", 1, calm | three, (*week).joinAndDie},

@@ -83,7 +83,7 @@ func (r runner) run(ctx context.Context, p plan) (res result) {
 	note := func(format string, args ...any) {
 		fmt.Fprintln(diary, time.Now().UTC().Format(clock), fmt.Sprintf(format, args...))
 	}
-	w := newWeek(&fleet{surroundings: drawSurroundings(p[0].seed, p.needsOld()), programs: r.programs, dir: dir, note: note}, p[0].seed)
+	w := newWeek(&fleet{surroundings: drawSurroundings(p[0].seed, p.needsOld()), programs: r.programs, dir: dir, note: note, sickLinks: p.hasSickLink()}, p[0].seed)
 	if err := cmp.Or(w.makeLink(), w.claimBlock()); err != nil {
 		return result{fault: faultf(ownFault, "%v", err)}
 	}

@@ -48,6 +48,7 @@ var bugs = []bug{
 	{"an acceptor breaks its promise", "cluster/internal/paxos/paxos.go",
 		"return b == promised || b.Time > promised.Time", "return true || b == promised", replica, "TestConditionalWrites"},
 	{"a ballot is used again", coordinator + "round.go", "Time: max(r.c.micros(), r.seen.Load()+1), Node: r.c.author()", "Time: now.UnixMicro() / 50000 * 50000", replica, "TestConditionalWrites"},
+	{"a vote is answered before it is synced", "cluster/internal/replica/paxos.go", "!a.r.opts.SyncVotes ||", "a != nil ||", replica, "TestSyncedVotes"},
 	{"an acceptor does not check who votes", "cluster/internal/replica/paxos.go", "!a.elects(q)", "a == nil", replica, "TestElectorate"},
 	{"a node decides alone while other nodes run rounds", "cluster/internal/replica/paxos.go", "if a.asked.Load() {", "if a == nil {", replica, "TestFirstNode"},
 	{"other nodes' rounds may use older ballots than a node that decided alone", "cluster/internal/replica/paxos.go", "q.Ballot.Time <= at {", "q.Ballot.Time < 0 {", replica, "TestFirstNode"},
