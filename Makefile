@@ -5,7 +5,7 @@ FUZZTIME  ?= 30s
 MODELTIME ?= 10m
 CUTS      ?= 20000
 SEEDS     ?= 2000
-KINDS     ?= Registers|ConditionalWrites|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days|Transactions|Feeds
+KINDS     ?= Registers|ConditionalWrites|SyncedVotes|Electorate|Hints|Rows|Counters|Batches|Views|Faults|Members|FirstNode|Moves|Repair|Days|Transactions|Feeds
 WEEKS     ?= 500
 ORIGIN    ?= 5.0.6
 MOVES     ?= 10
@@ -244,7 +244,7 @@ neon: ## compare the vector distances in arm64's NEON instructions with those in
 	GOARCH=arm64 $(GO) test -exec qemu-aarch64 ./storage/vector -run Kernels -count=1 -v
 
 ##@ Benchmarks
-.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
+.PHONY: bench bench-overview bench-shapes bench-ring bench-far bench-sick bench-transactions bench-grow bench-index bench-dense bench-serial bench-feed bench-storage bench-copy bench-migrate restart wide
 
 bench: build ## Helenus, Cassandra and a server that stores nothing in one run, as ratios
 	cd integration && $(GO) run ./bench $(BENCHFLAGS) $(CURDIR)/$(BIN)
@@ -264,6 +264,10 @@ bench-ring: build ## three nodes of Helenus and three of Cassandra in one run, a
 
 bench-far: build ## rings of five with a delay between the nodes, beside Cassandra: round trips and processor time of each kind of statement
 	cd integration && $(GO) run ./bench -far 5 -seconds 1 $(BENCHFLAGS) $(CURDIR)/$(BIN)
+
+bench-sick: build ## the share of requests that fail while one of three nodes is sick, beside Cassandra; about half an hour (needs Linux, root, nftables, strace, Python 3, Java and Maven; BENCHFLAGS=--help)
+	.cache/sick/bin/python -c 'import cassandra' 2>/dev/null || { python3 -m venv .cache/sick && .cache/sick/bin/pip install -q cassandra-driver==3.30.1; }
+	PYTHONPATH=integration/bench .cache/sick/bin/python -m sick $(BIN) $(BENCHFLAGS)
 
 bench-transactions: build ## transfers between accounts on one node and on three, beside Cassandra 6.0-alpha2 (needs Java and Maven)
 	cd integration && for nodes in 1 3; do $(GO) run ./bench -transfers $$nodes -seconds 5 -warmup $$((30 + 30 * nodes)) $(BENCHFLAGS) $(CURDIR)/$(BIN) || exit; done

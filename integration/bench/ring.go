@@ -7,11 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/apache/cassandra-gocql-driver/v2"
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
 	"github.com/helenusdb/helenus/integration/start"
 )
@@ -74,6 +75,10 @@ func runRings(bin, dir string) error {
 	}
 	print(targets)
 	if err := shares(helenus, r, bin, dir); err != nil {
+		return err
+	}
+	// Cassandra is left out, because its warm-up has had no conditional writes.
+	if err := lockRates(slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t == cassandra })); err != nil {
 		return err
 	}
 	return write(targets)
