@@ -69,7 +69,7 @@ type Watch struct {
 
 	mu    sync.Mutex // guards the rest, and running.age
 	timer *time.Timer
-due time.Time // of the next check
+	due   time.Time // of the next check
 	hold  time.Duration
 	// These times count down with the ticks. Ticks are counted in place of the clock, so that a pause of the process is no stall.
 	faultLeft, doubtLeft, logStallLeft time.Duration
@@ -160,10 +160,10 @@ func (w *Watch) judge(oldFault string) (s Status) {
 			continue
 		}
 		// If even this check is late, the operation may be waiting for a processor and not for the disk.
-if time.Since(w.due) < tick {
-r.age += tick
-}
-if r.age >= limits[k].most {
+		if time.Since(w.due) < tick {
+			r.age += tick
+		}
+		if r.age >= limits[k].most {
 			s.Fault = cmp.Or(s.Fault, fmt.Sprintf("its disk takes more than %v for %s", limits[k].most, limits[k].name))
 			s.Hung = s.Hung || r.age >= hungAfter
 			if k == logWrite || k == logSync {

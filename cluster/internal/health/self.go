@@ -36,7 +36,8 @@ func (c *condition) lasts(holds bool, least time.Duration, now time.Time) bool {
 
 // self is what a Monitor remembers of its own node.
 type self struct {
-	report   report
+	report report
+	// refusing is true if the last tick has refused clients because of failing links.
 	refusing bool
 	// paused is the last time at which the process woke from a long pause.
 	paused time.Time
@@ -47,7 +48,7 @@ type self struct {
 	isolated, lagging, cutOff, outranked condition
 }
 
-// judge decides whether this node is sick, and whether it should leave its work to others. It marks the peers whose reports it needs.
+// judge decides whether this node is sick, and whether it should leave its work to others.
 func (s *self) judge(o *Observation, peers []*peer, now time.Time, ownDelay time.Duration) *Verdict {
 	witnesses := sliceutil.Filter(peers, func(p *peer) bool { return p.SameDC && (p.Up || p.linkFails()) })
 	witnesses = witnesses[:min(len(witnesses), maxWitnesses)]
@@ -61,7 +62,7 @@ func (s *self) judge(o *Observation, peers []*peer, now time.Time, ownDelay time
 	case isolated && !o.Disk.LogStalled:
 		v.Fault = "its messages to or from all nodes near it are late or lost"
 	case v.Fault != "":
-case leaderless:
+	case leaderless:
 		v.Fault = "it does not hear the leader of the metadata log, although other nodes do"
 	case behind:
 		v.Fault = "it does not apply the changes of the schema or the ring that other nodes have"
@@ -74,28 +75,34 @@ case leaderless:
 	v.Refusing = (s.isolated.lasts(isolated, refuseAfter, now) || behind || unreachable) && v.Unready
 	s.refusing = v.Refusing && isolated
 	// A stalled log holds back heartbeats, so that all peers may seem to be down although no link is cut.
-cutOff := isolated && !o.Disk.LogStalled && !slices.ContainsFunc(peers, func(p *peer) bool { return p.Up })
+	cutOff := isolated && !o.Disk.LogStalled && !slices.ContainsFunc(peers, func(p *peer) bool { return p.Up })
 	v.Unready = !s.cutOff.lasts(cutOff, cutOffTime, now) && cutOff || v.Unready
 	v.RefusingSchema = leaderless || v.Unready && (isolated || !o.HearsLeader || o.Disk.LogStalled)
 
+	s.prepareReport(v.Fault, o, peers, witnesses, now, ownDelay)
+	v.Successor = s.successor(o, peers, now)
+	return v
+}
+
+// prepareReport updates what this node tells its peers, and decides which witnesses it asks and probes.
+func (s *self) prepareReport(fault string, o *Observation, peers, witnesses []*peer, now time.Time, ownDelay time.Duration) {
 	slowLink := func(p *peer) bool { return now.Sub(p.linkFailed) <= holdTime }
-	s.report = report{Fault: v.Fault, Epoch: o.Epoch, HearsLeader: o.HearsLeader}
+	s.report = report{Fault: fault, Epoch: o.Epoch, HearsLeader: o.HearsLeader}
 	s.report.Unreached = sliceutil.Count(peers, func(p *peer) bool { return !p.Up || slowLink(p) })
 	if ownDelay > settleTime {
 		s.paused = now
 	}
+	// A process that was paused may be paused again, so it must not seem fit to lead.
 	if now.Sub(s.paused) <= holdTime {
 		s.report.Unreached = len(peers)
 	}
 	// If one link is slow, the node checks its other links, because the fault may be its own.
 	checkLinks := slices.ContainsFunc(peers, slowLink)
 	for _, p := range witnesses {
-		if p.reportWanted = v.Fault != "" || !o.HearsLeader || !s.lagging.since.IsZero(); checkLinks {
+		if p.reportWanted = fault != "" || !o.HearsLeader || !s.lagging.since.IsZero(); checkLinks {
 			p.probeUntil = now.Add(probeTime)
 		}
 	}
-	v.Successor = s.successor(o, peers, now)
-	return v
 }
 
 // mostAreWell reports whether most of the witnesses that have reported since the given time have no fault, and see the trouble of this
