@@ -17,7 +17,7 @@ import (
 // routine are the verbs that nodes send by the clock, whatever else happens.
 var routine = []messaging.Verb{
 	messaging.Echo, messaging.GossipPacket, messaging.GossipStream, messaging.StateSyn, messaging.StateAck2, messaging.ReadClock,
-	messaging.Discover, messaging.RaftMessage,
+	messaging.Discover, messaging.RaftMessage, messaging.Probe, messaging.Health,
 }
 
 // requests returns how many requests of each verb the nodes have sent, without the routine ones.

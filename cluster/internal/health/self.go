@@ -134,7 +134,8 @@ func (s *self) successor(o *Observation, peers []*peer, now time.Time) netip.Add
 		if s.report.Fault == "" && s.report.Unreached == 0 || !p.Up || !slices.Contains(o.Successors, p.Address) {
 			continue
 		}
-		p.reportWanted = true
+		// A node may stay down for days, so the leader asks seldom until it has found a candidate.
+		p.reportWanted = p.reportWanted || !s.outranked.since.IsZero() || now.Sub(p.reportSent) >= announceEvery
 		better := p.report.Fault == "" && (s.report.Fault != "" || p.report.Unreached < s.report.Unreached)
 		if better && now.Sub(p.reported) < reportTimeout && (best == nil || p.report.Unreached < best.report.Unreached) {
 			best = p

@@ -222,6 +222,7 @@ var unmeasured = map[string]string{
 	"Tombstones":                           "it runs as Compact does; TestChoicesScale in storage/compaction measures its choice",
 	"Relevel":                              "only the offline tools do it",
 	"publishChanges archiver.Run start.go": "they follow the commit log",
+	"health.go":                            "it follows the number of nodes",
 	"saver.Run":                            "it follows the size of the caches",
 	"gossip_compatibility.go leaveWhenRemoved renewHeartbeat logWaits node_peers.go node_engine.go node.go": "they read no table",
 	"transactions.go tick keepPaxosSmall":  "they read only the state of transactions and of Paxos",
