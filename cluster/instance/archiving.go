@@ -14,6 +14,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/storage/archive"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
@@ -57,6 +58,13 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 	}
 	log.Info("Restoring archived segments of the commit log", slog.Any("directories", a.RestoreDirs))
 	s, err := node.Tables.RestoreLog(ctx, a.Until, archivedFiles(ctx, a, filepath.Join(cfg.DataDir, "restoring")))
+	if damage, ok := errors.AsType[*archive.DamageError](err); ok {
+		advice := "The archive has no write before the damage"
+		if damage.Restorable > 0 {
+			advice = "The last time that can be restored is restore_point_in_time=" + a.PointOf(damage.Restorable)
+		}
+		err = fmt.Errorf("%w. No segment was applied. %s", err, advice)
+	}
 	if err != nil {
 		return fmt.Errorf("restore of archived segments: %w", err)
 	}

@@ -49,7 +49,8 @@ var allowedImports = map[string]string{
 		"cluster/internal/seeds cluster/messaging cluster/metadata cluster/metrics cluster/migration cluster/stream cluster/system cql/audit cql/auth " +
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
-		"storage/vfs cluster/instance/keysource cluster/instance/secret internal/redact storage/crypt cluster/feed cluster/instance/sinks",
+		"storage/vfs cluster/instance/keysource cluster/instance/secret internal/redact storage/crypt cluster/feed cluster/instance/sinks " +
+		"storage/archive",
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
 		"planner/session",
 	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema internal/textfile storage storage/commitlog " +
@@ -137,7 +138,7 @@ var allowedImports = map[string]string{
 		"storage/vfs",
 	"storage/savedcache": "cql/schema storage/commitlog storage/folder storage/internal/cache storage/internal/rowcache storage/manifest " +
 		"storage/reading storage/request storage/row storage/sstable storage/table storage/vfs",
-	"storage/archive": "cql/schema storage/commitlog storage/format storage/internal/background storage/notice storage/request storage/row storage/vfs",
+	"storage/archive": "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/notice storage/request storage/row storage/vfs",
 	"storage/reading": "cql cql/guardrail internal/latency cql/schema cql/token storage/answer storage/attached storage/compaction " +
 		"storage/internal/index storage/internal/indexing storage/internal/interval storage/internal/rowcache storage/manifest " +
 		"storage/merge storage/request storage/row storage/sampler storage/sstable storage/table internal/redact",
@@ -149,7 +150,7 @@ var allowedImports = map[string]string{
 	"storage/table": "cql/guardrail internal/latency cql/schema cql/token cql/types storage/attached storage/commitlog storage/compaction " +
 		"storage/folder storage/internal/background storage/internal/cache storage/internal/index storage/internal/interval " +
 		"storage/internal/memtable storage/manifest storage/request storage/row storage/sstable storage/vfs",
-	"storage/folder":              "cql/schema storage/commitlog storage/format storage/internal/background storage/manifest storage/sstable storage/vfs",
+	"storage/folder":              "storage/crypt cql/schema storage/commitlog storage/format storage/internal/background storage/manifest storage/sstable storage/vfs",
 	"storage/manifest":            "cql/schema storage/commitlog storage/compaction storage/format storage/row storage/sstable storage/vfs",
 	"storage/internal/background": "storage/commitlog",
 	"storage/compaction":          "cql/guardrail cql/schema cql/token storage/merge storage/row storage/sstable storage/vfs",

@@ -88,7 +88,8 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 }
 
 // Restore applies archived commit log segments as writes with their original timestamps, and flushes the result. The segments may come
-// from any node and in any order. Each segment is read before the next is requested.
+// from any node, and those of one node should come in the order of their names. Each segment is read before the next is requested.
+// Restore goes through the segments twice. If one is damaged before the point in time, it applies nothing and returns a *DamageError.
 //
 // The parameter "until" is the point in time to restore to, in Unix microseconds. A mutation with any later timestamp is skipped, so
 // math.MaxInt64 skips none. Existing data stays, and the later timestamp wins. Deleted data returns if its tombstone was purged.
@@ -102,6 +103,9 @@ func Restore(ctx context.Context, to Target, until int64, segments iter.Seq2[str
 	journal := path.Join(to.Dir, restoredName)
 	var err error
 	if r.done, err = readRestored(to.FS, journal); err != nil {
+		return r.stats, err
+	}
+	if err := r.verify(ctx, segments); err != nil {
 		return r.stats, err
 	}
 	for name, err := range segments {
@@ -128,23 +132,30 @@ type restore struct {
 	// The list "done" identifies the segments that earlier restores have applied. The list "marks" identifies the segments that this
 	// restore has applied.
 	done, marks []string
-	stats       RestoreStats
+	// damaged names the segments in which verify has found damage.
+	damaged []string
+	stats   RestoreStats
 }
 
 // segment applies the records of a segment, unless an earlier restore did. It verifies the whole segment first.
 func (r *restore) segment(ctx context.Context, name string) error {
 	fsys := r.to.FS
 	s, err := commitlog.ReadSegment(fsys, name, func(commitlog.Record) error { return nil })
-	if err != nil {
+	mark := r.mark(s)
+	switch {
+	case err != nil && !isUnreadable(name, err):
 		return err
-	}
-	mark := fmt.Sprintf("%d %016x %d %d", r.until, s.ID, s.Created, s.Records)
-	if slices.Contains(r.done, mark) {
+	case slices.Contains(r.done, mark):
 		r.stats.Skipped++
 		return nil
-	}
-	if s.Torn > 0 {
-		r.to.Log.Warn("An archived commit log segment is incomplete", slog.String("segment", name), slog.Int("bytes", s.Torn))
+	case err == nil && s.Torn == 0:
+	case !slices.Contains(r.damaged, name):
+		return fmt.Errorf("%s has changed during the restore: %w", name, commitlog.ErrCorrupt)
+	default:
+		r.to.Log.Warn("An archived commit log segment is damaged after the point in time", slog.String("segment", name))
+		if s.Records == 0 {
+			return nil
+		}
 	}
 	r.stats.Segments++
 	r.stats.TornBytes += s.Torn
@@ -161,18 +172,27 @@ func (r *restore) segment(ctx context.Context, name string) error {
 	return err
 }
 
-// record applies the mutations of a commit log record. It skips mutations that are later than the restore's point in time.
-func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
+// decode returns the mutations of a commit log record.
+func (r *restore) decode(rec commitlog.Record) ([]request.Mutation, error) {
 	hasTrailer := false
 	ms, err := request.DecodeMutations(rec.Body, func(id schema.UUID) *schema.Table {
 		hasTrailer = id == notice.Trailer.ID
 		return r.to.Table(id)
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
+		return nil, fmt.Errorf("%w: %w", err, commitlog.ErrCorrupt)
 	}
 	if hasTrailer {
 		ms = ms[:len(ms)-1]
+	}
+	return ms, nil
+}
+
+// record applies the mutations of a commit log record. It skips mutations that are later than the restore's point in time.
+func (r *restore) record(ctx context.Context, rec commitlog.Record) error {
+	ms, err := r.decode(rec)
+	if err != nil {
+		return err
 	}
 	keep := ms[:0]
 	for i := range ms {

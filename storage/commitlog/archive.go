@@ -45,6 +45,8 @@ func (l *Log) Cut() {
 type ArchivedSegment struct {
 	ID      uint64
 	Created int64 // Unix microseconds
+	// First is the sequence number of the first record.
+	First   uint64
 	Records int
 	// Torn is the number of bytes after the last valid record, not counting trailing zeros. It is 0 for a segment that was closed.
 	Torn int
@@ -78,6 +80,7 @@ func ReadSegment(fsys vfs.FS, name string, f func(Record) error) (ArchivedSegmen
 	if !ok {
 		return s, fmt.Errorf("%s does not have the header of a commit log segment: %w", name, ErrCorrupt)
 	}
+	s.First = next
 	var sums summer
 	pos := segmentHeader
 	for ; pos < len(b); next++ {

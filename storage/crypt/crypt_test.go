@@ -165,7 +165,7 @@ func TestChangedBlocksAreRefused(t *testing.T) {
 			switch {
 			case at >= headerSize && !errors.Is(err, vfs.ErrDamaged):
 				t.Fatalf("%s: a change of byte %d gives %v", name, at, err)
-			case at < headerSize && (l == sectors || at >= len(magic)) && !bytes.Equal(got, content):
+			case at < headerSize && !bytes.Equal(got, content):
 				t.Fatalf("%s: the second copy of the header does not make up for byte %d: %v", name, at, err)
 			}
 		}

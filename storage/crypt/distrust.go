@@ -29,7 +29,7 @@ func (f *FS) passDistrust(from, to string) {
 
 // header returns the header of an open file, or nil if the file is plain and may be believed.
 func (f *FS) header(raw io.ReaderAt, name string) (*header, error) {
-	h, err := readHeader(raw, name)
+	h, err := readHeader(raw, name, f.Keys())
 	if h != nil || err != nil {
 		return h, err
 	}

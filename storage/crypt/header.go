@@ -88,8 +88,8 @@ func deriveCipher(secret, salt []byte, purpose string) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// readHeader returns the header of the file with the given name, or nil if the file is plain.
-func readHeader(f io.ReaderAt, name string) (*header, error) {
+// readHeader returns the header of the file with the given name, or nil if the file is plain. The keys may be nil.
+func readHeader(f io.ReaderAt, name string, keys *Keyring) (*header, error) {
 	b := make([]byte, headerSize)
 	n, err := f.ReadAt(b, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -97,24 +97,45 @@ func readHeader(f io.ReaderAt, name string) (*header, error) {
 	}
 	guess := roleOf(name).layout()
 	if n < len(magic) || !hasMagic(b, guess) {
-		return nil, nil
+		return secondCopy(b[:n], name, keys), nil
 	}
 	for one := range slices.Chunk(b, copySize) {
-		if n < headerSize || binary.BigEndian.Uint32(one[checksumAt:]) != crc32.Checksum(one[:checksumAt], castagnoli) {
-			continue
+		if h, err := parseCopy(one, name); n == headerSize && (h != nil || err != nil) {
+			return h, err
 		}
-		h, names, wraps := &header{layout: layout(one[shiftAt])}, int(one[lengthsAt]), int(one[lengthsAt+1])
-		if one[versionAt] != headerVersion || h.layout != sectors && h.layout != pages || textsAt+names+wraps > checksumAt {
-			return nil, fmt.Errorf("%s was encrypted by a newer Helenus and was not changed: use that version or a later one", name)
-		}
-		h.salt, h.name, h.wrapped = [keySize]byte(one[saltAt:]), string(one[textsAt:][:names]), string(one[textsAt+names:][:wraps])
-		return h, nil
 	}
 	return &header{layout: guess, damaged: true}, nil
 }
 
-// hasMagic reports whether a file begins as an encrypted one. A few wrong bytes are forgiven, except in an SSTable. A client can choose
-// nearly all of the first bytes of a plain SSTable, but none of the first bytes of another file.
+// parseCopy decodes one copy of a header's fields. It returns nil if the checksum is wrong.
+func parseCopy(one []byte, name string) (*header, error) {
+	if binary.BigEndian.Uint32(one[checksumAt:]) != crc32.Checksum(one[:checksumAt], castagnoli) {
+		return nil, nil
+	}
+	h, names, wraps := &header{layout: layout(one[shiftAt])}, int(one[lengthsAt]), int(one[lengthsAt+1])
+	if one[versionAt] != headerVersion || h.layout != sectors && h.layout != pages || textsAt+names+wraps > checksumAt {
+		return nil, fmt.Errorf("%s was encrypted by a newer Helenus and was not changed: use that version or a later one", name)
+	}
+	h.salt, h.name, h.wrapped = [keySize]byte(one[saltAt:]), string(one[textsAt:][:names]), string(one[textsAt+names:][:wraps])
+	return h, nil
+}
+
+// secondCopy returns the header of a file whose first bytes are damaged, or nil if the file is plain. A client can put the likeness of a
+// second copy into a plain file. So the copy counts only if one of the keys has wrapped its data key, which no client can bring about.
+func secondCopy(b []byte, name string, keys *Keyring) *header {
+	if keys == nil || len(b) < headerSize || string(b[copySize:][:len(magic)]) != magic {
+		return nil
+	}
+	if h, _ := parseCopy(b[copySize:], name); h != nil { // a client may have chosen an unknown version too
+		if _, err := keys.unwrap(name, h.wrappedKey); err == nil {
+			return h
+		}
+	}
+	return nil
+}
+
+// hasMagic reports whether a file begins as an encrypted one. A few wrong bytes are forgiven. In an SSTable only one is, and not among the
+// two zeros, because a client can choose nearly all of the first bytes of a plain SSTable, but none of the first bytes of another file.
 func hasMagic(b []byte, l layout) bool {
 	const forgiven = 4
 	wrong := 0
@@ -123,5 +144,5 @@ func hasMagic(b []byte, l layout) bool {
 			wrong++
 		}
 	}
-	return wrong == 0 || l == sectors && wrong <= forgiven
+	return wrong <= 1 && b[0]|b[1] == 0 || l == sectors && wrong <= forgiven
 }

@@ -20,13 +20,23 @@ func FuzzHeader(f *testing.F) {
 			binary.BigEndian.PutUint32(file[checksumAt:], crc32.Checksum(file[:checksumAt], castagnoli))
 		}
 		for _, name := range []string{journal, table} {
-			h, err := readHeader(bytes.NewReader(file), name)
+			h, err := readHeader(bytes.NewReader(file), name, nil)
 			if err != nil || h == nil || h.damaged {
 				continue
 			}
-			if again, err := readHeader(bytes.NewReader(h.encode()), name); err != nil || again == nil || *again != *h {
+			if again, err := readHeader(bytes.NewReader(h.encode()), name, nil); err != nil || again == nil || *again != *h {
 				t.Errorf("%s: the header %+v comes back as %+v, %v", name, h, again, err)
 			}
 		}
 	})
+}
+
+// TestRowsThatLookLikeHeader checks that a plain Data.db stays plain if its first partition key imitates both copies of a header.
+func TestRowsThatLookLikeHeader(t *testing.T) {
+	keys := must(Writing(secret("a")))
+	file := newHeader(pages, wrappedKey{keys.KeyName(), "a guess"}).encode()
+	file[0] = 2 // the length of the partition key
+	if h, err := readHeader(bytes.NewReader(file), table, keys); h != nil || err != nil {
+		t.Errorf("the file has the header %+v, %v", h, err)
+	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/commitlog"
+	"github.com/helenusdb/helenus/storage/crypt"
 	"github.com/helenusdb/helenus/storage/manifest"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -101,7 +102,11 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 			tidy = tidy && (n == SnapshotsDir || n == BackupsDir)
 		}
 	}
-	f.Tidy = tidy
+	if f.Tidy = tidy; !tidy {
+		if err := f.checkKeys(here); err != nil {
+			return nil, nil, err
+		}
+	}
 	void := map[sstable.Descriptor]bool{} // the value is true if the SSTable was never finished
 	// If the folder has no live SSTable, or a live SSTable is missing, a restore may have replaced the folder's content. Restored files
 	// may have their old times.
@@ -143,4 +148,18 @@ func (f *Folder) sweep(spare bool, stats *Findings) (here map[sstable.Descriptor
 		delete(here, d)
 	}
 	return here, spared, nil
+}
+
+// checkKeys returns an error if an operator has copied encrypted SSTables into the folder of a node that has no keys. Such a node does not
+// read the headers of its files before it starts, and would serve the table without those rows.
+func (f *Folder) checkKeys(here map[sstable.Descriptor]bool) error {
+	for d := range here {
+		if f.root.Manifest.IsLive(f.ID, d) {
+			continue
+		}
+		if err := crypt.Explain(f.root.FS, path.Join(f.Dir, d.File(sstable.CompStatistics))); err != nil {
+			return fmt.Errorf("%w. Add that key to encryption_at_rest, or move the SSTable away", err)
+		}
+	}
+	return nil
 }

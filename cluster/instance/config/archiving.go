@@ -30,6 +30,13 @@ type Archiving struct {
 	unit  int64     // the unit of timestamps, in microseconds; 0 if not set
 }
 
+const pointLayout = "2006:01:02 15:04:05"
+
+// PointOf returns the value of restore_point_in_time that stands for the timestamp of a write.
+func (a *Archiving) PointOf(timestamp int64) string {
+	return time.UnixMicro(timestamp * max(a.unit, 1)).UTC().Format(pointLayout + ".000000")
+}
+
 // precisions gives the length of each timestamp unit in microseconds.
 var precisions = map[string]int64{"MICROSECONDS": 1, "MILLISECONDS": 1e3, "SECONDS": 1e6}
 
@@ -61,7 +68,7 @@ func (a *Archiving) Set(key, value string) error {
 	case "restore_directories":
 		a.RestoreDirs = sliceutil.Map(strings.Split(value, ","), strings.TrimSpace)
 	case "restore_point_in_time":
-		at, err := time.Parse("2006:01:02 15:04:05", value) // also accepts a fraction
+		at, err := time.Parse(pointLayout, value) // also accepts a fraction
 		if err != nil {
 			return fmt.Errorf("restore_point_in_time: expected yyyy:MM:dd HH:mm:ss in GMT, not %q", value)
 		}
