@@ -232,7 +232,8 @@ func TestFeedFailsAfterMaxLag(t *testing.T) {
 	}
 }
 
-// TestWebhook sends rows to a receiver that is down at first, and that refuses one row until it is changed.
+// TestWebhook sends rows to a receiver that is down at first, and that refuses one row until it is changed. The file of the secret
+// comes only after the node and the feed have started.
 func TestWebhook(t *testing.T) {
 	harness.Tier2(t)
 	t.Parallel()
@@ -269,15 +270,12 @@ func TestWebhook(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "hook.key")
 	settings := map[string]string{"feed_sinks": fmt.Sprintf("{hook: {webhook: %q, secret_file: %q}}", server.URL, file)}
-	if _, err := helenus.Open(t.Context(), helenus.Options{Memory: true, Settings: settings}); err == nil || !strings.Contains(err.Error(), "hook.key") {
-		t.Fatalf("without the secret: %v", err)
-	}
-	if err := os.WriteFile(file, []byte(secret+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	db := open(t, helenus.Options{Memory: true, Log: quiet, Settings: settings})
 	run(t, db, keyspace, "CREATE TABLE k.t (p int, c int, v text, PRIMARY KEY (p, c))", "CREATE CHANGEFEED f FOR k.t INTO 'hook'",
 		"BEGIN BATCH INSERT INTO k.t (p, c, v) VALUES (1, 1, 'first'); INSERT INTO k.t (p, c, v) VALUES (1, 2, 'poison'); INSERT INTO k.t (p, c, v) VALUES (1, 3, 'last'); APPLY BATCH")
+	if err := os.WriteFile(file, []byte(secret+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	await("the refusal", func() bool { return refusals > 0 })
 	time.Sleep(time.Second / 2) // a feed that had not paused would try again meanwhile
 	await("the pause", func() bool {

@@ -60,6 +60,8 @@ type dataDisks struct {
 	plain   vfs.FS
 	reserve *reserve.FS
 	stalls  *stall.Watch
+	// emptied lists the data directories that the node had used, and has found empty at its start.
+	emptied []string
 	// This channel is signalled when the node stops using a failed data directory, so that the engine can forget the SSTables in that
 	// directory. The capacity of the channel is 1.
 	lost chan struct{}
@@ -241,7 +243,7 @@ func (d *dataDisks) inspect() error {
 			o.Storage.DiskLost = true
 		default:
 			o.Log.Error("A data directory is empty, and its data are given up. Its rows come from the other replicas", slog.String("directory", dir))
-			o.Storage.DiskLost = true
+			o.Storage.DiskLost, d.emptied = true, append(d.emptied, dir)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/internal/atrest"
 	"github.com/helenusdb/helenus/storage/compaction"
+	"github.com/helenusdb/helenus/storage/folder"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/sstable"
 )
@@ -23,6 +24,16 @@ func newEncryption(n *core) *atrest.Service {
 				defer context.AfterFunc(n.undrained, cancel)()
 				f(ctx)
 			})
+		},
+		Away: n.disks.away,
+		IsLeftover: func(name string) bool {
+			engine := n.opened.Load()
+			if engine == nil {
+				return false
+			}
+			_, id, _ := folder.ParseTableDir(name) // another name gives the id of no table
+			_, err := engine.Dir(id)
+			return err != nil
 		},
 		RewriteSSTables: func(ctx context.Context) error { return rewriteStaleSSTables(ctx, n) },
 		StepUp: func() error {

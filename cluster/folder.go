@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/foreign"
 	"github.com/helenusdb/helenus/cluster/internal/atrest"
 	"github.com/helenusdb/helenus/cluster/metadata"
@@ -181,7 +182,7 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 		return fmt.Errorf("%s: %w", b.setting, err)
 	}
 	names = slices.DeleteFunc(names, func(n string) bool {
-		return n == "lost+found" || n == format.Name || n == format.Name+".new" || n == homeName || vfs.IsClutter(n)
+		return n == "lost+found" || n == format.Name || n == format.Name+".new" || n == homeName || n == admin.AwayMark || vfs.IsClutter(n)
 	})
 	switch own := slices.IndexFunc(names, func(n string) bool { return !b.own.MatchString(n) }) < 0; {
 	case len(names) == 0, mark != nil && log != nil && mark.Node == log.Host.String():
@@ -254,6 +255,9 @@ func (n *Node) takeFolder(ctx context.Context) error {
 	}
 	if err == nil && n.Encryption.Encrypts() {
 		err = n.folder.StepUp(format.V9)
+	}
+	if err == nil {
+		err = n.disks.markAway()
 	}
 	if err == nil {
 		err = n.Encryption.Settle()

@@ -46,11 +46,12 @@ func (in *Inspector) ownFacts(ctx context.Context) (*checkup.Facts, error) {
 	rep := in.rep
 	f := &checkup.Facts{Version: in.above.Version, InMemory: in.above.InMemory, Settings: map[string]string{}}
 	in.above.Guards(f)
+	slow, cancel := context.WithTimeout(ctx, factsTime*3/4)
+	defer cancel()
+	f.Recovery = in.above.Recovery(slow)
 	// The operator may just have removed the last plain files, such as a snapshot.
 	if encryption := rep.tableOps.encryption; encryption.Summary().Plain > 0 {
-		recount, cancel := context.WithTimeout(ctx, factsTime/2)
-		defer cancel()
-		_, _ = encryption.Status(recount) // after a failure, the last count is used
+		_, _ = encryption.Status(slow) // after a failure, the last count is used
 	}
 	f.Encryption = rep.tableOps.encryption.Summary()
 	f.Fault, f.SickPeers = rep.health.ownFault(), rep.health.sickPeers()
@@ -112,4 +113,10 @@ func (in *Inspector) noteDisks(f *checkup.Facts) (err error) {
 	}
 	f.Room, _, err = rep.opts.FS.Space(rep.opts.Dir)
 	return err
+}
+
+// Fits returns the error with which a start would refuse the given options, because the node's data were created with other ones.
+func (in *Inspector) Fits(o *Options) error {
+	s := in.rep.state.Load().meta
+	return o.fits(s, s.Node(in.rep.self.ID))
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -20,6 +21,7 @@ import (
 func inspectorOf(n *Node) *Inspector {
 	n.Inspector.Open(Inspected{
 		Guards: func(*checkup.Facts) {}, Spelling: func(_, value string) string { return value }, FirstPassword: func() (bool, error) { return false, nil },
+		Recovery: func(context.Context) checkup.Recovery { return checkup.Recovery{Start: admin.Safe} }, BackupAge: func() *int64 { return nil },
 	})
 	return n.Inspector
 }

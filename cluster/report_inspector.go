@@ -31,6 +31,10 @@ type Inspected struct {
 	MemoryLimit int64 // bytes
 	// Guards fills in the fields of checkup.Facts that say how access to the node is protected: Logins, Permissions, OpenPort and PlainTraffic.
 	Guards func(*checkup.Facts)
+	// Recovery tries whether the node would start now, and returns at the latest when its context ends.
+	Recovery func(context.Context) checkup.Recovery
+	// BackupAge returns the seconds since the snapshot of the last complete backup, or nil if the node knows of none.
+	BackupAge func() *int64
 	// Spelling returns the canonical form of a setting's value. For an empty value it returns the setting's default.
 	Spelling func(name, value string) string
 	// FirstPassword reports whether the role cassandra can log in with the password cassandra.

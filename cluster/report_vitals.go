@@ -32,7 +32,7 @@ func (in *Inspector) OwnVitals() admin.Vitals {
 	v := admin.Vitals{
 		Version: in.above.Version, At: now.UnixMilli(), Started: rep.started.Unix(), Uptime: int64(now.Sub(rep.started).Seconds()), InMemory: in.above.InMemory,
 		Heap: int64(memory.HeapAlloc), Memtables: rep.engine.Stats().MemtableBytes, MemoryLimit: in.above.MemoryLimit,
-		Encryption: rep.tableOps.encryption.Summary(),
+		Encryption: rep.tableOps.encryption.Summary(), BackupAge: in.above.BackupAge(),
 	}
 	if pool := rep.opts.Storage.Memory; pool != nil {
 		v.RequestMemory = pool.Used()

@@ -282,3 +282,14 @@ func (p patient) Read(b []byte) (int, error) {
 	}
 	return p.Reader.Read(b)
 }
+
+// NoteBackupVerb tells a node that a backup is complete. Its handler comes from Options.Extra.
+var NoteBackupVerb = declare[BackupNote, Nothing]("notebackup", undrained)
+
+// BackupNote holds the arguments of notebackup.
+type BackupNote struct {
+	// Snapshot is the time of the backup's snapshot. It is zero if the backup lacks some of the cluster's data.
+	Snapshot time.Time `json:"snapshot,omitzero"`
+	// Key is the name of the backup's key, or "" if the backup is plain.
+	Key string `json:"key,omitempty"`
+}

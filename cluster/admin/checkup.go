@@ -26,14 +26,14 @@ type Checkup struct {
 // Check is one line of the checklist.
 type Check struct {
 	Name string `json:"name"`
-	// Goal states the condition that the check tests. The condition holds if the check has no findings.
+	// Goal states the condition that the check tests. The condition holds if the check has no findings, or only safe ones.
 	Goal     string    `json:"goal"`
 	Verdict  Verdict   `json:"verdict"`
 	Findings []Finding `json:"findings,omitempty"`
 }
 
-// Finding describes something that is unsafe, or that could not be checked. Its Fix field says how to correct the problem. Its Command
-// field holds the command to run for that, and may be empty.
+// Finding describes something that is unsafe or could not be checked, or gives a figure that is safe. Its Fix field says how to correct
+// the problem. Its Command field holds the command to run for that, and may be empty.
 type Finding struct {
 	Verdict Verdict `json:"verdict"`
 	Problem string  `json:"problem"`
@@ -81,6 +81,8 @@ type Vitals struct {
 	DiskFree int64 `json:"disk_free"`
 	// Encryption is left out if the node has neither keys nor encrypted files.
 	Encryption Encryption `json:"encryption,omitzero"`
+	// BackupAge is the age in seconds of the last complete backup. It is nil if the node knows of none.
+	BackupAge *int64 `json:"backup_age,omitempty"`
 	// Hints is the size of the hints that the node stores for other nodes.
 	Hints int64 `json:"hints"`
 

@@ -54,6 +54,8 @@ type Facts struct {
 	PlainTraffic bool `json:"plain_traffic,omitempty"`
 	// Encryption is the state of the node's encryption at rest.
 	Encryption admin.Encryption `json:"encryption,omitzero"`
+	// Recovery says whether the node would start now, and how old its last backup is.
+	Recovery Recovery `json:"recovery,omitzero"`
 	// Clock is the node's warning about its own clock, or "".
 	Clock string `json:"clock"`
 
@@ -109,6 +111,8 @@ var checks = []struct {
 	{"permissions", "Roles may do only what they are granted.", true, permissions},
 	{"node-port", "Strangers cannot join through the port for nodes.", true, openPorts},
 	{encryptionCheck, "All files are encrypted, and so is the traffic between nodes.", true, encryption},
+	{"start", "The settings, keys, certificates and secret files would let each node start now.", true, starts},
+	{backupCheck, "The last complete backup is recent.", false, backups},
 	{"roles", "The roles have enough replicas.", false, roleReplicas},
 	{"replication", "The keyspaces have enough replicas, and nodes for them.", false, dataReplicas},
 	{"racks", "The racks fit the replication.", false, racks},
@@ -133,7 +137,7 @@ func Judge(c *Cluster) admin.Checkup {
 	out := admin.Checkup{Verdict: admin.Safe}
 	silent := addresses(sliceutil.Filter(c.Nodes, func(n Node) bool { return n.Facts == nil }))
 	for _, check := range checks {
-		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 {
+		if check.name == encryptionCheck && !usesEncryption(c) || check.name == feedsCheck && len(c.Feeds) == 0 || check.name == backupCheck && backups(c) == nil {
 			continue
 		}
 		found := check.find(c)

@@ -30,6 +30,7 @@ func sound(t *testing.T, places, roles, data string) *Cluster {
 		c.Nodes = append(c.Nodes, Node{Address: fmt.Sprint("n", i+1), HostID: fmt.Sprint("id", i+1), Facts: &Facts{
 			Version: "1", Logins: true, Permissions: true, Schedule: "running", Room: 100 << 30, Largest: "shop.orders", LargestBytes: 10 << 30,
 			Disks: []Disk{{"/data", 100 << 30, 2000 << 30}, {"/log", 2 << 30, 10 << 30}}, Settings: map[string]string{"cql_dialect": "5.0"},
+			Recovery: Recovery{Start: admin.Safe},
 		}})
 	}
 	for name, text := range map[string]string{RolesKeyspace: roles, "Shop": data} {

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"os"
 	"syscall"
+
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 )
 
 // Resolve turns a host name or IP address and a port into an address that can be listened on. It prefers an IPv4 address.
@@ -19,7 +21,7 @@ func Resolve(host string, port int) (netip.AddrPort, error) {
 	}
 	addrs, err := net.LookupHost(host)
 	if e, ok := errors.AsType[*net.DNSError](err); ok {
-		return netip.AddrPort{}, fmt.Errorf("address %q: %s", host, e.Err)
+		return netip.AddrPort{}, outside.Late(fmt.Errorf("address %q: %s", host, e.Err))
 	} else if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("address %q: %w", host, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"sync"
 
 	"github.com/helenusdb/helenus/cluster"
@@ -26,17 +27,9 @@ type adminEndpoint struct {
 func startAdmin(f *Options, node *cluster.Node, o admin.Options, certs *clientCerts) (*adminEndpoint, error) {
 	log := o.Log
 	a := &adminEndpoint{log: log}
-	var err error
-	if o.Token, err = secret.Read(f.AdminTokenFile, secret.Kind{Name: "token", MinBytes: 16, Text: true}); err != nil {
-		return nil, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}
-	}
-	host := cmp.Or(f.AdminAddress, "127.0.0.1")
-	address, err := Resolve(host, f.AdminPort)
-	if err == nil {
-		err = o.Check(address.Addr())
-	}
+	address, err := f.guardAdmin(&o)
 	if err != nil {
-		return nil, ConfigError{fmt.Errorf("admin endpoint: %w", err)}
+		return nil, err
 	}
 	l, err := f.listen(address.String(), "admin-port", "admin-address")
 	if portIsTaken(err) && !f.AdminGiven {
@@ -58,6 +51,22 @@ func startAdmin(f *Options, node *cluster.Node, o admin.Options, certs *clientCe
 	})
 	log.Info("Starting listening for nodetool on " + a.address)
 	return a, nil
+}
+
+// guardAdmin reads the admin endpoint's token into o. It returns the endpoint's address, if the endpoint is protected well enough for it.
+func (f *Options) guardAdmin(o *admin.Options) (address netip.AddrPort, err error) {
+	if o.Token, err = secret.Read(f.AdminTokenFile, secret.Kind{Name: "token", MinBytes: 16, Text: true}); err != nil {
+		return address, ConfigError{fmt.Errorf("--admin-token-file: %w", err)}
+	}
+	host := cmp.Or(f.AdminAddress, "127.0.0.1")
+	address, err = Resolve(host, f.AdminPort)
+	if err == nil {
+		err = o.Check(address.Addr())
+	}
+	if err != nil {
+		return address, ConfigError{fmt.Errorf("admin endpoint: %w", err)}
+	}
+	return address, nil
 }
 
 // newAdminCerts reads the certificates that admin_encryption_options names. It returns nil if encryption is off.

@@ -2,7 +2,10 @@ package instance
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"sync"
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/admin"
@@ -16,9 +19,8 @@ import (
 // loadKeys gets the keys that the setting encryption_at_rest names. The result is nil if there are none. The folders are taken from
 // "running", because a change of those needs a restart.
 func loadKeys(sources []keysource.Source, running *config.Config) (*crypt.Keyring, error) {
-	dirs := append([]string{running.DataDir, running.CommitlogDir, running.SavedCachesDir, running.CDC.Dir, running.Internode.Hints.Dir}, running.MoreDataDirs...)
 	for _, file := range keysource.Files(sources) {
-		for _, dir := range dirs {
+		for _, dir := range nodeFolders(running) {
 			if dir != "" && liesIn(dir, file) {
 				return nil, fmt.Errorf("%s: %s lies in the node's folder %s, so whoever gets the data would get the key too: move it",
 					config.AtRestName, file, dir)
@@ -30,6 +32,11 @@ func loadKeys(sources []keysource.Source, running *config.Config) (*crypt.Keyrin
 		return nil, fmt.Errorf("%s: %w", config.AtRestName, err)
 	}
 	return keys, nil
+}
+
+// nodeFolders returns the folders that the settings name for a node's files. Those that are not set are "".
+func nodeFolders(cfg *config.Config) []string {
+	return append([]string{cfg.DataDir, cfg.CommitlogDir, cfg.SavedCachesDir, cfg.CDC.Dir, cfg.Internode.Hints.Dir}, cfg.MoreDataDirs...)
 }
 
 // liesIn reports whether a file lies in or below a folder.
@@ -56,8 +63,8 @@ func encryptFiles(cfg *config.Config, o *cluster.Options) error {
 // logEncryption lets the request logs use the keys of a node. These logs are always written to the real disk.
 type logEncryption struct{ disk *crypt.FS }
 
-// KeyName implements audit.Encryption.
-func (e logEncryption) KeyName() string { return e.disk.Keys().KeyName() }
+// KeyID implements audit.Encryption.
+func (e logEncryption) KeyID() string { return e.disk.Keys().DataKeyID() }
 
 // Open implements audit.Encryption.
 func (e logEncryption) Open(name string) (audit.File, error) {
@@ -66,38 +73,64 @@ func (e logEncryption) Open(name string) (audit.File, error) {
 
 // encryptionControl handles the admin operations of encryption at rest.
 type encryptionControl struct {
-	node    *cluster.Node
-	running *config.Config
-	// reconfigure reads the settings again. It is nil if the node is embedded in another program.
-	reconfigure func() (*config.Config, error)
+	recovery *recovery
+	// renewTokens keeps the tokens of the given sources valid, in place of the earlier ones.
+	renewTokens func([]keysource.Source)
+}
+
+// newEncryptionControl begins to renew the node's tokens for Vault, until ctx ends.
+func newEncryptionControl(ctx context.Context, tasks *sync.WaitGroup, r *recovery) encryptionControl {
+	var tokens keysource.Renewer
+	c := encryptionControl{r, func(sources []keysource.Source) { tokens.Follow(ctx, sources, r.log) }}
+	c.renewTokens(r.running.Keys)
+	tasks.Go(func() {
+		<-ctx.Done()
+		c.renewTokens(nil)
+	})
+	return c
 }
 
 func (encryptionControl) settings() map[string]string { return nil }
 
 func (c encryptionControl) verbs() []admin.Handler {
-	e := c.node.Encryption
-	return []admin.Handler{
-		admin.Do(admin.ReloadEncryptionVerb, c.reload),
-		admin.EncryptionStatusVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.EncryptionStatus, error) { return e.Status(ctx) }),
-		admin.ReencryptVerb.By(func(ctx context.Context, _ admin.Nothing) (admin.EncryptionStatus, error) {
-			if err := e.Reencrypt(ctx); err != nil {
-				return admin.EncryptionStatus{}, err
-			}
-			return e.Status(ctx)
-		}),
-	}
+	return []admin.Handler{admin.Do(admin.ReloadEncryptionVerb, c.reload), admin.EncryptionStatusVerb.By(c.status), admin.ReencryptVerb.By(c.reencrypt)}
 }
 
-func (c encryptionControl) reload(ctx context.Context, _ admin.Nothing) (err error) {
-	cfg := c.running
-	if c.reconfigure != nil {
-		if cfg, err = c.reconfigure(); err != nil {
-			return err
-		}
+func (c encryptionControl) status(ctx context.Context, _ admin.Nothing) (admin.EncryptionStatus, error) {
+	s, err := c.recovery.node.Encryption.Status(ctx)
+	s.BackupKeys = c.recovery.backups.Keys()
+	return s, err
+}
+
+func (c encryptionControl) reencrypt(ctx context.Context, _ admin.Nothing) (admin.EncryptionStatus, error) {
+	if err := c.recovery.node.Encryption.Reencrypt(ctx); err != nil {
+		return admin.EncryptionStatus{}, err
 	}
-	keys, err := loadKeys(cfg.Keys, c.running)
+	return c.status(ctx, admin.Nothing{})
+}
+
+func (c encryptionControl) reload(ctx context.Context, a admin.ReloadEncryption) error {
+	cfg, err := c.recovery.settingsNow()
+	if err != nil {
+		return err
+	}
+	keys, err := loadKeys(cfg.Keys, c.recovery.running)
 	if err != nil {
 		return admin.Failed("%v. Nothing was changed", err)
 	}
-	return c.node.Encryption.Reload(ctx, keys)
+	if err := c.recovery.node.Encryption.Reload(ctx, keys, a.LostKey); err != nil {
+		return err
+	}
+	if c.renewTokens(cfg.Keys); !a.LostKey {
+		return nil
+	}
+	// The data are in danger until the files are rewritten, so that goes on even if the operator's connection breaks.
+	s, err := c.reencrypt(context.WithoutCancel(ctx), admin.Nothing{})
+	if err == nil && slices.ContainsFunc(s.Keys, func(k admin.KeyUse) bool { return k.Lost }) {
+		err = errors.New("some files were in use")
+	}
+	if err != nil {
+		return admin.Failed("not all files have left the lost key: %v. Do not stop the node, and run nodetool reencrypt", err)
+	}
+	return nil
 }

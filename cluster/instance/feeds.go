@@ -2,19 +2,22 @@ package instance
 
 import (
 	"fmt"
+	"log/slog"
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/config"
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
 )
 
-// feedSinks returns the sinks of the setting feed_sinks. It reads their files once, so that a mistake shows at the start.
-func feedSinks(cfg *config.Config, f *Options) (map[string]cluster.FeedSink, error) {
+// feedSinks returns the sinks of the setting feed_sinks. It reads their files once, so that a mistake shows at the start. A file
+// that cannot be read stops only the feeds of its sink, which go on when the file is there.
+func feedSinks(cfg *config.Config, f *Options, log *slog.Logger) (map[string]cluster.FeedSink, error) {
 	all := map[string]cluster.FeedSink{}
 	for name, s := range cfg.FeedSinks {
-		switch _, err := s.Read(); {
-		case err != nil:
-			return nil, ConfigError{fmt.Errorf("%s: %s: %w", config.FeedSinksName, name, err)}
+		if _, err := s.Read(); err != nil {
+			log.Warn("The change feeds of a sink wait until its files can be read", slog.String("sink", name), slog.Any("reason", err))
+		}
+		switch {
 		case s.Webhook != "":
 			all[name] = cluster.FeedSink{Connect: sinks.Webhook(s)}
 		case f.Kafka == nil:

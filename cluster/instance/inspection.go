@@ -14,10 +14,11 @@ type inspection struct{ *cluster.Inspector }
 
 // newInspection makes the node answer its peers' requests for nodetool checkup and vitals. From then on, peers can ask for the node's
 // settings. So the caller must first register every part of the server that has settings (see the type "controls").
-func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node, listens bool, native *nativeTransport) inspection {
+func newInspection(cfg *config.Config, f *Options, b *Budget, node *cluster.Node, listens bool, native *nativeTransport, r *recovery) inspection {
 	l, _ := native.options.Auth.(*logins)
 	node.Inspector.Open(cluster.Inspected{
 		Version: f.Version, InMemory: f.Memory, MemoryLimit: b.limit, Spelling: config.Spelling,
+		Recovery: r.facts, BackupAge: r.backups.Age,
 		Guards: func(facts *checkup.Facts) {
 			facts.Logins, facts.Permissions, facts.OpenPort = l != nil, cfg.Authorizer == "CassandraAuthorizer", listens && !guardsPeers(cfg)
 			facts.PlainTraffic = listens && !encryptsPeers(cfg)

@@ -84,7 +84,7 @@ type Options struct {
 	// MetricsAddress is the host:port of an extra listener that serves metrics and health probes without a token. If it is empty, there is
 	// no such listener. MetricsNames selects the names of the metrics: "exporter", which is the default, or "jmx".
 	MetricsAddress, MetricsNames string
-	// Reconfigure reads the configuration again, for nodetool reloadseeds and reloadencryption. It may be nil.
+	// Reconfigure reads the configuration again, for nodetool reloadseeds, reloadencryption and checkup. It may be nil.
 	Reconfigure func() (*config.Config, error)
 	// Stop asks the process to stop the node, for nodetool stopdaemon. It may be nil.
 	Stop func()
@@ -127,6 +127,35 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	for _, line := range cfg.Notices() {
 		log.Info(line)
 	}
+	t, err := newTransport(cfg, f, log)
+	if err != nil {
+		return nil, err
+	}
+	native := t.address
+	if h, ok := log.Handler().(*logHandler); ok {
+		t.levels = h.levels
+	}
+	log = t.recent.tap(slog.New(redact.Hide(log.Handler(), func() bool { return t.disk.Load().Keys().KeyName() != "" })))
+	t.log = log
+	if t.open == nil {
+		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,
+		// without leaving a half-initialized data folder. Second, the node needs the actual port number for system.local.
+		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
+			return nil, err
+		}
+		t.stopRefusing = TurnAway(t.listener.(*net.TCPListener))
+		t.address = netip.AddrPortFrom(native.Addr(), uint16(t.listener.Addr().(*net.TCPAddr).Port))
+	}
+	r := &Instance{log: log, native: t, memory: f.Memory, nativeDisabled: !cfg.Clients.Start, stop: func() {}, accepting: make(chan struct{})}
+	if err := r.open(ctx, cfg, f, b); err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// newTransport checks the settings for clients, and reads the certificates of their port and of the admin port. It opens no port.
+func newTransport(cfg *config.Config, f *Options, log *slog.Logger) (*nativeTransport, error) {
 	native, err := Resolve(cfg.RPCAddress, cfg.NativePort)
 	if err != nil {
 		return nil, ConfigError{err}
@@ -157,26 +186,7 @@ func Launch(ctx context.Context, cfg *config.Config, f *Options, b *Budget, log 
 	if t.adminCerts, err = newAdminCerts(&cfg.AdminEncryption, log); err != nil {
 		return nil, ConfigError{err}
 	}
-	if h, ok := log.Handler().(*logHandler); ok {
-		t.levels = h.levels
-	}
-	log = t.recent.tap(slog.New(redact.Hide(log.Handler(), func() bool { return t.disk.Load().Keys().KeyName() != "" })))
-	t.log = log
-	if t.open == nil {
-		// The port is bound before the node is opened, for two reasons. First, a port that is in use then makes the start fail early,
-		// without leaving a half-initialized data folder. Second, the node needs the actual port number for system.local.
-		t.open = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
-		if t.listener, err = f.listen(native.String(), "port", "listen-address"); err != nil {
-			return nil, err
-		}
-		t.stopRefusing = TurnAway(t.listener.(*net.TCPListener))
-		t.address = netip.AddrPortFrom(native.Addr(), uint16(t.listener.Addr().(*net.TCPAddr).Port))
-	}
-	r := &Instance{log: log, native: t, memory: f.Memory, nativeDisabled: !cfg.Clients.Start, stop: func() {}, accepting: make(chan struct{})}
-	if err := r.open(ctx, cfg, f, b); err != nil {
-		return nil, errors.Join(err, r.Close())
-	}
-	return r, nil
+	return t, nil
 }
 
 // Address returns where clients are served.
@@ -217,7 +227,7 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err := r.monitor.start(f, r.native); err != nil {
 		return err
 	}
-	outlets, err := feedSinks(cfg, f)
+	outlets, err := feedSinks(cfg, f, r.log)
 	if err != nil {
 		return err
 	}
@@ -251,9 +261,11 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
+	recovery := newRecovery(life, cfg, f, r.Node, o)
+	r.monitor.recovery = recovery
 	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration},
-		encryptionControl{r.Node, cfg, f.Reconfigure})
-	inspector := newInspection(cfg, f, b, r.Node, o.Peers != nil, r.native)
+		recovery, newEncryptionControl(life, &r.tasks, recovery))
+	inspector := newInspection(cfg, f, b, r.Node, o.Peers != nil, r.native, recovery)
 	r.monitor.watch(r.Node)
 	if cfg.AuthReplicas > 0 {
 		r.tasks.Go(func() { followRing(life, r.Node, cfg.AuthReplicas, r.log) })

@@ -36,6 +36,8 @@ type monitor struct {
 
 	mu   sync.RWMutex  // held while the node is used
 	node *cluster.Node // nil while the node starts or stops
+	// recovery is set before the node is.
+	recovery *recovery
 }
 
 var errNoNode = errors.New("the node is starting or stopping")
@@ -122,6 +124,7 @@ func (m *monitor) scrape(w http.ResponseWriter, r *http.Request) {
 	if err := m.use(func(n *cluster.Node) error {
 		figures = n.Reporter.Metrics()
 		figures.Feeds = n.Feeds.Glance()
+		m.recovery.addMetrics(figures)
 		addMigration(figures, m.native.migration.Progress())
 		return nil
 	}, errNoNode); err != nil {

@@ -41,6 +41,32 @@ import (
 
 // NodeOptions converts cfg to the options of a cluster.Node.
 func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPort, log *slog.Logger) (*cluster.Options, error) {
+	o, err := localOptions(cfg, f, b, native, log)
+	if err != nil {
+		return nil, err
+	}
+	known := o.Internode
+	if len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "" || isMember(o) {
+		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
+			// If the address cannot be parsed, it does not count as loopback, so the warning below is given.
+			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String())
+			if cfg.ListenOnBroadcast && at.Addr().IsLoopback() {
+				at = known
+			}
+			warnIfOpen(cfg, at.Addr(), log)
+			b.boundPeers(o.Peers)
+		}
+	} else {
+		err = f.lookOut(cfg, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// localOptions returns the options of a node without those for its peers. It gets the keys, but opens no port and changes no file.
+func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPort, log *slog.Logger) (*cluster.Options, error) {
 	partitioner, err := token.ByClass(cfg.Partitioner)
 	if err != nil {
 		return nil, ConfigError{err}
@@ -119,22 +145,6 @@ func NodeOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPor
 	}
 	if err := o.ResolvePaths(); err != nil {
 		return nil, ConfigError{err}
-	}
-	if len(cfg.Seeds) > 0 || cfg.ReplaceAddress != "" || isMember(o) {
-		if o.Peers, err = f.listenForPeers(cfg, known, log); err == nil {
-			// If the address cannot be parsed, it does not count as loopback, so the warning below is given.
-			at, _ := netip.ParseAddrPort(o.Peers.Listener.Addr().String())
-			if cfg.ListenOnBroadcast && at.Addr().IsLoopback() {
-				at = known
-			}
-			warnIfOpen(cfg, at.Addr(), log)
-			b.boundPeers(o.Peers)
-		}
-	} else {
-		err = f.lookOut(cfg, o)
-	}
-	if err != nil {
-		return nil, err
 	}
 	return o, nil
 }

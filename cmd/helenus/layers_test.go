@@ -31,7 +31,7 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
-		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka",
+		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside",
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cql/token",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
@@ -39,6 +39,10 @@ var allowedImports = map[string]string{
 	"cmd/helenus/internal/cqlsh/csvcopy": "cql cql/client cql/client/display cql/client/remote cql/client/script cql/types cql/wire",
 	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/loader":        "cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable",
+	"cluster/instance/lastbackup":        "cluster/admin storage/vfs",
+	"cluster/instance/outside":           "",
+	"cluster/instance/rehearsal":         "",
+
 	"cmd/helenus/internal/backup": "cluster cluster/admin cluster/foreign cluster/ring cluster/system cmd/helenus/internal/progressbar cmd/helenus/nodetool " +
 		"cql/schema cql/token storage/folder storage/merge storage/row storage/sstable storage/vfs storage/crypt",
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail internal/textfile cql/types",
@@ -50,11 +54,11 @@ var allowedImports = map[string]string{
 		"cql/certs cql/guardrail internal/latency cql/schema cql/server internal/textfile cql/token cql/wire planner/access planner/exec " +
 		"planner/function planner/session storage storage/cdc storage/format storage/reading storage/savedcache storage/sstable " +
 		"storage/vfs cluster/instance/keysource cluster/instance/secret internal/redact storage/crypt cluster/feed cluster/instance/sinks " +
-		"storage/archive",
+		"storage/archive cluster/instance/lastbackup cluster/instance/outside cluster/instance/rehearsal",
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
 		"planner/session",
 	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema internal/textfile storage storage/commitlog " +
-		"cluster/instance/keysource cluster/instance/sinks",
+		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside",
 	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
 	"cluster/migration": "cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",
@@ -75,8 +79,8 @@ var allowedImports = map[string]string{
 	"cluster/feed/envelope": "cql/schema cql/types storage/request storage/row",
 	"cluster/foreign": "cluster/ring cluster/system cql/schema cql/token cql/types storage/commitlog storage/folder storage/offline " +
 		"storage/sstable storage/transfer storage/vfs",
-	"cluster/instance/keysource": "cluster/instance/secret cql/certs storage/crypt",
-	"cluster/instance/secret":    "internal/textfile",
+	"cluster/instance/keysource": "cluster/instance/outside cluster/instance/secret cql/certs storage/crypt",
+	"cluster/instance/secret":    "cluster/instance/outside internal/textfile",
 	"cluster/internal/atrest":    "cluster/admin storage/crypt storage/disks storage/vfs",
 	"cluster/checkup":            "cluster/admin cluster/internal/stuck cluster/ring cql cql/guardrail",
 	"cluster/internal/sampling":  "cluster/admin cql/schema storage/request storage/sampler internal/redact",

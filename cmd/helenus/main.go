@@ -11,11 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 )
 
-// The program exits with exitUsage if it cannot understand its command line, and with exitConfig if it refuses its configuration.
+// The program exits with exitUsage if it cannot understand its command line, and with exitConfig if it refuses its configuration. A
+// supervisor should not repeat those. It should repeat after exitLate, which says that something which the settings name is not there now.
 const (
 	exitUsage  = 2
+	exitLate   = 75
 	exitConfig = 78
 )
 
@@ -38,7 +41,8 @@ func run(args []string) int {
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err), cmd} })
 	root.AddCommand(startCommand(), cassandraCommand())
-	if len(args) == 0 || args[0] != "start" && args[0] != "cassandra" { // setting up the flags of the other verbs would delay a node's start by a millisecond
+	startsNode := len(args) > 0 && (args[0] == "start" || args[0] == "cassandra")
+	if !startsNode { // setting up the flags of the other verbs would delay a node's start by a millisecond
 		root.AddCommand(demoCommand(), benchCommand(), importCommand(), cqlshCommand(), nodetoolCommand(), sstableCommand(), metadataCommand(), settingsCommand(), versionCommand())
 		root.AddCommand(backupCommand(), restoreCommand(), migrateCommand(), fqlCommand(), tokensCommand(), hashPasswordCommand(), ccmHomeCommand(), shrinkCommand())
 		root.AddCommand(keygenCommand(), decryptCommand(), feedCommand())
@@ -61,6 +65,9 @@ func run(args []string) int {
 	}
 	if e, ok := errors.AsType[instance.ConfigError](err); ok {
 		fmt.Fprintf(os.Stderr, "helenus: %v\n", e)
+		if startsNode && outside.IsLate(e) {
+			return exitLate
+		}
 		return exitConfig
 	}
 	if strings.HasPrefix(err.Error(), "unknown command") || strings.Contains(err.Error(), "arg(s)") {

@@ -47,6 +47,9 @@ var settingOf = map[string]string{
 	"memory-limit": "memory_limit", "seeds": "seed_provider", "replace-address": "replace_address_first_boot", "internode-address": "listen_address", "internode-port": "storage_port",
 }
 
+// guardingFlags name files that protect a node. An empty variable for one of them is most likely a slip, and counts as not set.
+var guardingFlags = []string{"config", "admin-token-file"}
+
 // envPrefix is the prefix of Helenus's environment variables. For example, HELENUS_DATA_DIR sets --data-dir.
 const envPrefix = "HELENUS_"
 
@@ -183,6 +186,7 @@ func environment(fs *pflag.FlagSet) (settings map[string]string, err error) {
 		switch {
 		case fs.Lookup(flag) == nil:
 			settings[strings.ToLower(name)] = value
+		case value == "" && slices.Contains(guardingFlags, flag):
 		case !fs.Changed(flag):
 			if err := fs.Set(flag, value); err != nil {
 				if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
@@ -205,11 +209,19 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 	if f.configFile != "" {
 		dir = filepath.Dir(f.configFile)
 		warnings, err := cfg.Load(f.configFile, f.strict)
-		if err != nil {
+		if errors.Is(err, os.ErrNotExist) { // a wrong name of the settings file is a mistake in the settings, so the cause is not wrapped
+			return nil, errors.New(err.Error())
+		} else if err != nil {
 			return nil, err
 		}
 		for _, w := range warnings {
 			log.Warn(w)
+		}
+	}
+	for _, flag := range guardingFlags {
+		variable := envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+		if value, set := os.LookupEnv(variable); set && value == "" {
+			log.Warn(variable + " is empty, and has no effect")
 		}
 	}
 	container := fromContainer(cfg, f.image)

@@ -93,6 +93,7 @@ func TestCalls(t *testing.T) {
 		{"start --port many", exitUsage, `--port: expected a whole number, not "many"`},
 		{"start --port 70000", exitConfig, "out of range"},
 		{"start --listen-address 0.0.0.0", exitConfig, "--insecure"},
+		{"start --memory --port 0 --admin-token-file nothing", exitLate, "nothing"},
 		{"start --config nowhere.yaml", exitConfig, "nowhere.yaml"},
 		{"bench", exitUsage, "name a workload"},
 		{"bench write --consistency SOME", exitUsage, "SOME"},
@@ -354,7 +355,7 @@ func TestNodetool(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{
-		{"--admin-address", "0.0.0.0"}, {"--admin-token-file", "nothing"}, {"--admin-port", "70000"}, {"--admin-token-file", open},
+		{"--admin-address", "0.0.0.0"}, {"--admin-port", "70000"}, {"--admin-token-file", open},
 		{"--admin-token-file", short},
 	} {
 		if code, _, errs := call(t, append([]string{"start", "--memory", "--port", "0"}, args...)...); code != exitConfig {

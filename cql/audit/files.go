@@ -31,8 +31,8 @@ type Env struct {
 
 // Encryption encrypts the files of a log, because their records quote users' data.
 type Encryption interface {
-	// KeyName returns the name of the key that new files get, or "" if they are plain.
-	KeyName() string
+	// KeyID identifies the key that new files get, and is "" if they are plain. Two keys differ in it even if they have the same name.
+	KeyID() string
 	// Open opens an empty file, and encrypts what is written to it.
 	Open(path string) (File, error)
 }
@@ -62,7 +62,7 @@ type files struct {
 
 	size   int64
 	began  time.Time
-	key    string // the name of the current file's key
+	key    string // the Encryption.KeyID of the current file
 	rolled chan struct{}
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
@@ -107,7 +107,7 @@ func (f *files) createLocked() error {
 	if err != nil {
 		return err
 	}
-	if f.key = f.keyName(); f.key == "" {
+	if f.key = f.keyID(); f.key == "" {
 		f.file = created
 		return nil
 	}
@@ -119,18 +119,18 @@ func (f *files) createLocked() error {
 	return err
 }
 
-func (f *files) keyName() string {
+func (f *files) keyID() string {
 	if f.env.Encryption == nil {
 		return ""
 	}
-	return f.env.Encryption.KeyName()
+	return f.env.Encryption.KeyID()
 }
 
 // Write appends whole records to the log. If the current file is due to roll, or the key has changed, Write closes it first, even if there
 // is nothing to append. After an error the next records go to a new file, so that no record follows a partial one.
 func (f *files) Write(records []byte) (int, error) {
 	cycle := cycles[f.o["roll_cycle"]]
-	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) || f.key != f.keyName() {
+	if f.size > f.o.number("max_log_size")/8 || !time.Now().Truncate(cycle).Equal(f.began.Truncate(cycle)) || f.key != f.keyID() {
 		if err := f.finish(); err != nil {
 			f.env.Log.Error("A log file may be incomplete", slog.Any("reason", err))
 		}

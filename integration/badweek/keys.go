@@ -28,12 +28,14 @@ const marker = "xyzzy"
 // plainKey is the entry of encryption_at_rest that turns encryption off.
 const plainKey = "plain"
 
-// keyring is the setting encryption_at_rest of all nodes. It keeps every key that was ever used, because older folders are put back.
+// keyring is the setting encryption_at_rest of all nodes. It keeps a key until no member needs it.
 type keyring struct {
 	// keys has the names of the key files, or plainKey. It is empty in a week without encryption.
 	keys []string
 	// everPlain says that the nodes have written plain files at some time.
 	everPlain bool
+	// keysMade counts the key files that were ever made.
+	keysMade int
 }
 
 // keyFlags returns the flags that give a node or a tool the keys.
@@ -44,10 +46,11 @@ func (k *keyring) keyFlags() []string {
 	return []string{"--config", "cassandra.yaml"}
 }
 
-// withKeySteps returns the plan with some steps that change the keys, and one that starts a node with a wrong key.
+// withKeySteps returns the plan with some steps that change the keys, one that starts a node with a wrong key, and one in
+// which a key is lost, changes or comes late.
 func (p plan) withKeySteps(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 5))
-	for _, name := range []string{"rekey", "rekey", "wrongkey"} {
+	for _, name := range []string{"rekey", "rekey", "wrongkey", pick(r, []string{"lostkey", "changedkey", "latekey"})} {
 		// The first steps are left alone, because these steps would end the special state of an opening.
 		p = slices.Insert(p, len(p)/4+1+r.IntN(len(p)-len(p)/4), step{named(kinds, name), r.Uint64N(1000)})
 	}
@@ -55,7 +58,7 @@ func (p plan) withKeySteps(seed uint64) plan {
 }
 
 func (p plan) hasKeys() bool {
-	return slices.ContainsFunc(p, func(s step) bool { return s.kind.name == "rekey" || s.kind.name == "wrongkey" })
+	return slices.ContainsFunc(p, func(s step) bool { return strings.HasSuffix(s.kind.name, "key") })
 }
 
 // beginKeys makes the first keys of a week. A quarter of the weeks begin with plain files, and so do all that begin in the older version.
@@ -71,7 +74,8 @@ func (w *week) beginKeys(opening step) {
 }
 
 func (w *week) newKey() string {
-	name := fmt.Sprint("key", len(w.keys), "-", w.step())
+	w.keysMade++
+	name := fmt.Sprint("key", w.keysMade)
 	w.command("keygen", name)
 	return name
 }
@@ -92,7 +96,7 @@ func (w *week) writeSettings(name string, keys ...string) {
 		if i == 0 {
 			text.WriteString("encryption_at_rest:\n  keys:\n")
 		}
-		if key != plainKey {
+		if key != plainKey && !strings.HasPrefix(key, "command:") {
 			key = "file: " + key
 		}
 		fmt.Fprintf(&text, "    - %s\n", key)
@@ -108,6 +112,7 @@ func (w *week) rekey() {
 		w.changeKey(w.newKey())
 	}
 	w.dropOlderKeys(w.anyNode())
+	w.destroyUnneededKeys()
 }
 
 // changeKey gives all files of all nodes another key. One node often dies in the middle of that.
@@ -162,9 +167,7 @@ func (w *week) dropOlderKeys(n *node) {
 
 // wrongKey starts a node with another key, or with none. It must refuse, name its key, and leave its folder alone.
 func (w *week) wrongKey() {
-	if w.keys[0] == plainKey {
-		w.changeKey(w.newKey())
-	}
+	w.encrypt()
 	n := w.anyNode()
 	n.tool("reencrypt", admin.Nothing{})
 	w.bringDown(n)

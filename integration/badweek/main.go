@@ -39,7 +39,7 @@ func main() {
 	replay := flag.String("replay", "", "run these steps instead of drawn ones")
 	omitted := flag.String("without", "", "kinds of steps to leave out, with commas, to look past a known fault")
 	sought := flag.String("until", "", "kinds of steps, with commas: run only the weeks that have them in this order, up to there, the shortest first")
-	encrypt := flag.Bool("encrypt", false, "encrypt the files, change the keys, start nodes with wrong keys, and search all files for marked rows")
+	encrypt := flag.Bool("encrypt", false, "encrypt the files, change, lose and destroy keys, start nodes with wrong keys, and search all files for marked rows")
 	upgrade := flag.Bool("upgrade", false, "only upgrade a ring from -old, node by node, under a heavy load")
 	flag.StringVar(&c.programs.current, "program", "", "the program under test, built with the tag faults; by default it is built now")
 	flag.StringVar(&c.programs.old, "old", "", "the program of an older version; without it no step changes versions")

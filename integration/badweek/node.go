@@ -36,7 +36,8 @@ type node struct {
 	wires   wires
 	process *os.Process // nil while the node is meant to be down
 	ended   chan struct{}
-	logFrom int // where the output of the last start begins
+	command *exec.Cmd // of the last start; its state may be read once ended is closed
+	logFrom int       // where the output of the last start begins
 }
 
 func (n *node) String() string { return n.name + "@" + n.address }
@@ -64,7 +65,7 @@ func (n *node) launch(program string, env, flags []string) {
 	n.wires.close()
 	wires, started := connect(cmd, n.machine)
 	defer started()
-	n.wires = wires
+	n.wires, n.command = wires, cmd
 	must(startDrowsy(cmd))
 	ended := make(chan struct{})
 	n.process, n.ended, n.logFrom = cmd.Process, ended, int(info.Size())

@@ -98,6 +98,9 @@ var kinds = []kind{
 
 	{"rekey", 0, calm | sound, (*week).rekey},
 	{"wrongkey", 0, calm | sound, (*week).wrongKey},
+	{"lostkey", 0, calm | sound, (*week).lostKey},
+	{"changedkey", 0, calm | sound, (*week).changedKey},
+	{"latekey", 0, calm | sound, (*week).lateKey},
 }
 
 // closing ends every week.

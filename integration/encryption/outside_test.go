@@ -19,6 +19,7 @@ import (
 
 	"github.com/helenusdb/helenus/integration/sstables"
 	"github.com/helenusdb/helenus/integration/start"
+	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/internal/testutil/spareport"
 )
 
@@ -118,7 +119,8 @@ func TestVault(t *testing.T) {
 	policy := `path "transit/encrypt/helenus" { capabilities = ["update"] }` + "\n" + `path "transit/decrypt/helenus" { capabilities = ["update"] }`
 	s.must(os.WriteFile(s.path("policy"), []byte(policy), 0o600))
 	vault("policy write node policy")
-	s.must(os.WriteFile(s.path("token"), []byte(vault("token create -policy node -field token")), 0o600))
+	token := vault("token create -policy node -period 1h -field token")
+	s.put("token", token)
 	s.configure(fmt.Sprintf("[{vault: {address: 'http://%s', transit_key: helenus, token_file: %s}}]", address, s.path("token")))
 	s.start()
 	s.write(100)
@@ -126,12 +128,13 @@ func TestVault(t *testing.T) {
 	s.kill()
 	s.start()
 	s.helenus("nodetool encryptionstatus", "New files: vault:helenus:v1")
+	harness.Await(t, "the token is renewed", func() bool { return strings.Contains(vault("token lookup "+token), "last_renewal") })
 
 	vault("write -f transit/keys/helenus/rotate")
 	s.helenus("nodetool reloadencryption")
 	s.helenus("nodetool encryptionstatus", "New files: vault:helenus:v2", "vault:helenus:v1: ", "nodetool reencrypt rewrites")
 	vault("write transit/keys/helenus/config min_decryption_version=2")
-	s.refuses("nodetool reloadencryption", "Nothing was changed")
+	s.refuses("nodetool reloadencryption", "Nothing was changed", "too old")
 	s.helenus("nodetool reencrypt", "No file in the node's folders is plain or needs another key")
 	s.write(100)
 	s.kill()

@@ -26,12 +26,15 @@ type site struct {
 	*testing.T
 	dir, admin string
 	node       *start.Node // nil while the node is down
+	// data is the value of --data-dir. If it is "", cassandra.yaml names the data directories.
+	data string
 	// rows is the number of rows that were written.
 	rows int
 }
 
 func newSite(t *testing.T) *site {
 	s := &site{T: t, dir: t.TempDir(), admin: spareport.Number(t)}
+	s.data = s.path("data")
 	t.Cleanup(func() {
 		if s.node != nil {
 			s.kill()
@@ -57,7 +60,7 @@ func (s *site) configure(keys string, lines ...string) {
 }
 
 func (s *site) tryStart() error {
-	node, err := start.In(s.path("data"), "HELENUS_CONFIG="+s.path("cassandra.yaml"), "HELENUS_ADMIN_PORT="+s.admin)
+	node, err := start.In(s.data, "HELENUS_CONFIG="+s.path("cassandra.yaml"), "HELENUS_ADMIN_PORT="+s.admin)
 	if err == nil {
 		s.node = node
 	}

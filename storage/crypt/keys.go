@@ -1,6 +1,7 @@
 package crypt
 
 import (
+	"cmp"
 	"crypto/cipher"
 	"crypto/hkdf"
 	"crypto/rand"
@@ -106,8 +107,10 @@ type dataKey struct {
 	// byFirst says that the first key of the Keyring has unwrapped it. The name alone does not show that, because the keys of two key
 	// services can have the same name.
 	byFirst bool
-	reason  string
-	tried   time.Time
+	// lost says that no key has unwrapped it, and that it comes from the memory of an earlier Keyring.
+	lost   bool
+	reason string
+	tried  time.Time
 }
 
 // retryAfter is how long a Keyring remembers that a data key could not be unwrapped. Without that, each of thousands of files would wait
@@ -122,6 +125,8 @@ type Keyring struct {
 	writing *wrappedKey
 	// AcceptsPlain says that the operator has listed the word plain among the keys. Set it before the Keyring is used.
 	AcceptsPlain bool
+	// inherited holds the data keys that Inherit has taken over. It does not change once the Keyring is used.
+	inherited map[wrappedKey][]byte
 
 	unwrapping sync.Mutex // held while a Key is asked
 	known      sync.Map   // from wrappedKey to *dataKey
@@ -134,7 +139,18 @@ func Reading(keys ...Key) *Keyring { return &Keyring{keys: keys} }
 func Writing(first Key, others ...Key) (*Keyring, error) {
 	secret := make([]byte, keySize)
 	_, _ = rand.Read(secret) // it never fails
-	name, wrapped, err := first.Wrap(secret)
+	w, err := wrap(first, secret)
+	if err != nil {
+		return nil, err
+	}
+	r := &Keyring{keys: append([]Key{first}, others...), writing: w}
+	r.known.Store(*r.writing, &dataKey{secret: secret, byFirst: true})
+	return r, nil
+}
+
+// wrap encrypts a data key for the headers of files.
+func wrap(key Key, secret []byte) (*wrappedKey, error) {
+	name, wrapped, err := key.Wrap(secret)
 	if err != nil {
 		return nil, err
 	}
@@ -143,12 +159,10 @@ func Writing(first Key, others ...Key) (*Keyring, error) {
 			name, len(name)+len(wrapped), room)
 	}
 	// A key service may allow encrypting and refuse decrypting. Without this trial, that would show only at the next start.
-	if back, err := first.Unwrap(wrapped); err != nil || string(back) != string(secret) {
+	if back, err := key.Unwrap(wrapped); err != nil || string(back) != string(secret) {
 		return nil, errors.Join(fmt.Errorf("the key %s does not decrypt what it has encrypted", name), err)
 	}
-	r := &Keyring{keys: append([]Key{first}, others...), writing: &wrappedKey{name, string(wrapped)}}
-	r.known.Store(*r.writing, &dataKey{secret: secret, byFirst: true})
-	return r, nil
+	return &wrappedKey{name, string(wrapped)}, nil
 }
 
 // Ephemeral returns a Keyring with a key that exists only in memory. It suits temporary files.
@@ -176,16 +190,32 @@ func (r *Keyring) KeyName() string {
 	return r.writing.name
 }
 
-// CanFollow reports whether r opens the files that are being written with the earlier Keyring. Either may be nil.
-func (r *Keyring) CanFollow(earlier *Keyring) bool {
+// DataKeyID identifies the data key that new files get, and is "" if they are plain. Unlike KeyName, it differs between two key services
+// whose keys have the same name. The receiver may be nil.
+func (r *Keyring) DataKeyID() string {
+	if r.KeyName() == "" {
+		return ""
+	}
+	return r.writing.wrapped
+}
+
+// Follows returns a *KeyError unless r opens the files that are being written with the earlier Keyring. Either may be nil.
+func (r *Keyring) Follows(earlier *Keyring) error {
 	if earlier.KeyName() == "" {
-		return true
+		return nil
 	}
-	if r == nil {
-		return false
+	_, err := cmp.Or(r, Reading()).unwrap("each new file", *earlier.writing)
+	return err
+}
+
+// Dropped returns the name of a key that the earlier Keyring can use and r cannot, or "" if there is none. Either may be nil.
+func (r *Keyring) Dropped(earlier *Keyring) string {
+	for _, key := range cmp.Or(earlier, Reading()).keys {
+		if trial, err := Writing(key); err == nil && r.Follows(trial) != nil {
+			return trial.KeyName()
+		}
 	}
-	_, err := r.unwrap("", *earlier.writing)
-	return err == nil
+	return ""
 }
 
 // unwrap returns the data key of the given file, or a *KeyError.
@@ -229,7 +259,10 @@ func (r *Keyring) ask(w wrappedKey) *dataKey {
 			k.secret, k.byFirst = secret, i == 0
 			break
 		}
-		k.reason = err.Error()
+		k.reason = strings.TrimPrefix(k.reason+"; "+err.Error(), "; ")
+	}
+	if k.secret == nil {
+		k.secret, k.lost = r.inherited[w]
 	}
 	k.tried = time.Now()
 	r.known.Store(w, k)

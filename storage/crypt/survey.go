@@ -17,6 +17,8 @@ type Found struct {
 	Key string
 	// Stale says that a new file would be stored with another key, or without one.
 	Stale bool
+	// Lost says that the file opens only with a data key that Keyring.Inherit has taken over.
+	Lost bool
 	// Bytes is the size on the disk.
 	Bytes int64
 }
@@ -107,11 +109,12 @@ func (s *survey) examine(name string, size int64) error {
 	case err != nil:
 		return err
 	case h != nil:
-		if _, err := s.keys.unwrap(name, h.wrappedKey); err != nil {
+		k, err := s.keys.unwrap(name, h.wrappedKey)
+		if err != nil {
 			s.stop(err)
 			return nil
 		}
-		file.Key = h.name
+		file.Key, file.Lost = h.name, k.lost
 	}
 	file.Stale = s.keys.isStale(h)
 	s.mu.Lock()

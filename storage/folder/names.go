@@ -35,8 +35,8 @@ func Dir(root string, t *schema.Table) string {
 	return path.Join(root, t.Keyspace, fmt.Sprintf("%s-%x", t.Name, t.ID[:]))
 }
 
-// parseTableDir splits the name of a table's folder.
-func parseTableDir(name string) (table string, id schema.UUID, ok bool) {
+// ParseTableDir splits the name of a table's folder.
+func ParseTableDir(name string) (table string, id schema.UUID, ok bool) {
 	at := len(name) - 33
 	if at < 1 || name[at] != '-' {
 		return "", id, false
@@ -74,7 +74,7 @@ type Listed struct {
 func List(fsys vfs.FS, root string) ([]Listed, error) {
 	var out []Listed
 	err := eachKeyspaceEntry(fsys, path.Clean(root), func(ks, name, dir string) error {
-		if table, id, ok := parseTableDir(name); ok {
+		if table, id, ok := ParseTableDir(name); ok {
 			out = append(out, Listed{ks, table, id, dir})
 		} else if IsDir(fsys, dir) {
 			out = append(out, Listed{Keyspace: ks, Table: name, Dir: dir})
@@ -88,7 +88,7 @@ func List(fsys vfs.FS, root string) ([]Listed, error) {
 // <keyspace>/<table>-<id>.
 func EachTableDir(fsys vfs.FS, root string, f func(ks, table string, id schema.UUID, dir string) error) error {
 	return eachKeyspaceEntry(fsys, root, func(ks, name, dir string) error {
-		if table, id, ok := parseTableDir(name); ok {
+		if table, id, ok := ParseTableDir(name); ok {
 			return f(ks, table, id, dir)
 		}
 		return nil

@@ -14,6 +14,9 @@ import (
 const AtRestName = "encryption_at_rest"
 
 var atRestSettings = []setting{block(AtRestName, func(c *Config, v *yaml.Node) error {
+	if v.Tag == "!!null" { // an empty variable leaves the keys of the file in force
+		return nil
+	}
 	c.Keys = nil
 	err := eachOption(v, func(option string, list *yaml.Node) error {
 		if option != "keys" {
@@ -21,7 +24,7 @@ var atRestSettings = []setting{block(AtRestName, func(c *Config, v *yaml.Node) e
 		}
 		return c.setKeys(list)
 	})
-	if err == nil && len(c.Keys) == 0 && v.Tag != "!!null" {
+	if err == nil && len(c.Keys) == 0 {
 		return errors.New("expected a list of keys; with none, the files would be plain")
 	}
 	return err

@@ -139,6 +139,8 @@ type Config struct {
 	// The method Notices reports these two lists. The list "notices" holds informational messages. The list "unused" holds the names of
 	// settings that were given but have no effect.
 	notices, unused []string
+	// empty holds a warning for each security setting that was given without a value.
+	empty []string
 	// rackDC is the path of the cassandra-rackdc.properties file that was read, or is empty.
 	rackDC string
 	// This list holds the keys that are missing from cassandra-rackdc.properties. The possible entries are "dc" and "rack".
@@ -235,6 +237,9 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 		key, value := top.Content[i], top.Content[i+1]
 		at := fmt.Sprintf("%s:%d", path, key.Line)
 		if again := last[key.Value]; again != key {
+			if slices.Contains(securitySettings, key.Value) && !isEmpty(value) && isEmpty(member(top, key.Value)) {
+				return nil, fmt.Errorf("%s: line %d sets %s again, without a value: remove one of the two", at, again.Line, key.Value)
+			}
 			warnings = append(warnings, fmt.Sprintf("%s: %s has no effect: line %d sets it again", at, key.Value, again.Line))
 			continue
 		}
@@ -246,9 +251,10 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 		if s == nil && !known(key.Value) && value.Anchor != "" && isUsed(value.Anchor, text) {
 			continue
 		}
-		if err := checkIndented(path, key.Value, value); err != nil {
+		if err := cmp.Or(checkIndented(path, key.Value, value), checkUnindented(at, key.Value, value)); err != nil {
 			return nil, err
 		}
+		c.noteEmpty(at, key.Value, value)
 		if s == nil && value.Tag != "!!null" {
 			if err := CheckUnknown(key.Value, cmp.Or(member(value, "class_name"), member(value, "enabled"), value).Value); err != nil {
 				return nil, fmt.Errorf("%s: %w", at, err)
@@ -294,9 +300,10 @@ func known(name string) bool {
 	return ok
 }
 
-// Partly returns a warning for each setting that was set, but that Helenus implements only in part.
+// Partly returns a warning for each setting that was set, but that Helenus implements only in part, and for each security setting that
+// was given without a value.
 func (c *Config) Partly() []string {
-	return slices.Concat(c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace())
+	return slices.Concat(c.idleGuardrails(), c.idleLimits(), c.idleEncryption(), c.doubtfulPlace(), c.empty)
 }
 
 // nearest returns the name of a setting that is spelled similarly to the given name, or "" if there is none.

@@ -28,6 +28,10 @@ type Encryption struct {
 func encryption(name string, at func(*Config) *Encryption) setting {
 	return block(name, func(c *Config, v *yaml.Node) error {
 		return eachOption(v, func(option string, value *yaml.Node) error {
+			// An empty value must not lift a restriction that the file has set.
+			if isEmpty(value) && slices.Contains([]string{"require_client_auth", "accepted_protocols", "cipher_suites"}, option) {
+				return nil
+			}
 			if list, err := words(value); err == nil && !strings.Contains(option, "keystore") && !strings.Contains(option, "truststore") {
 				c.Given[name+"."+option] = cmp.Or(value.Value, "["+strings.Join(list, ", ")+"]")
 			}

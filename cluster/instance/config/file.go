@@ -6,6 +6,7 @@ import (
 	"os"
 	"unicode/utf8"
 
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 	"github.com/helenusdb/helenus/internal/textfile"
 )
 
@@ -51,7 +52,7 @@ func ReadValue(path string) (string, error) {
 		return "", err
 	}
 	if text = bytes.TrimRight(text, "\n"); len(text) == 0 {
-		return "", fmt.Errorf("%s is empty", path)
+		return "", outside.Late(fmt.Errorf("%s is empty", path))
 	}
 	return string(text), nil
 }

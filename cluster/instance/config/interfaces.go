@@ -6,6 +6,8 @@ import (
 	"net/netip"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 )
 
 // netInterface names a network interface. The node uses that interface's address instead of an explicitly configured address.
@@ -39,7 +41,7 @@ func (c *Config) resolveInterfaces() error {
 		}
 		i, err := net.InterfaceByName(x.from.Name)
 		if err != nil {
-			return fmt.Errorf("configured %s_interface %q could not be found", x.kind, x.from.Name)
+			return outside.Late(fmt.Errorf("configured %s_interface %q could not be found", x.kind, x.from.Name))
 		}
 		addrs, err := i.Addrs()
 		if err != nil {
@@ -47,7 +49,7 @@ func (c *Config) resolveInterfaces() error {
 		}
 		a, ok := x.from.choose(addrs)
 		if !ok {
-			return fmt.Errorf("configured %s_interface %q was found, but had no addresses", x.kind, x.from.Name)
+			return outside.Late(fmt.Errorf("configured %s_interface %q was found, but had no addresses", x.kind, x.from.Name))
 		}
 		*x.to = a.String()
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -77,4 +78,42 @@ func checkIndented(path, outer string, v *yaml.Node) error {
 		}
 	}
 	return nil
+}
+
+// checkUnindented returns an error if a line at the top of a file is an option that protects something only inside its block. These names
+// are too common to be refused among the environment variables, as CheckUnknown would.
+func checkUnindented(at, name string, v *yaml.Node) error {
+	var block string
+	switch {
+	case name == "keys":
+		block = AtRestName
+	case name == "parameters" && member(only(v), "cidr_authorizer_mode") != nil:
+		block = "cidr_authorizer"
+	case name == "tls" && truths[strings.ToLower(v.Value)], name == "ca_file":
+		block = "a sink or a key service"
+	}
+	if block == "" || isEmpty(v) {
+		return nil
+	}
+	return fmt.Errorf("%s: %s belongs into the block of %s: indent it; the node would run without it, so it does not start", at, name, block)
+}
+
+func isEmpty(v *yaml.Node) bool {
+	return v.Tag == "!!null" || v.Kind == yaml.ScalarNode && strings.TrimSpace(v.Value) == ""
+}
+
+// noteEmpty records a warning if a security setting, or an option that turns its protection on, has no value. A template with a variable
+// that is not set leaves it so.
+func (c *Config) noteEmpty(at, name string, v *yaml.Node) {
+	if !slices.Contains(securitySettings, name) {
+		return
+	}
+	if isEmpty(v) {
+		c.empty = append(c.empty, fmt.Sprintf("%s: %s is empty, and has no effect", at, name))
+	}
+	for _, option := range securityOptions {
+		if value := cmp.Or(member(v, option), member(only(member(v, "parameters")), option)); value != nil && isEmpty(value) {
+			c.empty = append(c.empty, fmt.Sprintf("%s: %s in %s is empty, and has no effect", at, option, name))
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 	"github.com/helenusdb/helenus/cluster/instance/secret"
 	"github.com/helenusdb/helenus/storage/crypt"
 )
@@ -31,10 +32,13 @@ const patience = 30 * time.Second
 // Load returns the keys of a node: new files get the first one, and all open old files. The result is nil if there are no keys.
 func Load(sources []Source) (*crypt.Keyring, error) {
 	keys, err := Keys(sources)
-	switch {
-	case err != nil || len(keys) == 0:
+	if err != nil || len(keys) == 0 {
 		return nil, err
-	case sources[0].Plain:
+	}
+	if err := sources[slices.IndexFunc(sources, func(s Source) bool { return !s.Plain })].repeats(keys[0]); err != nil {
+		return nil, err
+	}
+	if sources[0].Plain {
 		return crypt.Reading(keys...), nil
 	}
 	ring, err := crypt.Writing(keys[0], keys[1:]...)
@@ -42,6 +46,18 @@ func Load(sources []Source) (*crypt.Keyring, error) {
 		ring.AcceptsPlain = slices.ContainsFunc(sources, func(s Source) bool { return s.Plain })
 	}
 	return ring, err
+}
+
+// repeats returns an error unless a command gives the same key a second time. No file may depend on a key before that is shown.
+func (s *Source) repeats(first crypt.Key) error {
+	if len(s.Command) == 0 {
+		return nil
+	}
+	second, err := s.key()
+	if err == nil && !second.Has(first.(*crypt.Secret).Name()) {
+		return fmt.Errorf("%s prints another key at each call, so no later start could open the files: make it print the key alone", s.Command[0])
+	}
+	return err
 }
 
 // Keys returns the key of each source that has one.
@@ -77,6 +93,9 @@ func (s *Source) key() (crypt.Key, error) {
 		return nil, err
 	}
 	key, err := crypt.ParseSecret(text)
+	if len(s.Command) > 0 { // the command may have printed its service's refusal
+		err = outside.Late(err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", origin, err)
 	}
@@ -112,7 +131,7 @@ func output(command []string) (string, error) {
 		err = fmt.Errorf("it has not ended within %v", patience)
 	}
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		return "", fmt.Errorf("%s: %w: %.300s", command[0], err, strings.TrimSpace(string(complaint)))
+		return "", outside.Late(fmt.Errorf("%s: %w: %.300s", command[0], err, strings.TrimSpace(string(complaint))))
 	}
 	return string(out), nil
 }

@@ -3,6 +3,7 @@ package keysource
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -14,12 +15,12 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 	"github.com/helenusdb/helenus/cluster/instance/secret"
 	"github.com/helenusdb/helenus/cql/certs"
-	"github.com/helenusdb/helenus/storage/crypt"
 )
 
-// Vault names a key in the transit engine of HashiCorp Vault. The key never leaves Vault. Two calls of its HTTP API are all that a node
+// Vault names a key in the transit engine of HashiCorp Vault. The key never leaves Vault. Three calls of its HTTP API are all that a node
 // needs, so Vault's large client library is not used.
 type Vault struct {
 	Address, TransitKey, TokenFile string
@@ -56,7 +57,7 @@ type transitKey struct {
 	client *http.Client
 }
 
-func (v *Vault) connect() (crypt.Key, error) {
+func (v *Vault) connect() (*transitKey, error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	if v.CAFile != "" {
 		roots, err := certs.ReadRoots(v.CAFile)
@@ -106,25 +107,34 @@ type transitData struct {
 }
 
 func (k *transitKey) call(operation string, data transitData) (transitData, error) {
-	answer, err := k.post(operation, data)
+	answer, err := k.post(context.Background(), data, cmp.Or(k.Mount, "transit"), operation, k.TransitKey)
 	if err != nil {
 		err = fmt.Errorf("asking Vault at %s to %s with the transit key %s: %w", k.Address, operation, k.TransitKey, err)
 	}
-	return answer, err
+	return answer.Data, outside.Late(err)
 }
 
-func (k *transitKey) post(operation string, data transitData) (none transitData, err error) {
+// vaultAnswer is the body of an answer of Vault.
+type vaultAnswer struct {
+	Data transitData `json:"data"`
+	Auth struct {
+		Seconds int32 `json:"lease_duration"`
+	} `json:"auth"`
+	Errors []string `json:"errors"`
+}
+
+func (k *transitKey) post(ctx context.Context, data transitData, route ...string) (none vaultAnswer, err error) {
 	// The token is read for each call, because Vault's agent replaces it from time to time.
 	token, err := secret.Read(k.TokenFile, secret.Kind{Name: "token", MinBytes: 1, Text: true})
 	if err != nil {
 		return none, err
 	}
-	target, err := url.JoinPath(k.Address, "v1", cmp.Or(k.Mount, "transit"), operation, k.TransitKey)
+	target, err := url.JoinPath(k.Address, append([]string{"v1"}, route...)...)
 	if err != nil {
 		return none, err
 	}
 	body, _ := json.Marshal(data) // bytes and text can always be encoded
-	request, err := http.NewRequest(http.MethodPost, target, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(body))
 	if err != nil {
 		return none, err
 	}
@@ -136,13 +146,10 @@ func (k *transitKey) post(operation string, data transitData) (none transitData,
 		return none, err
 	}
 	defer response.Body.Close()
-	var answer struct {
-		Data   transitData `json:"data"`
-		Errors []string    `json:"errors"`
-	}
+	var answer vaultAnswer
 	err = json.NewDecoder(io.LimitReader(response.Body, secret.MaxBytes)).Decode(&answer)
 	if response.StatusCode != http.StatusOK {
 		return none, fmt.Errorf("%s: %s", response.Status, strings.Join(strings.Fields(strings.Join(answer.Errors, " ")), " "))
 	}
-	return answer.Data, err
+	return answer, err
 }

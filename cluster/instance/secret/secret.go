@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/helenusdb/helenus/cluster/instance/outside"
 	"github.com/helenusdb/helenus/internal/textfile"
 )
 
@@ -66,7 +67,11 @@ func Read(name string, kind Kind) (string, error) {
 	}
 	secret := strings.TrimSpace(string(b))
 	if len(secret) < kind.MinBytes || size > MaxBytes {
-		return "", fmt.Errorf("%s: a %s has %d to %d bytes", name, kind.Name, kind.MinBytes, MaxBytes)
+		err := fmt.Errorf("%s: a %s has %d to %d bytes", name, kind.Name, kind.MinBytes, MaxBytes)
+		if secret == "" { // an agent may have created the file, and not yet written it
+			err = outside.Late(err)
+		}
+		return "", err
 	}
 	return secret, nil
 }

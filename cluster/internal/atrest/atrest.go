@@ -29,6 +29,10 @@ type Options struct {
 	// DataDirs are the data directories, and the first of them is the data folder. WorkDirs are the folders of the commit log, the hints,
 	// the captured changes and the saved caches, spelt as the node spells them.
 	DataDirs, WorkDirs []string
+	// Away returns the data directories whose disks have failed or are not mounted. Their files may come back, and need their keys then.
+	Away func() []string
+	// IsLeftover reports whether a folder of this name belongs to none of the node's tables. It returns false while the node starts.
+	IsLeftover func(tableFolder string) bool
 	// StepUp durably raises the format of the node's folders, so that older versions refuse them.
 	StepUp func() error
 	// RewriteSSTables rewrites the live SSTables that have another key than new files.
@@ -86,6 +90,23 @@ func (s *Service) Check(ctx context.Context) error {
 	return nil
 }
 
+// Rehearse returns the error that Check would return if the running node were started now with the given keys. It changes nothing.
+func (s *Service) Rehearse(ctx context.Context, keys *crypt.Keyring) error {
+	present := s.opts.Disk.Keys()
+	if present == nil && keys == nil {
+		return nil
+	}
+	if err := keys.Follows(present); err != nil {
+		return err
+	}
+	c, err := s.count(ctx, keys)
+	if crypt.IsKeyError(err) || ctx.Err() != nil {
+		return err
+	}
+	_, err = s.judgePlain(&c.mixture, keys)
+	return err
+}
+
 // Refusal adds advice to an error that says that a key is missing. It returns other errors as they are.
 func Refusal(err error) error {
 	if missing, ok := errors.AsType[*crypt.KeyError](err); ok {
@@ -96,21 +117,20 @@ func Refusal(err error) error {
 
 var errInMemory = admin.Unsupported("this node keeps its data in memory, and has no files to encrypt")
 
-// Reload replaces the keys, which may be nil. It refuses keys that do not open all files, and then changes nothing.
-func (s *Service) Reload(ctx context.Context, keys *crypt.Keyring) error {
+// Reload replaces the keys, which may be nil. It refuses keys that do not open all files, and then changes nothing. If "lost" is true, it
+// opens such files with the data keys in memory instead. The node then cannot start again before Reencrypt has finished.
+func (s *Service) Reload(ctx context.Context, keys *crypt.Keyring, lost bool) error {
 	if s.opts.Disk == nil {
 		return errInMemory
 	}
 	s.reloading.Lock()
 	defer s.reloading.Unlock()
-	// This node may be writing a file with its present key at this very moment, which no count would find.
-	if present := s.opts.Disk.Keys(); !keys.CanFollow(present) {
-		return admin.Refused("new files get the key %s, so it must stay in encryption_at_rest for now. Put the next key or the word plain before it, "+
-			"and run nodetool reencrypt. Nothing was changed", present.KeyName())
+	if err := s.admit(keys, lost); err != nil {
+		return err
 	}
 	c, err := s.count(ctx, keys)
-	if crypt.IsKeyError(err) {
-		return admin.Refused("%v", Refusal(err))
+	if missing, ok := errors.AsType[*crypt.KeyError](err); ok {
+		return admin.Refused("%v%s", Refusal(err), s.lostKeyAdvice(missing))
 	}
 	if err == nil && keys.KeyName() != "" {
 		err = s.opts.StepUp()
@@ -128,6 +148,29 @@ func (s *Service) Reload(ctx context.Context, keys *crypt.Keyring) error {
 		s.opts.Log.Info("New files are encrypted", slog.String("key", keys.KeyName()))
 	} else {
 		s.opts.Log.Info("New files are plain")
+	}
+	return nil
+}
+
+// admit refuses keys that may not open the files which no count can find.
+func (s *Service) admit(keys *crypt.Keyring, lost bool) error {
+	present := s.opts.Disk.Keys()
+	if lost {
+		if keys.KeyName() == "" {
+			return admin.Refused("the files of a lost key need a new key in the first place of encryption_at_rest. Nothing was changed")
+		}
+		keys.Inherit(present)
+		return nil
+	}
+	// This node may be writing a file with its present key at this very moment.
+	if missing, ok := errors.AsType[*crypt.KeyError](keys.Follows(present)); ok {
+		return admin.Refused("%v. That key must stay in encryption_at_rest for now. Put the next key or the word plain before it, "+
+			"and run nodetool reencrypt. Nothing was changed%s", missing, s.lostKeyAdvice(missing))
+	}
+	if away := s.opts.Away(); len(away) > 0 {
+		if key := keys.Dropped(present); key != "" {
+			return admin.Refused("%s Keep the key %s until then. Nothing was changed", admin.AwayWarning(away[0]), key)
+		}
 	}
 	return nil
 }
@@ -152,7 +195,8 @@ func (s *Service) Resume() {
 	})
 }
 
-// Reencrypt gives the key of new files to all files that the node works with. It leaves snapshots and other copies alone.
+// Reencrypt gives the key of new files to all files that the node works with. It leaves snapshots and other copies alone, unless
+// their key is lost.
 func (s *Service) Reencrypt(ctx context.Context) error {
 	if s.opts.Disk == nil {
 		return errInMemory
@@ -208,8 +252,8 @@ func (s *Service) reencrypt(ctx context.Context) error {
 	return errors.Join(err, disk.SyncDir(home))
 }
 
-// finish settles the permit after all files have been rewritten with the given keys. It does nothing, and reports "again", if the keys
-// have been reloaded since.
+// finish saves the copies of a lost key and settles the permit, after all other files have been rewritten with the given keys. It does
+// nothing, and reports "again", if the keys have been reloaded since.
 func (s *Service) finish(ctx context.Context, keys *crypt.Keyring) (again bool, err error) {
 	s.reloading.Lock()
 	defer s.reloading.Unlock()
@@ -217,6 +261,9 @@ func (s *Service) finish(ctx context.Context, keys *crypt.Keyring) (again bool, 
 		return true, nil
 	}
 	c, err := s.count(ctx, keys)
+	if err == nil {
+		err = s.opts.Disk.Rewrap(c.lost.copiesAlone())
+	}
 	if err != nil {
 		return false, err
 	}

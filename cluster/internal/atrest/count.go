@@ -18,15 +18,19 @@ type count struct {
 	at   time.Time
 	keys *crypt.Keyring
 	uses []admin.KeyUse
+	// away lists the data directories whose files could not be counted.
+	away []string
+	lost lostFiles
 	mixture
 }
 
-// maxFolders limits how many folders of copies are named for each key.
-const maxFolders = 3
+// maxPlaces limits how many places of copies are named for each key.
+const maxPlaces = 500
 
 // count reads the header of every file. It returns the files that it has counted even after an error.
 func (s *Service) count(ctx context.Context, keys *crypt.Keyring) (*count, error) {
-	c := &count{at: time.Now(), keys: keys, uses: []admin.KeyUse{}}
+	c := &count{at: time.Now(), keys: keys, uses: []admin.KeyUse{}, away: s.opts.Away()}
+	c.incomplete = len(c.away) > 0
 	err := s.opts.Disk.Survey(ctx, keys, s.Folders(), func(f crypt.Found) {
 		if f.Bytes == 0 {
 			c.incomplete = c.incomplete || s.isWorkedWith(f)
@@ -37,16 +41,23 @@ func (s *Service) count(ctx context.Context, keys *crypt.Keyring) (*count, error
 			i, c.uses = len(c.uses), append(c.uses, admin.KeyUse{Key: f.Key, Stale: f.Stale})
 		}
 		u := &c.uses[i]
-		u.Files, u.Bytes = u.Files+1, u.Bytes+f.Bytes
+		u.Files, u.Bytes, u.Lost = u.Files+1, u.Bytes+f.Bytes, u.Lost || f.Lost
 		if strings.HasPrefix(f.Name, s.permit()) {
 			return
 		}
 		if s.isWorkedWith(f) {
 			c.add(f)
-			return
 		}
-		if u.Copies++; len(u.Folders) < maxFolders && !slices.Contains(u.Folders, path.Dir(f.Name)) {
-			u.Folders = append(u.Folders, path.Dir(f.Name))
+		place := s.placeOfCopy(f)
+		switch {
+		case f.Lost && place == "":
+			c.lost.working = append(c.lost.working, f)
+		case f.Lost:
+			c.lost.copies = append(c.lost.copies, f)
+		case place != "":
+			if u.Copies++; len(u.Folders) < maxPlaces && !slices.Contains(u.Folders, place) {
+				u.Folders = append(u.Folders, place)
+			}
 		}
 	})
 	slices.SortFunc(c.uses, func(a, b admin.KeyUse) int { return cmp.Compare(a.Key, b.Key) })
@@ -67,6 +78,32 @@ func (s *Service) isWorkedWith(f crypt.Found) bool {
 		parts := strings.Split(below, "/") // the keyspace, the table, and the index if there is one
 		return within && (len(parts) == 2 || len(parts) == 3 && strings.HasPrefix(parts[2], "."))
 	})
+}
+
+// placeOfCopy returns what an operator can remove to be rid of a copy, or "" if the file is no copy. That is the copy's folder, unless the
+// node has other files in or below that folder. The files of a table that the schema lacks, as after a restore, count as copies.
+func (s *Service) placeOfCopy(f crypt.Found) string {
+	dir := path.Dir(f.Name)
+	inUse := slices.Contains(s.opts.WorkDirs, dir)
+	for _, data := range s.opts.DataDirs {
+		below, within := disks.Within(data, dir)
+		if !within {
+			continue
+		}
+		parts := strings.Split(below, "/") // the keyspace, the table, and so on
+		ofTable := len(parts) == 2 || len(parts) == 3 && strings.HasPrefix(parts[2], ".")
+		if ofTable && !inUse && s.opts.IsLeftover(parts[1]) {
+			return dir
+		}
+		inUse = inUse || ofTable || len(parts) == 1
+	}
+	switch {
+	case s.isWorkedWith(f):
+		return ""
+	case inUse:
+		return f.Name
+	}
+	return dir
 }
 
 func (c *count) summary() admin.Encryption {
@@ -93,7 +130,7 @@ func (s *Service) Status(ctx context.Context) (admin.EncryptionStatus, error) {
 		return admin.EncryptionStatus{}, err
 	}
 	s.last.Store(c)
-	return admin.EncryptionStatus{Key: c.keys.KeyName(), Reencrypting: s.pending(), Keys: c.uses}, nil
+	return admin.EncryptionStatus{Key: c.keys.KeyName(), Reencrypting: s.pending(), Keys: c.uses, Away: c.away}, nil
 }
 
 // recountAfter is the age at which a count that has found stale files is repeated, because compactions remove such files over time.

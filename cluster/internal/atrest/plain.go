@@ -56,20 +56,8 @@ func (s *Service) hasPermit() (exists, authentic bool) {
 // screen deals with the plain files that a starting node has no reason to believe. It returns an error if an operator may have put them
 // there, and changes nothing. Otherwise the files are read as damaged, because an encrypted file whose header is lost looks plain too.
 func (s *Service) screen(m *mixture) error {
-	keys := s.opts.Disk.Keys()
-	if len(m.plain) == 0 || !m.encryptedState || keys.KeyName() == "" || keys.AcceptsPlain {
-		return nil
-	}
-	exists, authentic := s.hasPermit()
-	if authentic {
-		return nil
-	}
-	slices.Sort(m.plain)
-	for _, name := range m.plain {
-		if exists || s.isWholeSSTable(m, name) {
-			return fmt.Errorf("%s is not encrypted, and nothing shows that this node has written it. If the file is yours, put the word plain "+
-				"after the keys in encryption_at_rest for one start. Otherwise remove it, and restore the table from a backup. Nothing was changed", name)
-		}
+	if damaged, err := s.judgePlain(m, s.opts.Disk.Keys()); !damaged {
+		return err
 	}
 	for _, name := range m.plain {
 		s.opts.Log.Warn("A file of this encrypted node has no header of encryption, so it counts as damaged", slog.String("file", name))
@@ -77,6 +65,25 @@ func (s *Service) screen(m *mixture) error {
 	}
 	m.plain = nil
 	return nil
+}
+
+// judgePlain decides for screen whether a start with the given keys takes the plain files for damaged, believes them, or is refused.
+func (s *Service) judgePlain(m *mixture, keys *crypt.Keyring) (damaged bool, refusal error) {
+	if len(m.plain) == 0 || !m.encryptedState || keys.KeyName() == "" || keys.AcceptsPlain {
+		return false, nil
+	}
+	exists, authentic := s.hasPermit()
+	if authentic {
+		return false, nil
+	}
+	slices.Sort(m.plain)
+	for _, name := range m.plain {
+		if exists || s.isWholeSSTable(m, name) {
+			return false, fmt.Errorf("%s is not encrypted, and nothing shows that this node has written it. If the file is yours, put the word plain "+
+				"after the keys in encryption_at_rest for one start. Otherwise remove it, and restore the table from a backup. Nothing was changed", name)
+		}
+	}
+	return true, nil
 }
 
 // isWholeSSTable reports whether a plain file is the Data.db of an SSTable that was written without encryption. Damage would not have
@@ -107,7 +114,10 @@ func (s *Service) settle(m *mixture, keys *crypt.Keyring) error {
 	if encrypts := keys.KeyName() != ""; encrypts && len(m.plain) > 0 || !encrypts && m.encrypted {
 		return s.writePermit(keys)
 	}
-	if exists, _ := s.hasPermit(); !exists || m.incomplete {
+	switch exists, authentic := s.hasPermit(); {
+	case authentic && m.incomplete && keys.KeyName() != "": // a permit that stays must not keep an older key in use
+		return s.writePermit(keys)
+	case !exists || m.incomplete:
 		return nil
 	}
 	// A power cut must not bring back a removed plain file once the permit is gone.

@@ -69,7 +69,7 @@ var operations = []*operation{
 	{name: "stop", verbs: "stop cancelrepair", run: nodetoolRun("stop COMPACTION"), causes: "stopped"},
 	{name: "snapshot", verbs: "snapshot", long: true, run: nodetoolRun("snapshot -t s ks"), check: checkSnapshot, causes: "Snapshot s already exists"},
 	{name: "clearsnapshot", verbs: "clearsnapshot", run: nodetoolRun("clearsnapshot --all")},
-	{name: "backup", verbs: "snapshotsstables holdsnapshot", long: true, retries: true, run: (*actor).backUp},
+	{name: "backup", verbs: "snapshotsstables holdsnapshot notebackup", long: true, retries: true, run: (*actor).backUp},
 	{name: "restore", verbs: "restore createmissing", long: true, run: (*actor).restore, causes: noFiles + "|" + twice,
 		effect: func(c *content) { c.exists = true; c.put(restored) }},
 	{name: "import", verbs: "import", long: true, run: importFiles, effect: puts(imported)},

@@ -50,6 +50,7 @@ function NodeBox({ node, told }: { node: Member; told?: NodeVitals }): VNode {
     Clock: node.up && told?.clock_ahead_ms !== undefined && clockOf(told.clock_ahead_ms),
     "Free disk": vitals && (vitals.in_memory ? "in memory" : bytes(vitals.disk_free)),
     ...(vitals?.encryption && { Encryption: encryptionOf(vitals.encryption) }),
+    ...(vitals?.backup_age !== undefined && { "Last backup": `${duration(vitals.backup_age)} ago` }),
     "Hints held": vitals && (vitals.hints ? <span class="busy">{bytes(vitals.hints)}</span> : "none"),
   };
   return (

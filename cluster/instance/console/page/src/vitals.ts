@@ -15,6 +15,7 @@ export interface Vitals {
   in_memory?: boolean;
   disk_free: number;
   encryption?: { key?: string; plain?: number; other_keys?: number };
+  backup_age?: number;
   hints: number;
   reads: Requests;
   writes: Requests;

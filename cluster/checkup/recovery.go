@@ -1,0 +1,64 @@
+package checkup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+)
+
+// Recovery says whether a node could be brought back.
+type Recovery struct {
+	// Start says whether the node would start now, and Reason says why not. Version 0.1.0 leaves both empty.
+	Start  admin.Verdict `json:"start"`
+	Reason string        `json:"reason,omitempty"`
+	// BackupAge is the age in seconds of the last complete backup. It is nil if the node knows of none.
+	BackupAge *int64 `json:"backup_age,omitempty"`
+}
+
+func starts(c *Cluster) (found []admin.Finding) {
+	for _, n := range c.answered() {
+		r := n.Facts.Recovery
+		reason := strings.ReplaceAll(cmp.Or(r.Reason, "its version cannot try a start"), "\n", "; ")
+		if r.Start == admin.Unsafe {
+			found = append(found, unsafe(fmt.Sprintf("Node %s would not start now: %s.", n.Address, reason),
+				"Correct that before the node stops. If a key is lost, name a new one, and run nodetool reloadencryption --lost-key.", ""))
+		} else if r.Start != admin.Safe {
+			found = append(found, admin.Finding{Verdict: admin.Unknown, Problem: fmt.Sprintf("Not checked on %s: %s.", n.Address, reason)})
+		}
+	}
+	return found
+}
+
+// backupCheck is the name of a check that runs only in a cluster that helenus backup has copied. No node can see the backups of other tools.
+const backupCheck = "backup"
+
+// oldBackup is the age from which the last backup counts as too old. It leaves a weekly backup a day to finish.
+const oldBackup = 8 * 24 * time.Hour
+
+// backups always has a finding if there is a backup, so that the report shows its age.
+func backups(c *Cluster) []admin.Finding {
+	var ages []int64
+	for _, n := range c.answered() {
+		if age := n.Facts.Recovery.BackupAge; age != nil {
+			ages = append(ages, *age)
+		}
+	}
+	if len(ages) == 0 {
+		return nil
+	}
+	age := time.Duration(slices.Min(ages)) * time.Second // a node that was down has missed a backup
+	text := count(int(age.Minutes()), "minute")
+	if age >= 48*time.Hour {
+		text = count(int(age.Hours()/24), "day")
+	} else if age >= 2*time.Hour {
+		text = count(int(age.Hours()), "hour")
+	}
+	if text = "The last complete backup is " + text + " old."; age < oldBackup {
+		return []admin.Finding{{Verdict: admin.Safe, Problem: text}}
+	}
+	return []admin.Finding{unsafe(text, "Make a backup, and see why the scheduled ones fail.", "helenus backup STORE")}
+}

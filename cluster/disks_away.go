@@ -1,0 +1,36 @@
+package cluster
+
+import (
+	"errors"
+	"log/slog"
+	"path"
+	"slices"
+
+	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/format"
+	"github.com/helenusdb/helenus/storage/vfs"
+)
+
+// With disk_failure_policy best_effort, a node goes on in the empty mount point of a disk that is away. It must remember that across
+// restarts, because the files on that disk need their keys when they come back. So it leaves a mark in the mount point, which the disk
+// hides once it is mounted again.
+
+// markAway durably marks the data directories that the starting node has found empty.
+func (d *dataDisks) markAway() error {
+	for _, dir := range d.emptied {
+		d.opts.Log.Warn("New SSTables go into the empty data directory. If you mount its old disk again, copy them onto that disk first",
+			slog.String("directory", dir))
+		if err := errors.Join(d.plain.MkdirAll(dir), vfs.WriteFile(d.plain, path.Join(dir, admin.AwayMark), nil), d.plain.SyncDir(dir)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// away returns the additional data directories whose disks have failed or are not mounted.
+func (d *dataDisks) away() []string {
+	return sliceutil.Filter(d.opts.Disks.More, func(dir string) bool {
+		return !slices.Contains(d.Dirs(), dir) || !exists(d.plain, path.Join(dir, format.Name)) || exists(d.plain, path.Join(dir, admin.AwayMark))
+	})
+}

@@ -1,0 +1,66 @@
+package keysource
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/helenusdb/helenus/internal/backoff"
+)
+
+// longestRenewal is the longest time between two attempts to renew a token, whose file may get another token at any time.
+const longestRenewal = 10 * time.Minute
+
+// Renewer renews the tokens for Vault. A running node does not use its token, which would otherwise expire before the next start. The zero
+// value renews nothing. It is safe for concurrent use.
+type Renewer struct {
+	mu      sync.Mutex // guards stop, and is held while the goroutines are replaced
+	stop    context.CancelFunc
+	running sync.WaitGroup
+}
+
+// Follow renews the tokens of the given sources in place of all earlier ones, until ctx ends. With no sources, it returns when all renewals
+// have ended.
+func (r *Renewer) Follow(ctx context.Context, sources []Source, log *slog.Logger) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.stop != nil {
+		r.stop()
+		r.running.Wait()
+	}
+	ctx, r.stop = context.WithCancel(ctx)
+	for _, s := range sources {
+		if s.Vault != nil {
+			r.running.Go(func() { s.Vault.keepToken(ctx, log) })
+		}
+	}
+}
+
+// keepToken renews the token whenever a third of its time has passed.
+func (v *Vault) keepToken(ctx context.Context, log *slog.Logger) {
+	retry, failing := backoff.Pause{First: time.Second, Most: longestRenewal}, false
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; {
+		lease, err := v.renew(ctx)
+		// Many tokens need no renewal or allow none, so a refusal is no warning.
+		if err != nil && !failing && ctx.Err() == nil {
+			log.Info("Vault does not renew the token. nodetool checkup shows whether it is still valid", slog.Any("reason", err))
+		}
+		if failing = err != nil; failing || lease <= 0 {
+			pause = retry.Next()
+			continue
+		}
+		retry.Reset()
+		pause = min(lease/3, longestRenewal)
+	}
+}
+
+// renew renews the token once, and returns for how long it is valid.
+func (v *Vault) renew(ctx context.Context) (time.Duration, error) {
+	k, err := v.connect()
+	if err != nil {
+		return 0, err
+	}
+	answer, err := k.post(ctx, transitData{}, "auth/token/renew-self")
+	return time.Duration(answer.Auth.Seconds) * time.Second, err
+}
