@@ -20,7 +20,7 @@ OLDER         ?= cf1b80d
 EARLIER_CHART ?= eac56afa
 
 NIGHTLY   ?= staticcheck test-long race many-cores planted badweek fuzz simulate model indexes powercuts sweep abuse multiply \
-	clients tutorial sstables encryption feeds medusa migrate
+	clients tutorial sstables encryption stores feeds medusa migrate
 
 # The tests get the settings of make build, so that both share what they compile. make lint has go vet. The timeout only catches hangs.
 GOTEST ?= $(GO) test
@@ -197,7 +197,7 @@ migrate-twins: build ## TWINS (50) random histories on a Cassandra that is left 
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) MIGRATE_ORIGIN=$(ORIGIN) MIGRATE_SEEDS=$(or $(TWINS),50) $(GO) test -tags outside ./migration -run TestTwins -count=1 -timeout 0 -v
 
 ##@ Drivers and other outside programs
-.PHONY: clients clients-ring tutorial suites temporal dashboards encryption feeds medusa
+.PHONY: clients clients-ring tutorial suites temporal dashboards encryption stores feeds medusa
 
 clients: build ## seven real clients against Helenus, as a table client x protocol version
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./clients/run.sh
@@ -219,6 +219,9 @@ dashboards: build ## Prometheus checks /metrics and runs the queries of public G
 
 encryption: build ## Vault, age, a reader in Python and Cassandra judge encrypted nodes and backups (needs Linux with apt-get, micromamba, Python 3, Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/run.sh
+
+stores: build ## backups into a directory, a real S3 server and Azure's emulator (needs Linux, micromamba and Node.js)
+	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./encryption/stores.sh
 
 feeds: build ## a real Kafka and Debezium's transform judge the change feeds and their page (needs Java and Maven)
 	cd integration && HELENUS_BIN=$(CURDIR)/$(BIN) ./feeds/run.sh

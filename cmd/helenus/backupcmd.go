@@ -14,11 +14,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 )
 
-const storeHelp = "\n\nSTORE is a directory or s3://BUCKET/PREFIX. S3 needs --s3-endpoint, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+const storeHelp = "\n\nSTORE is a directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. S3 needs --s3-endpoint, and Azure needs\n" +
+	"AZURE_STORAGE_ACCOUNT. Credentials are found as the tools of AWS and Azure find them."
 
 // defaultJobs is the default number of SSTables that are copied at a time, and maxJobs is the maximum. The maximum is low enough that a
 // node's admin endpoint can still serve other requests.
@@ -27,28 +29,39 @@ const (
 	maxJobs     = 16
 )
 
-// storeCommand returns a command whose argument is the directory or S3 bucket that holds the backups.
+// storeCommand returns a command whose argument is the directory or bucket that holds the backups.
 func storeCommand(verb, short string, run func(context.Context, *cobra.Command, backup.Store) error) *cobra.Command {
-	var o backup.S3Options
+	var options objectstore.Options
+	o := &options.S3
 	var keyFile string
 	cmd := &cobra.Command{Use: verb + " STORE", Short: short, Long: short + "." + storeHelp, Args: cobra.ExactArgs(1)}
 	cmd.Flags().StringVar(&o.Endpoint, "s3-endpoint", "", "URL of the S3-compatible store (default: AWS_ENDPOINT_URL)")
 	cmd.Flags().StringVar(&o.Region, "s3-region", "", "region of the bucket (default: AWS_REGION, or what the store says)")
 	cmd.Flags().StringVar(&keyFile, "encrypt", "", "file with the key of encrypted backups, from helenus keygen")
 	cmd.Flags().BoolVar(&o.VirtualHost, "s3-virtual-host", false, "name the bucket in the host, not in the path")
+	cmd.Flags().StringVar(&o.Encryption, "s3-sse", "", "let S3 encrypt new objects: AES256 or aws:kms (default: as the bucket says)")
+	cmd.Flags().StringVar(&o.KMSKey, "s3-sse-kms-key", "", "the key in KMS with which S3 encrypts new objects")
+	cmd.Flags().StringVar(&options.AzureEndpoint, "azure-endpoint", "", "URL of the Azure storage account (default: from AZURE_STORAGE_ACCOUNT)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.Endpoint, o.Region = cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(o.Region, os.Getenv("AWS_REGION"))
-		o.AccessKey, o.SecretKey, o.SessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
-		s, err := backup.OpenStore(args[0], o)
+		options.Waiting = func(err error) { fmt.Fprintf(cmd.ErrOrStderr(), "Waiting for the store: %v\n", err) }
+		s, err := objectstore.Open(args[0], options)
 		if err != nil {
 			return usageError{err, cmd}
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), endings()...)
 		defer stop()
-		if cmd.Flags().Changed("encrypt") && keyFile == "" {
-			return usageError{errors.New("--encrypt is empty"), cmd}
+		for _, flag := range []string{"encrypt", "s3-sse", "s3-sse-kms-key"} {
+			if given := cmd.Flag(flag); given.Changed && given.Value.String() == "" {
+				return usageError{fmt.Errorf("--%s is empty", flag), cmd}
+			}
 		}
-		if s, err = partOfStore(ctx, cmd, s, keyFile); err != nil {
+		if s, err = partOfStore(s, keyFile); err != nil {
+			return err
+		}
+		if err := noteOthers(ctx, cmd, s); backup.IsForbidden(err) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "Warning: backups with other keys cannot be listed: %v\n", err)
+		} else if err != nil {
 			return err
 		}
 		return run(ctx, cmd, s)
@@ -117,7 +130,7 @@ func backupCommand() *cobra.Command {
 	var o backup.Options
 	var keep uint16
 	var plain bool
-	cmd := storeCommand("backup", "Copy a running cluster to a directory or an S3 bucket", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+	cmd := storeCommand("backup", "Copy a running cluster to a directory or a bucket of S3 or Azure", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
 		if keep > 0 && len(o.Keyspaces) > 0 {
 			return usageError{errors.New("--keep needs a backup of all keyspaces, because it removes older backups of every keyspace"), cmd}
 		}
@@ -172,7 +185,11 @@ func listBackups(ctx context.Context, cmd *cobra.Command, s backup.Store) error 
 func verifyBackupCommand() *cobra.Command {
 	var name string
 	cmd := storeCommand("verify", "Check every byte of a backup", func(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+		// With a key, the command checks the newest backup of that key, even if another key has a newer one.
 		m, err := backup.Find(ctx, s, name)
+		if err != nil || !cmd.Flags().Changed("encrypt") {
+			m, err = backup.Choose(ctx, s, name)
+		}
 		if err != nil {
 			return err
 		}
@@ -225,7 +242,7 @@ func restoreCommand() *cobra.Command {
 		var m *backup.Manifest
 		if !once {
 			var err error
-			if m, err = backup.Find(ctx, s, name); err != nil {
+			if m, err = backup.Choose(ctx, s, name); err != nil {
 				return err
 			}
 		}

@@ -4,7 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
+	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,37 +13,43 @@ import (
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
 )
 
-// partOfStore returns the part of a store that a command works with: the backups of the key in keyFile, or the plain backups if keyFile
-// is "". The command cannot see the backups of other keys, so partOfStore tells the operator about them.
-func partOfStore(ctx context.Context, cmd *cobra.Command, stored backup.Store, keyFile string) (backup.Store, error) {
-	part, own := stored, ""
-	if keyFile != "" {
-		text, err := keysource.ReadFile(keyFile)
-		if err != nil {
-			return nil, err
-		}
-		encrypted, err := backup.Encrypt(stored, text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", keyFile, err)
-		}
-		part, own = encrypted, encrypted.Key
+// partOfStore returns the part of a store that a command can open: the backups of the key in keyFile, or the plain ones if keyFile is "".
+func partOfStore(whole backup.Store, keyFile string) (backup.Store, error) {
+	if keyFile == "" {
+		return whole, nil
 	}
-	if cmd.Name() == "backup" {
-		return part, nil
-	}
-	keys, err := backup.Keys(ctx, stored)
+	text, err := keysource.ReadFile(keyFile)
 	if err != nil {
 		return nil, err
 	}
-	others := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == own })
+	encrypted, err := backup.Encrypt(whole, text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", keyFile, err)
+	}
+	return encrypted, nil
+}
+
+// noteOthers tells the operator of the backups that a command cannot open. The command "list" names each of them, and any other command
+// names the newest one of each key.
+func noteOthers(ctx context.Context, cmd *cobra.Command, s backup.Store) error {
+	others, err := backup.Others(ctx, s)
 	if len(others) == 0 {
-		return part, nil
+		return err
 	}
-	notice := "the store has backups that are encrypted with " + strings.Join(others, ", ")
-	// Without a name, these commands take the newest backup, and an old plain one must not pass for that.
-	if name := cmd.Flags().Lookup("name"); name != nil && name.Value.String() == "" && !slices.Contains(keys, own) {
-		return nil, fmt.Errorf("%s: give the file of that key with --encrypt, or name another backup with --name", notice)
+	w := tabwriter.NewWriter(cmd.ErrOrStderr(), 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "Note: the store has further backups. They are seen only with their own key in --encrypt, or without that flag if they are plain:")
+	for i, e := range others {
+		if cmd.Name() != "list" && slices.ContainsFunc(others[i+1:], func(later backup.Entry) bool { return later.Key == e.Key }) {
+			continue
+		}
+		created, state := "time unknown", "incomplete"
+		if !e.Created.IsZero() {
+			created = e.Created.Format(time.RFC3339)
+		}
+		if e.Complete {
+			state = "complete"
+		}
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", e.Name, created, state, e.Kind())
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "Note: %s. They are seen only with the file of their key in --encrypt\n", notice)
-	return part, nil
+	return w.Flush()
 }

@@ -31,7 +31,10 @@ var allowedImports = map[string]string{
 		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
 		"storage/manifest storage/offline storage/request storage/sstable storage/vfs " +
-		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside",
+		"cluster/instance/keysource cluster/instance/secret cql/audit storage/crypt cmd/helenus/internal/kafka cluster/instance/outside " +
+		"cmd/helenus/internal/objectstore",
+	"cmd/helenus/internal/objectstore": "storage/vfs",
+
 	"cmd/helenus/internal/kafka":      "cluster/feed cluster/feed/envelope cluster/instance/sinks cql/token",
 	"cmd/helenus/internal/management": "cluster cluster/admin cluster/ring cql cql/certs storage/vfs",
 	"cmd/helenus/internal/cqlsh": "cmd/helenus/internal/cqlsh/csvcopy cql cql/certs cql/client cql/client/display cql/client/remote cql/client/script " +
@@ -43,7 +46,8 @@ var allowedImports = map[string]string{
 	"cluster/instance/outside":           "",
 	"cluster/instance/rehearsal":         "",
 
-	"cmd/helenus/internal/backup": "cluster cluster/admin cluster/foreign cluster/ring cluster/system cmd/helenus/internal/progressbar cmd/helenus/nodetool " +
+	"cmd/helenus/internal/backup": "cmd/helenus/internal/objectstore " +
+		"cluster cluster/admin cluster/foreign cluster/ring cluster/system cmd/helenus/internal/progressbar cmd/helenus/nodetool " +
 		"cql/schema cql/token storage/folder storage/merge storage/row storage/sstable storage/vfs storage/crypt",
 	"cmd/helenus/nodetool":             "cluster/admin cmd/helenus/internal/progressbar cql cql/audit cql/certs cql/guardrail internal/textfile cql/types",
 	"cmd/helenus/internal/progressbar": "",

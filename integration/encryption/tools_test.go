@@ -6,14 +6,12 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/johannesboyne/gofakes3"
-	"github.com/johannesboyne/gofakes3/backend/s3mem"
 )
 
 // TestNodeAndTools lets a node write every kind of file that quotes rows, and reads them with the tools.
@@ -141,7 +139,8 @@ func TestBackups(t *testing.T) {
 	s.refuses("backup verify store --encrypt node.key", "give the file of that key with --encrypt")
 
 	s.query(s.node.Address, "DROP KEYSPACE shop")
-	s.helenus("restore store HOST --encrypt a.key", "Backup second is restored")
+	s.refuses("restore store HOST --encrypt a.key", "the newer backup other is encrypted with key-")
+	s.helenus("restore store HOST --encrypt a.key --name second", "Backup second is restored")
 	s.checkRows(s.node.Address)
 	s.kill()
 	s.checkHidden("data")
@@ -159,19 +158,11 @@ func TestBackups(t *testing.T) {
 
 // TestBackupToS3 has an SSTable that takes several parts of an upload.
 func TestBackupToS3(t *testing.T) {
-	s, bucket := newSite(t), s3mem.New()
-	s.must(bucket.CreateBucket("bucket"))
-	server := httptest.NewServer(gofakes3.New(bucket).Server())
-	defer server.Close()
-	for name, value := range map[string]string{"ENDPOINT_URL": server.URL, "ACCESS_KEY_ID": "id", "SECRET_ACCESS_KEY": "key", "SESSION_TOKEN": "", "REGION": "here"} {
-		t.Setenv("AWS_"+name, value)
-	}
+	s := newSite(t)
+	bucket := s.newBucket()
 	s.start()
 	s.write(10)
-	s.query(s.node.Address, "CREATE TABLE shop.large (k int PRIMARY KEY, v text) WITH compression = {'enabled': false}")
-	for k := range 18 {
-		s.query(s.node.Address, fmt.Sprintf("INSERT INTO shop.large (k, v) VALUES (%d, '%s')", k, strings.Repeat(marker, 1<<20/len(marker))))
-	}
+	s.writeLarge()
 	const store = "s3://bucket/prefix --encrypt node.key"
 	s.helenus("backup HOST --keyspace shop --name first " + store)
 	s.helenus("backup HOST --keyspace shop --name second "+store, "0 SSTables copied")
@@ -186,7 +177,20 @@ func TestBackupToS3(t *testing.T) {
 	}
 	s.query(s.node.Address, "DROP KEYSPACE shop")
 	s.helenus("restore HOST " + store)
-	if s.checkRows(s.node.Address); s.query(s.node.Address, "SELECT k FROM shop.large") != 18 {
-		t.Error("large rows are missing")
+	s.checkRows(s.node.Address)
+	s.checkLarge()
+}
+
+// writeLarge writes a table whose SSTable takes several parts of an upload.
+func (s *site) writeLarge() {
+	s.query(s.node.Address, "CREATE TABLE shop.large (k int PRIMARY KEY, v text) WITH compression = {'enabled': false}")
+	for k := range 18 {
+		s.query(s.node.Address, fmt.Sprintf("INSERT INTO shop.large (k, v) VALUES (%d, '%s')", k, strings.Repeat(marker, 1<<20/len(marker))))
+	}
+}
+
+func (s *site) checkLarge() {
+	if s.query(s.node.Address, "SELECT k FROM shop.large") != 18 {
+		s.Error("large rows are missing")
 	}
 }

@@ -3,6 +3,7 @@ package smoke
 import (
 	"bytes"
 	"os"
+	"os/exec"
 	"testing"
 
 	"github.com/helenusdb/helenus/integration/start"
@@ -25,5 +26,20 @@ func TestNoTemplateEvaluator(t *testing.T) {
 	}
 	if bytes.Contains(program, []byte("text/template.(*state).evalField")) {
 		t.Error("the program links the evaluator of text/template; go build -ldflags=-dumpdep ./cmd/helenus shows what calls it")
+	}
+}
+
+// TestEmbeddingLinksNoCloud checks that a program which embeds a node does not carry the libraries that only backups need.
+func TestEmbeddingLinksNoCloud(t *testing.T) {
+	list := exec.Command("go", "list", "-deps", ".", "./helenustest")
+	list.Dir = start.Root()
+	packages, err := list.Output()
+	if err != nil || !bytes.Contains(packages, []byte("cluster/instance")) {
+		t.Fatal("the packages cannot be listed:", err)
+	}
+	for _, library := range []string{"github.com/minio/", "github.com/Azure"} {
+		if bytes.Contains(packages, []byte(library)) {
+			t.Errorf("the embedded package imports %s", library)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"slices"
 	"syscall"
+	"testing"
 
 	"golang.org/x/sys/unix"
 )
@@ -68,4 +69,31 @@ func RaiseLoopback() error {
 	}
 	lo.SetUint16(unix.IFF_UP)
 	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
+}
+
+// Isolated runs the body of a top-level test in a network namespace that has only the loopback interface, and without the variables and
+// files that hold the credentials of clouds. So no mistake in the search for credentials can reach a real service.
+func Isolated(t *testing.T, body func(*testing.T)) {
+	if os.Getenv(isolatedVariable) == t.Name() {
+		if err := RaiseLoopback(); err != nil {
+			t.Fatal(err)
+		}
+		body(t)
+		return
+	}
+	t.Parallel()
+	program, err := Binary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	again := exec.Command(os.Args[0], "-test.v", "-test.timeout=20m", "-test.run=^"+t.Name()+"$")
+	again.Env = []string{isolatedVariable + "=" + t.Name(), "HELENUS_BIN=" + program, "HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH")}
+	again.Stdout, again.Stderr = t.Output(), t.Output()
+	again.SysProcAttr = InNamespaces(syscall.CLONE_NEWNET | syscall.CLONE_NEWPID) // its processes end with it
+	if err := again.Start(); err != nil {
+		t.Skip("this machine gives no namespaces:", err)
+	}
+	if err := again.Wait(); err != nil {
+		t.Error(err)
+	}
 }

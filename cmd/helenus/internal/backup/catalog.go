@@ -3,158 +3,178 @@ package backup
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"maps"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
-	"golang.org/x/sync/errgroup"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
+	"github.com/helenusdb/helenus/internal/sliceutil"
 )
 
-// List returns the backups of a store, oldest first. If some cannot be read, it returns the others and an error.
-func List(ctx context.Context, s Store) ([]*Manifest, error) {
-	objects, err := s.List(ctx, backupsFolder)
-	if err != nil {
-		return nil, err
-	}
-	names := map[string]bool{}
-	for key := range objects {
-		if file := path.Base(key); file == manifestFile || file == startedFile {
-			names[path.Base(path.Dir(key))] = true
-		}
-	}
-	var all []*Manifest
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if m, err := load(ctx, s, name); err != nil {
-			errs = append(errs, err)
-		} else {
-			all = append(all, m)
-		}
-	}
-	slices.SortStableFunc(all, func(a, b *Manifest) int { return a.Created.Compare(b.Created) })
-	return all, errors.Join(errs...)
+// Each encrypted backup has an empty object encrypted/catalog/KEY/NAME/TIME_CLUSTER. Its name holds all that it says, so one listing reads
+// the whole catalog, even after a lifecycle rule has archived the objects. The catalog is not authenticated, so no command follows it
+// from the key that it was given to a plain backup.
+const (
+	catalogFolder = encryptedFolder + "/catalog"
+	catalogTime   = "20060102T150405.000000000Z"
+)
+
+// Entry is what can be known of a backup without its key.
+type Entry struct {
+	// Key is the name of the backup's key, or "" for a plain backup.
+	Name, Key string
+	Complete  bool
+	// Created and ClusterID are zero for an encrypted backup of version 0.1.0, and for a plain one whose manifest cannot be read.
+	Created   time.Time
+	ClusterID string
 }
 
-// Find returns the complete backup with the given name. If the name is "", it returns the newest complete backup.
-func Find(ctx context.Context, s Store, name string) (*Manifest, error) {
-	if name != "" {
-		m, err := load(ctx, s, name)
-		if err == nil && !m.Complete {
-			err = fmt.Errorf("backup %s is not complete: continue it with helenus backup --name %s", name, name)
-		}
-		return m, err
+// Kind says how the backup is stored, in words that can follow "is".
+func (e Entry) Kind() string {
+	if e.Key == "" {
+		return "plain"
 	}
-	all, err := List(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	all = slices.DeleteFunc(all, func(m *Manifest) bool { return !m.Complete })
-	if len(all) == 0 {
-		return nil, fmt.Errorf("%w that is complete", errNoBackup)
-	}
-	if one, err := isOneHistory(ctx, s, all); !one {
-		return nil, cmp.Or(err, errors.New("the store has backups of several clusters: choose one with --name"))
-	}
-	return all[len(all)-1], nil
+	return "encrypted with " + e.Key
 }
 
-// Verify reads every byte of a backup. Its error names each SSTable that is missing or damaged.
-func Verify(ctx context.Context, s Store, m *Manifest, jobs int) error {
-	if err := m.account(); err != nil {
-		return err
+// refusal returns the error of a command that needs this backup and was given another key.
+func (e Entry) refusal(subject string) error {
+	advice := "give the file of that key with --encrypt"
+	if e.Key == "" {
+		advice = "leave out --encrypt"
 	}
-	errs := make([]error, len(m.SSTables))
-	if err := parallel(ctx, jobs, len(errs), func(ctx context.Context, i int) error {
-		errs[i] = m.SSTables[i].verify(ctx, s)
+	return fmt.Errorf("%s %s is %s: %s, or name another backup with --name", subject, e.Name, e.Kind(), advice)
+}
+
+// wholeStore returns the store of which s is a part, and the name of the key of that part. The plain backups have the key "".
+func wholeStore(s Store) (whole Store, key string) {
+	if e, ok := s.(*Encrypted); ok {
+		return e.stored, e.Key
+	}
+	return s, ""
+}
+
+// keysOf returns the names of the keys with which backups were written into a store.
+func keysOf(ctx context.Context, whole Store) ([]string, error) {
+	marks, err := whole.List(ctx, keysFolder)
+	return sliceutil.Map(slices.Sorted(maps.Keys(marks)), path.Base), err
+}
+
+// announce enters a new backup into the catalog. A plain backup needs no entry, because everybody can read its manifest.
+func announce(ctx context.Context, s Store, m *Manifest) error {
+	whole, key := wholeStore(s)
+	if key == "" {
 		return nil
-	}); err != nil {
-		return err
 	}
-	return errors.Join(errs...)
+	keys, err := keysOf(ctx, whole)
+	if err == nil && !slices.Contains(keys, key) {
+		_, err = put(ctx, whole, path.Join(keysFolder, key), 0, strings.NewReader(""))
+	}
+	if err == nil {
+		_, err = put(ctx, whole, path.Join(catalogFolder, key, m.Name, m.Created.Format(catalogTime)+"_"+m.ClusterID.String()), 0, strings.NewReader(""))
+	}
+	return err
 }
 
-func (s *SSTable) verify(ctx context.Context, from Store) error {
-	for c := range s.Sizes {
-		if err := s.fetch(ctx, from, c, io.Discard); err != nil {
-			return err
-		}
+// withdraw takes a removed backup out of the catalog.
+func (e *Encrypted) withdraw(ctx context.Context, name string) error {
+	entries, err := e.stored.List(ctx, path.Join(catalogFolder, e.Key, name))
+	for key := range entries {
+		err = cmp.Or(err, e.stored.Delete(ctx, key))
 	}
-	return nil
+	return err
 }
 
-// fetch copies a component from the store and compares its checksum.
-func (s *SSTable) fetch(ctx context.Context, from Store, component string, to io.Writer) error {
-	r, err := from.Get(ctx, s.key(component))
+// Others returns the backups of the whole store that s cannot open, because they are plain or have another key. The oldest comes first.
+func Others(ctx context.Context, s Store) (others []Entry, err error) {
+	whole, own := wholeStore(s)
+	keys, err := keysOf(ctx, whole)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer r.Close()
-	defer context.AfterFunc(ctx, func() { r.Close() })()
-	h := sha256.New()
-	if _, err := io.Copy(io.MultiWriter(h, to), io.LimitReader(r, s.Sizes[component]+1)); err != nil {
-		return fmt.Errorf("%s: %w", s.key(component), err)
+	for _, key := range append(keys, "") {
+		var more []Entry
+		switch key {
+		case own:
+		case "":
+			more, err = plainEntries(ctx, whole)
+		default:
+			more, err = encryptedEntries(ctx, whole, key)
+		}
+		if others = append(others, more...); err != nil {
+			return nil, err
+		}
 	}
-	if hex.EncodeToString(h.Sum(nil)) != s.Sums[component] {
-		return fmt.Errorf("%s %w: its checksum is wrong", s.key(component), errDamaged)
-	}
-	return nil
+	slices.SortFunc(others, func(a, b Entry) int { return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name)) })
+	return others, nil
 }
 
-// Remove deletes a backup and all SSTables that no other backup needs, and returns the number of bytes freed. No backup into the same
-// store may begin while Remove runs.
-func Remove(ctx context.Context, s Store, name string) (freed int64, err error) {
-	if _, err := load(ctx, s, name); err != nil && !errors.Is(err, errDamaged) {
-		return 0, err
-	}
-	for _, file := range []string{startedFile, manifestFile, schemaFile} {
-		if err := s.Delete(ctx, path.Join(backupsFolder, name, file)); err != nil {
-			return 0, err
-		}
-	}
-	// List the SSTable files before the manifests. A running backup writes its manifest before any of its files, so the manifest of every
-	// listed file is found below.
-	objects, err := s.List(ctx, sstablesFolder)
-	if err != nil {
-		return 0, err
-	}
-	others, err := List(ctx, s)
-	if err != nil {
-		return 0, fmt.Errorf("backup %s is removed, but its SSTables stay, because another backup may need them: %w", name, err)
-	}
-	needed := map[string]bool{}
-	for _, m := range others {
-		for i := range m.SSTables {
-			needed[strings.ToLower(m.SSTables[i].folder())] = true // the store may ignore case
-		}
-	}
-	for key, size := range objects {
-		if ours, _ := path.Match(sstablesFolder+"/*/*-*/*-*-*-*-*/*-*/*", key); !ours || needed[strings.ToLower(path.Dir(key))] {
-			continue
-		}
-		if err := s.Delete(ctx, key); err != nil {
-			return freed, err
-		}
-		freed += size
-	}
-	return freed, nil
+// IsForbidden reports whether Others has failed because the credentials reach only a part of the store. A command warns and goes on then.
+func IsForbidden(err error) bool {
+	return errors.Is(err, objectstore.ErrRefused) || errors.Is(err, fs.ErrPermission)
 }
 
-// This function calls f for each i from 0 to n-1. The parameter "jobs" limits how many calls run at a time. No further calls start after
-// an error.
-func parallel(ctx context.Context, jobs, n int, f func(ctx context.Context, i int) error) error {
-	g, inner := errgroup.WithContext(ctx)
-	g.SetLimit(max(jobs, 1))
-	for i := 0; i < n && inner.Err() == nil; i++ {
-		g.Go(func() error { return f(inner, i) })
+func plainEntries(ctx context.Context, whole Store) (entries []Entry, err error) {
+	objects, err := whole.List(ctx, backupsFolder)
+	for name, complete := range backupsIn(objects, "") {
+		e := Entry{Name: name, Complete: complete}
+		if m, err := load(ctx, whole, name); err == nil { // a damaged plain backup must not stand in the way of the encrypted ones
+			e.Created, e.ClusterID = m.Created, m.ClusterID.String()
+		}
+		entries = append(entries, e)
 	}
-	if err := g.Wait(); err != nil {
-		return err
+	return entries, err
+}
+
+// encryptedEntries lets the manifests decide which backups exist, because version 0.1.0 adds and removes backups without the catalog.
+func encryptedEntries(ctx context.Context, whole Store, key string) (entries []Entry, err error) {
+	catalog, err := whole.List(ctx, path.Join(catalogFolder, key))
+	if err != nil {
+		return nil, err
 	}
-	return ctx.Err()
+	known := map[string]Entry{}
+	for object := range catalog {
+		name := path.Base(path.Dir(object))
+		stamp, cluster, _ := strings.Cut(path.Base(object), "_")
+		if created, err := time.Parse(catalogTime, stamp); err == nil && created.After(known[name].Created) {
+			known[name] = Entry{Created: created, ClusterID: cluster}
+		}
+	}
+	objects, err := whole.List(ctx, path.Join(encryptedFolder, key, backupsFolder))
+	for name, complete := range backupsIn(objects, ageSuffix) {
+		entries = append(entries, Entry{name, key, complete, known[name].Created, known[name].ClusterID})
+	}
+	return entries, err
+}
+
+// Choose is Find with regard to the backups that s cannot open. It names the key of a backup that is among those. And it refuses to take a
+// backup for the newest one if the same data have a newer backup there.
+func Choose(ctx context.Context, s Store, name string) (*Manifest, error) {
+	m, missing := Find(ctx, s, name)
+	if missing == nil && name != "" || missing != nil && !errors.Is(missing, errNoBackup) {
+		return m, missing
+	}
+	others, err := Others(ctx, s)
+	if err != nil && !IsForbidden(err) {
+		return nil, err
+	}
+	_, own := wholeStore(s)
+	for _, e := range slices.Backward(others) {
+		switch {
+		case !e.Complete || name != "" && name != e.Name:
+		// Most stores go from plain backups to encrypted ones, so an encrypted backup without a time is taken for the newer one.
+		case missing != nil, own == "" && e.Created.IsZero():
+			return nil, e.refusal("the backup")
+		case e.Created.After(m.Created):
+			if related, err := descends(ctx, s, e.ClusterID, m.ClusterID.String()); related || err != nil {
+				return nil, cmp.Or(err, e.refusal("the newer backup"))
+			}
+		}
+	}
+	return m, missing
 }

@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -20,6 +18,7 @@ import (
 	"time"
 
 	"github.com/helenusdb/helenus/cluster/admin"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cql/schema"
 	"github.com/helenusdb/helenus/storage/sstable"
@@ -47,11 +46,6 @@ const (
 
 // Create makes a backup, or continues the incomplete one of that name.
 func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, error) {
-	if e, ok := s.(*Encrypted); ok {
-		if err := e.announce(ctx); err != nil {
-			return nil, err
-		}
-	}
 	var release func()
 	m, err := load(ctx, s, o.Name)
 	switch {
@@ -80,7 +74,26 @@ func Create(ctx context.Context, c *Cluster, s Store, o Options) (*Manifest, err
 		o.Report.printf("Warning: the backup is complete, but cleaning up failed: %v", err)
 	}
 	m.warnOfPartial(o.Report, m.Keyspaces)
+	if err := c.noteBackup(ctx, s, m); err != nil {
+		o.Report.printf("Warning: the backup is complete, but not every node has recorded its time: %v", err)
+	}
 	return m, nil
+}
+
+// noteBackup tells the nodes of a complete backup. It counts as their last backup only if it has all rows of all of the users' keyspaces.
+func (c *Cluster) noteBackup(ctx context.Context, s Store, m *Manifest) error {
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	note := admin.BackupNote{Snapshot: m.Created}
+	_, note.Key = wholeStore(s)
+	for _, spans := range m.Spans {
+		for name := range spans {
+			if len(m.Partial) > 0 || !schema.IsSystem(name) && !slices.Contains(m.Keyspaces, name) {
+				note.Snapshot = time.Time{}
+			}
+		}
+	}
+	return c.each(func(_ int, n *node) error { return n.Call(ctx, admin.NoteBackupVerb.Name, note, nil) })
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
@@ -104,7 +117,10 @@ func begin(ctx context.Context, c *Cluster, s Store, o *Options) (m *Manifest, r
 			err = nil
 		} else if err == nil {
 			m.notePartial(c)
-			if err = putJSON(ctx, s, m.key(startedFile), m); err == nil {
+			if err = announce(ctx, s, m); err == nil {
+				err = putJSON(ctx, s, m.key(startedFile), m)
+			}
+			if err == nil {
 				return m, release, nil
 			}
 		}
@@ -195,6 +211,9 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	if err != nil {
 		return err
 	}
+	if moved := m.avoidArchived(objects); moved > 0 {
+		o.Report.printf("The store has archived %d SSTables of this backup, so they are copied again", moved)
+	}
 	err = parallel(ctx, o.Jobs, len(m.SSTables), func(ctx context.Context, i int) error {
 		x := &m.SSTables[i]
 		moved := &transfer{report: o.Report, size: x.size(), passes: 1}
@@ -220,7 +239,7 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	if err != nil {
 		return err
 	}
-	if err := s.Put(ctx, m.key(schemaFile), int64(text.Len()), text); err != nil {
+	if _, err := put(ctx, s, m.key(schemaFile), int64(text.Len()), text); err != nil {
 		return err
 	}
 	if err := cmp.Or(m.account(), checkListed(ctx, s, m.SSTables)); err != nil {
@@ -229,18 +248,18 @@ func fill(ctx context.Context, c *Cluster, s Store, m *Manifest, o *Options) err
 	return putJSON(ctx, s, m.key(manifestFile), m)
 }
 
-// listSSTables returns the size of each SSTable file in the store, keyed by the object's key in lower case. Lower case is needed for file
+// listSSTables returns each SSTable file in the store, keyed by the object's key in lower case. Lower case is needed for file
 // systems that ignore case. On those, a folder keeps its original spelling, which may differ from the key.
-func listSSTables(ctx context.Context, s Store) (map[string]int64, error) {
+func listSSTables(ctx context.Context, s Store) (map[string]objectstore.Object, error) {
 	objects, err := s.List(ctx, sstablesFolder)
-	folded := make(map[string]int64, len(objects))
-	for key, size := range objects {
-		folded[strings.ToLower(key)] = size
+	folded := make(map[string]objectstore.Object, len(objects))
+	for key, object := range objects {
+		folded[strings.ToLower(key)] = object
 	}
 	return folded, err
 }
 
-// checkListed returns an error if a file of one of the given SSTables is missing from the store or has the wrong size there.
+// checkListed returns an error if a file of one of the given SSTables is missing from the store, has the wrong size, or is archived.
 func checkListed(ctx context.Context, s Store, sstables []SSTable) error {
 	objects, err := listSSTables(ctx, s)
 	if err != nil {
@@ -249,14 +268,16 @@ func checkListed(ctx context.Context, s Store, sstables []SSTable) error {
 	for i := range sstables {
 		if x := &sstables[i]; !x.listed(objects) {
 			return fmt.Errorf("%s %w: a file is missing or has the wrong size", x.folder(), errDamaged)
+		} else if err := x.checkThawed(ctx, s, objects); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (s *SSTable) listed(objects map[string]int64) bool {
+func (s *SSTable) listed(objects map[string]objectstore.Object) bool {
 	for c, want := range s.Sizes {
-		if size, ok := objects[strings.ToLower(s.key(c))]; !ok || size != want {
+		if object, ok := objects[strings.ToLower(s.key(c))]; !ok || object.Size != want {
 			return false
 		}
 	}
@@ -264,7 +285,7 @@ func (s *SSTable) listed(objects map[string]int64) bool {
 }
 
 // find reads the checksums of s from the store. It returns fs.ErrNotExist if the store does not have this SSTable yet.
-func (s *SSTable) find(ctx context.Context, in Store, objects map[string]int64) error {
+func (s *SSTable) find(ctx context.Context, in Store, objects map[string]objectstore.Object) error {
 	if !s.listed(objects) {
 		return fs.ErrNotExist
 	}
@@ -285,12 +306,10 @@ func (s *SSTable) copy(ctx context.Context, from *node, tag string, to Store, mo
 		if err != nil {
 			return fmt.Errorf("node %s: %w", from.address, err)
 		}
-		h := sha256.New()
-		err = to.Put(ctx, s.key(c), size, io.TeeReader(r, io.MultiWriter(h, moved, cmp.Or(also[c], io.Discard))))
+		s.Sums[c], err = put(ctx, to, s.key(c), size, io.TeeReader(r, io.MultiWriter(moved, cmp.Or(also[c], io.Discard))))
 		if err = errors.Join(err, r.Close()); err != nil {
 			return fmt.Errorf("%s of %s.%s from node %s: %w", s.file(c), s.Keyspace, s.Table, from.address, err)
 		}
-		s.Sums[c] = hex.EncodeToString(h.Sum(nil))
 	}
 	if want := strings.TrimSpace(digest.String()); want != "" && want != strconv.FormatUint(uint64(crc.Sum32()), 10) {
 		return errors.Join(fmt.Errorf("%s of %s.%s is damaged on node %s: run nodetool scrub and repair there, then make a new backup",

@@ -6,23 +6,24 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"filippo.io/age"
 
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
 	"github.com/helenusdb/helenus/storage/crypt"
 )
 
 // The backups of each key lie in a folder of their own, which is laid out like a plain store:
 //
+//	encrypted/catalog/       what can be known of each backup without its key: see catalogFolder
 //	encrypted/keys/KEY       an empty object, which says that the store has had a backup with this key
 //	encrypted/KEY/OBJECT.age an object, in the format of age
 //
-// If keys shared their SSTables, a backup would take those of another key for damaged and overwrite them. Likewise, an older version of
-// Helenus would remove the SSTables of manifests that it cannot read.
+// If keys shared their SSTables, a backup would take those of another key for damaged and overwrite them. Likewise, a Helenus from before
+// encrypted backups would remove the SSTables of manifests that it cannot read.
 const (
 	encryptedFolder = "encrypted"
 	keysFolder      = encryptedFolder + "/keys"
@@ -67,21 +68,6 @@ func Encrypt(stored Store, keyFile string) (*Encrypted, error) {
 	return &Encrypted{stored, identity, key.Name(), int64(empty.Len()) - ageTag}, err
 }
 
-// Keys returns the names of the keys with which backups were written into a store.
-func Keys(ctx context.Context, stored Store) ([]string, error) {
-	marks, err := stored.List(ctx, keysFolder)
-	names := slices.Sorted(maps.Keys(marks))
-	for i := range names {
-		names[i] = path.Base(names[i])
-	}
-	return names, err
-}
-
-// announce records in the store that it has backups with this key.
-func (e *Encrypted) announce(ctx context.Context) error {
-	return e.stored.Put(ctx, path.Join(keysFolder, e.Key), 0, strings.NewReader(""))
-}
-
 func (e *Encrypted) folder() string { return path.Join(encryptedFolder, e.Key) + "/" }
 
 // Put implements Store.
@@ -108,17 +94,18 @@ func (e *Encrypted) Get(ctx context.Context, key string) (io.ReadCloser, error) 
 }
 
 // List implements Store.
-func (e *Encrypted) List(ctx context.Context, folder string) (map[string]int64, error) {
+func (e *Encrypted) List(ctx context.Context, folder string) (map[string]objectstore.Object, error) {
 	stored, err := e.stored.List(ctx, e.folder()+folder)
-	sizes := make(map[string]int64, len(stored))
-	for key, size := range stored {
-		size -= e.header
+	objects := make(map[string]objectstore.Object, len(stored))
+	for key, object := range stored {
+		size := object.Size - e.header
 		chunks := (size + ageChunk + ageTag - 1) / (ageChunk + ageTag)
 		if plain, ok := strings.CutSuffix(strings.TrimPrefix(key, e.folder()), ageSuffix); ok {
-			sizes[plain] = size - chunks*ageTag
+			object.Size = size - chunks*ageTag
+			objects[plain] = object
 		}
 	}
-	return sizes, err
+	return objects, err
 }
 
 // Delete implements Store.

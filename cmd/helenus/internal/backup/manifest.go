@@ -169,7 +169,8 @@ func putJSON(ctx context.Context, s Store, key string, v any) error {
 	if err != nil {
 		return err
 	}
-	return s.Put(ctx, key, int64(len(b)), bytes.NewReader(b))
+	_, err = put(ctx, s, key, int64(len(b)), bytes.NewReader(b))
+	return err
 }
 
 func getJSON(ctx context.Context, s Store, key string, v any) error {

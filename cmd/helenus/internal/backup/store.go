@@ -1,129 +1,81 @@
 package backup
 
 import (
-	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
+	"strconv"
 	"strings"
 
-	"github.com/helenusdb/helenus/storage/vfs"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
 )
 
-// Store holds objects under slash-separated keys. It is safe for concurrent use.
-type Store interface {
-	// Put reads the given number of bytes from r, and stores them durably under the key. The object is stored either completely or not at
-	// all.
-	Put(ctx context.Context, key string, size int64, r io.Reader) error
-	// Get opens an object. The error for a missing one wraps fs.ErrNotExist.
-	Get(ctx context.Context, key string) (io.ReadCloser, error)
-	// List returns the sizes of all objects below a folder, by key.
-	List(ctx context.Context, folder string) (map[string]int64, error)
-	// Delete removes an object. A missing one is no error.
-	Delete(ctx context.Context, key string) error
+// This file lets backups live with the rules of a bucket: one that lets no object be replaced, and one that archives old objects.
+
+// Store holds the objects of backups.
+type Store = objectstore.Store
+
+// put stores an object, and returns its SHA-256. A refusal is no error if the store has the same content already, as it may have when a
+// backup is continued.
+func put(ctx context.Context, s Store, key string, size int64, r io.Reader) (sum string, err error) {
+	given, stored := sha256.New(), sha256.New()
+	r = io.TeeReader(io.LimitReader(r, size), given)
+	if err = s.Put(ctx, key, size, r); !errors.Is(err, objectstore.ErrRefused) {
+		return hex.EncodeToString(given.Sum(nil)), err
+	}
+	present, unread := s.Get(ctx, key)
+	if unread != nil {
+		return "", err
+	}
+	defer present.Close()
+	if _, unread = io.Copy(io.Discard, r); unread == nil {
+		_, unread = io.Copy(stored, present)
+	}
+	if sum = hex.EncodeToString(given.Sum(nil)); unread != nil || sum != hex.EncodeToString(stored.Sum(nil)) {
+		return "", err
+	}
+	return sum, nil
 }
 
-// OpenStore returns the store at a location: a directory, or s3://BUCKET/PREFIX.
-func OpenStore(location string, o S3Options) (Store, error) {
-	if rest, ok := strings.CutPrefix(location, "s3://"); ok {
-		return openBucket(rest, o)
-	}
-	if location == "" || strings.Contains(location, "://") {
-		return nil, fmt.Errorf("%q is neither a directory nor s3://BUCKET/PREFIX", location)
-	}
-	dir, err := filepath.Abs(location)
-	return directory(dir), err
-}
+// copyMark follows the fingerprint in the folder of a further copy of an SSTable. The number of that copy follows the mark.
+const copyMark = "+"
 
-// directory is a Store in a file system. Only its owner can read what it creates.
-type directory string
-
-// path returns the file name for the key of an object or folder. A key contains a keyspace name, which must be escaped if Windows would
-// take it for a device, such as "con".
-func (d directory) path(key string) string {
-	return vfs.Native(filepath.Join(string(d), filepath.FromSlash(key)))
-}
-
-// Put implements Store.
-func (d directory) Put(_ context.Context, key string, size int64, r io.Reader) error {
-	dir := filepath.Dir(d.path(key))
-	if err := makeDir(dir); err != nil {
-		return err
+// avoidArchived points each SSTable to its newest copy in the store, or to a new folder if that copy is archived. It returns the number of
+// new folders. An archived object is not replaced, because stores forbid that or charge for it.
+func (m *Manifest) avoidArchived(objects map[string]objectstore.Object) (moved int) {
+	newest, usable := map[string]int{}, map[string]int{}
+	for key, object := range objects {
+		folder, suffix, _ := strings.Cut(path.Dir(key), copyMark)
+		number, _ := strconv.Atoi(suffix) // the first copy has no number
+		if newest[folder] = max(newest[folder], number); object.Archived {
+			number++
+		}
+		usable[folder] = max(usable[folder], number)
 	}
-	f, err := os.CreateTemp(dir, "partial.")
-	if err != nil {
-		return err
-	}
-	if _, err = io.CopyN(f, r, size); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), d.path(key))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return vfs.OS{}.SyncDir(dir)
-}
-
-// makeDir durably creates a folder and its parents.
-func makeDir(dir string) error {
-	parent := filepath.Dir(dir)
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
-		return err
-	}
-	if err := makeDir(parent); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	return vfs.OS{}.SyncDir(parent)
-}
-
-// Get implements Store.
-func (d directory) Get(_ context.Context, key string) (io.ReadCloser, error) {
-	return os.Open(d.path(key))
-}
-
-// List implements Store.
-func (d directory) List(_ context.Context, folder string) (map[string]int64, error) {
-	sizes := map[string]int64{}
-	return sizes, d.addSizes(sizes, folder)
-}
-
-// addSizes walks the given folder, and enters the size of each file in the map. It skips files that are deleted meanwhile. It does not use
-// fs.WalkDir, which on Windows refuses names that look like devices.
-func (d directory) addSizes(sizes map[string]int64, folder string) error {
-	entries, err := os.ReadDir(d.path(folder))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	for _, e := range entries {
-		key := path.Join(folder, e.Name())
-		if e.IsDir() {
-			err = cmp.Or(err, d.addSizes(sizes, key))
-		} else if info, failed := e.Info(); failed == nil {
-			sizes[key] = info.Size()
-		} else if !errors.Is(failed, fs.ErrNotExist) {
-			return failed
+	for i := range m.SSTables {
+		x := &m.SSTables[i]
+		folder := strings.ToLower(x.folder())
+		if moved += usable[folder] - newest[folder]; usable[folder] > 0 {
+			x.Fingerprint += copyMark + strconv.Itoa(usable[folder])
 		}
 	}
-	return err
+	return moved
 }
 
-// Delete implements Store. It also removes the folders that become empty.
-func (d directory) Delete(_ context.Context, key string) error {
-	if err := os.Remove(d.path(key)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	for dir := path.Dir(key); dir != path.Dir(dir) && os.Remove(d.path(dir)) == nil; {
-		dir = path.Dir(dir)
+// checkThawed returns an error if a file of the SSTable is archived and cannot be read now. A listing does not show which are thawed.
+func (s *SSTable) checkThawed(ctx context.Context, in Store, objects map[string]objectstore.Object) error {
+	for c := range s.Sizes {
+		if !objects[strings.ToLower(s.key(c))].Archived {
+			continue
+		}
+		r, err := in.Get(ctx, s.key(c))
+		if err != nil {
+			return err
+		}
+		_ = r.Close() // only opened
 	}
 	return nil
 }

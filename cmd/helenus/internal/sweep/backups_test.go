@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/internal/harness"
 	"github.com/helenusdb/helenus/storage/vfs"
@@ -38,9 +39,9 @@ func (p *play) rewrite(m *backup.Manifest, change func(*backup.Manifest)) *backu
 // foldingStore is a directory that ignores case, and has had a keyspace "KS" before ks.
 type foldingStore struct{ *memoryStore }
 
-func (s foldingStore) List(ctx context.Context, folder string) (map[string]int64, error) {
+func (s foldingStore) List(ctx context.Context, folder string) (map[string]objectstore.Object, error) {
 	sizes, err := s.memoryStore.List(ctx, folder)
-	spelled := map[string]int64{}
+	spelled := map[string]objectstore.Object{}
 	for key, size := range sizes {
 		spelled[strings.Replace(key, "/ks/", "/KS/", 1)] = size
 	}

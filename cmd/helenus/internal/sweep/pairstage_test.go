@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/helenusdb/helenus/cmd/helenus/internal/backup"
+	"github.com/helenusdb/helenus/cmd/helenus/internal/objectstore"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/progressbar"
 	"github.com/helenusdb/helenus/cmd/helenus/nodetool"
 	"github.com/helenusdb/helenus/cql"
@@ -249,11 +250,11 @@ func (s *memoryStore) Get(_ context.Context, key string) (io.ReadCloser, error) 
 	return nil, fs.ErrNotExist
 }
 
-func (s *memoryStore) List(_ context.Context, folder string) (map[string]int64, error) {
-	sizes := map[string]int64{}
+func (s *memoryStore) List(_ context.Context, folder string) (map[string]objectstore.Object, error) {
+	sizes := map[string]objectstore.Object{}
 	for key, content := range s.objects.Range {
 		if strings.HasPrefix(key.(string), folder+"/") {
-			sizes[key.(string)] = int64(len(content.([]byte)))
+			sizes[key.(string)] = objectstore.Object{Size: int64(len(content.([]byte)))}
 		}
 	}
 	return sizes, nil

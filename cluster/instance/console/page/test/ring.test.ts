@@ -208,6 +208,11 @@ test("the cluster shows the vitals of each node, and the findings of nodetool ch
   assert.ok(shown.every((text) => told.includes(text)) && shown[1]!.startsWith("ALTER KEYSPACE system_auth"), shown.join());
 });
 
+test("the cluster shows the age of the last backup", async () => {
+  await site.backUp();
+  await eventually(async () => assert.match(await figure(2, "Last backup"), /^\d+ (s|min) ago$/));
+});
+
 test("the ownership is that of a keyspace when the keyspaces differ", async () => {
   await site.cqlsh("CREATE KEYSPACE alone WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};");
   await eventually(async () => {

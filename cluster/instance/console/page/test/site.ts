@@ -116,6 +116,10 @@ export class Site {
     return this.nodetool(1, "checkup").then(assert.fail, (e: { code: number; stdout: string }) => (assert.equal(e.code, 3), e.stdout));
   }
 
+  backUp(): Promise<string> {
+    return output(["backup", join(this.dir, "backups"), `--host=${this.host(1)}:${this.ports.admin}`]);
+  }
+
   migrate(...args: string[]): Promise<string> {
     return output(["migrate", ...args, `--host=${this.host(1)}:${this.ports.admin}`]);
   }
