@@ -54,8 +54,9 @@ encryption:
   secret: ""
   # The entries of that Secret that the nodes use. New files get the first one. The word plain in the first place turns encryption off.
   keys: [key]
-  # The entry of that Secret that encrypts backups.
-  backupKey: key
+  # The entry of that Secret that encrypts backups. Keep it as long as its backups. The default is the entry backup. If the Secret has no
+  # such entry, it is the entry key, which you must then keep after a rotation of the nodes' key.
+  backupKey: ""
 
 serviceMonitor:
   enabled: false
@@ -65,11 +66,22 @@ serviceMonitor:
 backup:
   # A schedule as for cron, such as "0 3 * * *".
   schedule: ""
-  # s3://BUCKET/PREFIX
+  # s3://BUCKET/PREFIX, which needs s3Endpoint, or az://CONTAINER/PREFIX.
   store: ""
   s3Endpoint: ""
-  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  # A Secret with variables such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. An account with a cloud's identity needs none.
   secret: ""
+  # An account for the backups and the restore alone, so that the nodes get no access to the store. The default is the nodes' account.
+  serviceAccount:
+    create: false
+    # With create, the default is the release's name and -backup.
+    name: ""
+    annotations: {}
+  # Further labels for the pods of the backups and the restore, and further variables by name, such as AZURE_STORAGE_ACCOUNT.
+  podLabels: {}
+  env: {}
+  # Further flags for both helenus backup and helenus restore, such as --s3-sse=aws:kms.
+  flags: []
   # The name of a backup in the store, or "newest". helm install restores it into the new ring.
   restore: ""
   # How many backups the schedule keeps. 0 keeps all.
@@ -79,6 +91,7 @@ backup:
 
 # The pods of the backups, of the restore and of the checks before an upgrade.
 jobs:
+  # A quota refuses pods without a memory limit. If you give none, the limit is 1Gi, or the request if that is 1000Mi or more.
   resources:
     requests:
       cpu: 50m

@@ -59,6 +59,8 @@ func TestManifests(t *testing.T) {
 		}
 	}
 
+	checkJobs(t, c)
+
 	// No controller runs here, so the job of a shrink never ends.
 	c.run("helm install db " + chart + " --set replicas=3")
 	if out, err := c.try("helm upgrade db " + chart + " --set replicas=1 --timeout 5s"); err == nil || !strings.Contains(out, "db-helenus-shrink") {
@@ -78,6 +80,29 @@ func TestManifests(t *testing.T) {
 	}
 
 	checkOperatorPolicy(t, c)
+}
+
+// checkJobs checks that each pod has a memory limit, and that only the pods which reach the store get its account and its key.
+func checkJobs(t *testing.T, c *control) {
+	const values = " --set backup.schedule=@daily,backup.restore=newest,backup.store=az://backups,backup.serviceAccount.create=true,encryption.secret=keys"
+	out := c.run("helm template db " + chart + values)
+	for text, want := range map[string]int{
+		`"limits":{"memory":`: strings.Count(out, " containers:"), `serviceAccountName: "db-helenus-backup"`: 2, "kind: ServiceAccount": 1, "-e /keys/backup": 2,
+	} {
+		if got := strings.Count(out, text); got != want {
+			t.Errorf("the manifests have %s %d times, want %d", text, got, want)
+		}
+	}
+	if out := c.run("helm template db " + chart + " --set jobs.resources.requests.memory=2Gi"); !strings.Contains(out, `"limits":{"memory":"2Gi"}`) {
+		t.Error("the limit of the jobs lies below their request")
+	}
+	warns := func() bool {
+		return strings.Contains(c.run("helm install db "+chart+" --dry-run=server"+values), "both the nodes and the backups")
+	}
+	shared := warns()
+	if c.run("kubectl create secret generic keys --from-literal key=a --from-literal backup=b"); !shared || warns() {
+		t.Errorf("the warning of a shared key is wrong; without a key for backups it is given: %v", shared)
+	}
 }
 
 // define creates the CustomResourceDefinition in a file, and waits until the API server serves its resource.

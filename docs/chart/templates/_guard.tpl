@@ -11,7 +11,7 @@ if [ "$NAMED" != none ] && [ "$NAMED" != "${LAST_NAMED:-$RING_SIZE}" ]; then
 fi
 {{- end }}
 if ! helenus shrink --help | grep -q -e --no-decommission; then
-  # This image is older than the chart, and would decommission in any case.
+  # This is an early image of version 0.1.0, which would decommission in any case.
   if [ -n "$flags" ]; then
     [ "${RING_SIZE:-$REPLICAS}" -le "$REPLICAS" ]
     exit

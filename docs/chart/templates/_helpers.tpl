@@ -1,4 +1,4 @@
-{{/* helm upgrade --reuse-values leaves out the values that an earlier chart lacked, so the templates give those their defaults again. */}}
+{{/* helm upgrade --reuse-values leaves out the values that the release's last chart lacked, so the templates give those their defaults again. */}}
 
 {{/* The name of the StatefulSet. The limit leaves room for the suffixes of jobs and for a label with a revision. */}}
 {{- define "helenus.name" -}}
@@ -17,6 +17,12 @@
 
 {{- define "helenus.account" -}}
 {{- (.Values.serviceAccount).name | default (not (not (.Values.serviceAccount).create) | ternary (include "helenus.name" .) "") }}
+{{- end }}
+
+{{/* The account of the pods that reach the store of the backups, if they have one of their own. */}}
+{{- define "helenus.backupAccount" -}}
+{{- $account := .Values.backup.serviceAccount | default dict }}
+{{- $account.name | default (not (not $account.create) | ternary (print (include "helenus.name" .) "-backup") "") }}
 {{- end }}
 
 {{- define "helenus.labels" -}}
@@ -69,13 +75,23 @@ labels: {{ merge (include "helenus.labels" . | fromYaml) (.Values.podLabels | de
 annotations: {{ (.Values.jobs).podAnnotations | default dict | toJson }}
 {{- end }}
 
-{{/* The spec of a pod that runs a script against the ring. It takes the keys root, script, ring and s3. */}}
+{{/* The resources of a pod that runs a script. They always have a memory limit, which must not lie below the request. */}}
+{{- define "helenus.taskResources" -}}
+{{- $given := (.Values.jobs).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | deepCopy }}
+{{- $request := ($given.requests).memory | default "0Mi" }}
+{{- $isSmall := regexMatch `^([0-9]{1,3}Mi?|0?[.][0-9]+Gi?)$` (toString $request) }}
+{{- merge $given (dict "limits" (dict "memory" (ternary "1Gi" $request $isSmall))) | toJson }}
+{{- end }}
+
+{{/* The spec of a pod that runs a script against the ring. It takes the keys root, script, ring and store. */}}
 {{- define "helenus.task" -}}
 {{- $backup := .root.Values.backup -}}
-{{- $keys := and .s3 (.root.Values.encryption).secret -}}
+{{- $keys := and .store (.root.Values.encryption).secret -}}
 {{ include "helenus.pod" .root }}
+{{- if and .store (include "helenus.backupAccount" .root) }}
+serviceAccountName: {{ include "helenus.backupAccount" .root | quote }}
 {{- /* The job before an upgrade runs before that upgrade has created an account. */}}
-{{- if and (include "helenus.account" .root) (not (and .ring .root.Values.serviceAccount.create)) }}
+{{- else if and (include "helenus.account" .root) (not (and .ring .root.Values.serviceAccount.create)) }}
 serviceAccountName: {{ include "helenus.account" .root | quote }}
 {{- end }}
 restartPolicy: Never
@@ -98,14 +114,21 @@ containers:
       - name: LAST_NAMED
         valueFrom: {configMapKeyRef: {name: {{ include "helenus.name" .root }}-named, key: replicas, optional: true}}
       {{- end }}
-      {{- if .s3 }}
+      {{- if .store }}
       - {name: STORE, value: {{ required "backup.store is missing" $backup.store | quote }}}
+      {{- if hasPrefix "s3:" $backup.store }}
       - {name: AWS_ENDPOINT_URL, value: {{ required "backup.s3Endpoint is missing" $backup.s3Endpoint | quote }}}
-      - {name: NAME, value: {{ ternary "" $backup.restore (eq $backup.restore "newest") | quote }}}
-    envFrom:
-      - secretRef: {name: {{ required "backup.secret is missing" $backup.secret | quote }}}
       {{- end }}
-    resources: {{ (.root.Values.jobs).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | toJson }}
+      - {name: NAME, value: {{ ternary "" $backup.restore (eq $backup.restore "newest") | quote }}}
+      {{- range $name, $value := $backup.env }}
+      - {name: {{ quote $name }}, value: {{ quote $value }}}
+      {{- end }}
+      {{- with $backup.secret }}
+    envFrom:
+      - secretRef: {name: {{ quote . }}}
+      {{- end }}
+      {{- end }}
+    resources: {{ include "helenus.taskResources" .root }}
     volumeMounts:
       - {name: secrets, mountPath: /secrets, readOnly: true}
       - {name: tmp, mountPath: /tmp}

@@ -1,8 +1,13 @@
 {{- $name := include "helenus.name" . }}
 {{- $ring := `"$STORE" --host "$FIRST" --admin-token-file /secrets/admin-token` }}
 {{- if (.Values.encryption).secret }}
-{{- $ring = print $ring " --encrypt /keys/" (.Values.encryption.backupKey | default "key") }}
+{{- /* A Secret that was made for version 0.1.0 of the chart has only the entry key, and its backups have that key. */}}
+{{- $ring = print $ring " --encrypt /keys/" (.Values.encryption.backupKey | default "`[ -e /keys/backup ] && echo backup || echo key`") }}
 {{- end }}
+{{- range .Values.backup.flags }}
+{{- $ring = print $ring " " (squote .) }}
+{{- end }}
+{{- $metadata := merge (include "helenus.taskMetadata" . | fromYaml) (dict "labels" (.Values.backup.podLabels | default dict)) | toJson }}
 {{- with .Values.backup.schedule }}
 apiVersion: batch/v1
 kind: CronJob
@@ -17,13 +22,13 @@ spec:
       backoffLimit: 3
       activeDeadlineSeconds: {{ $.Values.backup.deadlineSeconds | default 43200 | int }}
       template:
-        metadata: {{- include "helenus.taskMetadata" $ | nindent 10 }}
+        metadata: {{ $metadata }}
         spec:
           {{- $script := print "exec helenus backup " $ring }}
           {{- with $.Values.backup.keep }}
           {{- $script = print $script " --keep " (int .) }}
           {{- end }}
-          {{- include "helenus.task" (dict "root" $ "s3" true "script" $script) | nindent 10 }}
+          {{- include "helenus.task" (dict "root" $ "store" true "script" $script) | nindent 10 }}
 {{- end }}
 {{- if .Values.backup.restore }}
 ---
@@ -40,9 +45,9 @@ metadata:
 spec:
   backoffLimit: 3
   template:
-    metadata: {{- include "helenus.taskMetadata" . | nindent 6 }}
+    metadata: {{ $metadata }}
     spec:
-      {{- $once := `$(helenus restore --help | grep -o -m 1 -e --once)` }}{{/* an image that is older than the chart lacks the flag */}}
+      {{- $once := `$(helenus restore --help | grep -o -m 1 -e --once)` }}{{/* early images of version 0.1.0 lack the flag */}}
       {{- $script := printf `until %s; do sleep 2; done; exec helenus restore %s --name "$NAME" %s` (include "helenus.whole" .) $ring $once }}
-      {{- include "helenus.task" (dict "root" . "s3" true "script" $script) | nindent 6 }}
+      {{- include "helenus.task" (dict "root" . "store" true "script" $script) | nindent 6 }}
 {{- end }}

@@ -10,7 +10,8 @@ initFiles:
 tls: {secret: server}
 encryption: {secret: keys, keys: [new, old], backupKey: backup}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
-backup: {schedule: "0 3 * * *", store: "s3://bucket/db", s3Endpoint: "https://s3.example", secret: s3, restore: monday, keep: 7, deadlineSeconds: 3600}
+backup: {schedule: "0 3 * * *", store: "s3://bucket/db", s3Endpoint: "https://s3.example", secret: s3, restore: monday, keep: 7, deadlineSeconds: 3600,
+  serviceAccount: {create: true, annotations: {role: backups}}, podLabels: {identity: "true"}, env: {AWS_REGION: here}, flags: [--s3-sse=AES256]}
 extraEnv: [{name: TZ, value: UTC}]
 podAnnotations: {team: shop}
 nodeSelector: {disk: ssd}
