@@ -227,6 +227,7 @@ func (d *dataDisks) inspect() error {
 	if err != nil {
 		return err
 	}
+	o.Storage.DiskSwapped = len(listed) > 0 && disks.Swapped(d.plain, o.Dir, o.Disks.More)
 	for _, dir := range listed {
 		i := slices.IndexFunc(o.Disks.More, func(given string) bool { return vfs.Same(d.plain, given, dir) })
 		if i < 0 {

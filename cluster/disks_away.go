@@ -8,6 +8,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/internal/sliceutil"
+	"github.com/helenusdb/helenus/storage/disks"
 	"github.com/helenusdb/helenus/storage/format"
 	"github.com/helenusdb/helenus/storage/vfs"
 )
@@ -21,7 +22,8 @@ func (d *dataDisks) markAway() error {
 	for _, dir := range d.emptied {
 		d.opts.Log.Warn("New SSTables go into the empty data directory. If you mount its old disk again, copy them onto that disk first",
 			slog.String("directory", dir))
-		if err := errors.Join(d.plain.MkdirAll(dir), vfs.WriteFile(d.plain, path.Join(dir, admin.AwayMark), nil), d.plain.SyncDir(dir)); err != nil {
+		err := errors.Join(d.plain.MkdirAll(dir), vfs.WriteFile(d.plain, path.Join(dir, admin.AwayMark), nil), disks.LabelStandIn(d.plain, dir))
+		if err != nil {
 			return err
 		}
 	}
@@ -33,4 +35,12 @@ func (d *dataDisks) away() []string {
 	return sliceutil.Filter(d.opts.Disks.More, func(dir string) bool {
 		return !slices.Contains(d.Dirs(), dir) || !exists(d.plain, path.Join(dir, format.Name)) || exists(d.plain, path.Join(dir, admin.AwayMark))
 	})
+}
+
+// rememberStandIns records which data directories stand in for a disk. It is called once the engine has accepted their SSTables.
+func (d *dataDisks) rememberStandIns() error {
+	if len(d.opts.Disks.More) == 0 {
+		return nil
+	}
+	return disks.RememberLabels(d.plain, d.opts.Dir, d.opts.Disks.More)
 }

@@ -182,7 +182,8 @@ func (b *externalFolder) inspect(fsys vfs.FS, log *metadata.Log, marked bool, ho
 		return fmt.Errorf("%s: %w", b.setting, err)
 	}
 	names = slices.DeleteFunc(names, func(n string) bool {
-		return n == "lost+found" || n == format.Name || n == format.Name+".new" || n == homeName || n == admin.AwayMark || vfs.IsClutter(n)
+		return n == "lost+found" || n == format.Name || n == format.Name+".new" || n == homeName || n == admin.AwayMark ||
+			disks.IsLabel(n) || vfs.IsClutter(n)
 	})
 	switch own := slices.IndexFunc(names, func(n string) bool { return !b.own.MatchString(n) }) < 0; {
 	case len(names) == 0, mark != nil && log != nil && mark.Node == log.Host.String():

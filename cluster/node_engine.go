@@ -78,7 +78,9 @@ func (n *Node) openStorage(snapshot *schema.Snapshot, last *manifest.Run) (_ *st
 		Engine: engine, Table: snapshot.Table("system", "local"), Partitioner: n.opts.Partitioner, Clock: n.clock, ByTime: n.opts.PurgeByTime,
 	}
 	engine.SetHooks(n.Tables.engineHooks(engine))
-	stats, err = n.replay(engine, last)
+	if stats, err = n.replay(engine, last); err == nil {
+		err = n.disks.rememberStandIns()
+	}
 	if err != nil {
 		return nil, stats, errors.Join(err, engine.Close())
 	}

@@ -129,7 +129,8 @@ func Open(dir string, opts Options) (*Engine, error) {
 		dir = path.Clean(dir)
 	}
 	e := &Engine{opts: opts, dir: dir, bg: background.New(opts.Log), wakeCleaner: make(chan struct{}, 1)}
-	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, Mode: opts.Compatibility, Background: e.bg}
+	e.root = &folder.Root{FS: opts.FS, Dir: dir, HostID: opts.HostID, Restored: opts.Restored, DiskSwapped: opts.DiskSwapped,
+		Mode: opts.Compatibility, Background: e.bg}
 	e.throttle = writeThrottle{bg: e.bg, origin: time.Now(), space: opts.MemtableSpace, wake: make(chan struct{}, 1)}
 	e.hooks.Store(&Hooks{})
 	e.columnIndex.Store(int64(e.opts.ColumnIndexSize))

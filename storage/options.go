@@ -98,6 +98,8 @@ type Options struct {
 	Essential schema.UUID
 	// DiskLost makes the engine, at startup, give up the SSTables whose files are missing.
 	DiskLost bool
+	// DiskSwapped says that a disk was mounted over a data directory, or taken off it. Unknown SSTables then do not prove a restore.
+	DiskSwapped bool
 	// Restored says that an operator has put a snapshot of the whole node in place. It implies DiskLost.
 	Restored bool
 	// Generation identifies the generation of the metadata log that supplied the schema for Replay.

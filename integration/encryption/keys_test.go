@@ -263,13 +263,45 @@ func TestRotationWhileDiskIsAway(t *testing.T) {
 	use("new.key")
 	s.refuses("nodetool reloadencryption", "second is away")
 	s.kill()
-	for _, keyspace := range s.glob("second/s*") {
-		s.must(os.CopyFS(s.path("unmounted/"+filepath.Base(keyspace)), os.DirFS(keyspace)))
-	}
+	s.copyTables("second", "unmounted")
 	s.must(errors.Join(os.RemoveAll(s.path("second")), os.Rename(s.path("unmounted"), s.path("second"))))
 	use("new.key", "node.key")
 	s.start()
 	s.helenus("nodetool reencrypt", allHaveKey)
 	use("new.key")
 	s.restart()
+}
+
+// TestDiskComesBack mounts a disk over the SSTables that a node has written while the disk was away. The node must not take the disk's
+// SSTables for a restored snapshot, and give up the hidden ones.
+func TestDiskComesBack(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.data = ""
+	s.configure(s.files("node.key"), "disk_failure_policy: best_effort", "data_file_directories: ["+s.path("data")+", "+s.path("second")+"]")
+	for _, aside := range []string{"disk", "hidden"} {
+		s.start()
+		for range 3 {
+			s.write(5)
+			s.helenus("nodetool disableautocompaction")
+			s.helenus("nodetool flush shop")
+		}
+		s.kill()
+		s.glob("second/shop/*/*-Data.db")
+		s.must(os.Rename(s.path("second"), s.path(aside)))
+	}
+	s.must(os.Rename(s.path("disk"), s.path("second")))
+	for range 2 {
+		s.contains(fmt.Sprint(s.tryStart()), "beneath the mount point")
+	}
+	s.copyTables("hidden", "second")
+	s.start()
+	s.checkRows(s.node.Address)
+}
+
+// copyTables copies the tables' folders from one data directory of the site into another.
+func (s *site) copyTables(from, to string) {
+	for _, table := range s.glob(from + "/*/*") {
+		s.must(os.CopyFS(s.path(to)+strings.TrimPrefix(table, s.path(from)), os.DirFS(table)))
+	}
 }

@@ -174,6 +174,11 @@ func (f *Folder) dropReplaced(t *schema.Table, live map[sstable.Descriptor]manif
 	mark := path.Join(f.Dir, RestoredMark)
 	_, err := f.root.FS.Stat(mark)
 	marked := err == nil
+	if f.root.DiskSwapped && !marked && !meant && !f.OfIndex {
+		return fmt.Errorf("table %s.%s: %s is missing since the disk of a data directory was mounted or unmounted: copy the keyspaces' folders "+
+			"from beneath the mount point onto the disk, and mount it. To give up their rows, create an empty file %s and start again: %w",
+			t.Keyspace, t.Name, gone[0], mark, commitlog.ErrCorrupt)
+	}
 	if !others && !marked && !meant && !f.OfIndex && !f.isSnapshot(here) {
 		also := ""
 		if len(spared) > 0 {

@@ -25,14 +25,15 @@ type Root struct {
 	FS  vfs.FS
 	Dir string // "" for an in-memory engine
 	// HostID is the host id in the SSTables that this node has written. It may be nil.
-	HostID     *schema.UUID
-	Restored   bool // an operator has put a snapshot of the whole node in place
-	Mode       format.Mode
-	Background *background.Group
-	Manifest   *manifest.Manifest // set by Open
-	version    *format.Folder     // set by Open
-	ended      time.Time          // last write of the manifest before Open
-	uses       uses
+	HostID      *schema.UUID
+	Restored    bool // an operator has put a snapshot of the whole node in place
+	DiskSwapped bool // a disk was mounted over a data directory, or taken off it
+	Mode        format.Mode
+	Background  *background.Group
+	Manifest    *manifest.Manifest // set by Open
+	version     *format.Folder     // set by Open
+	ended       time.Time          // last write of the manifest before Open
+	uses        uses
 	// indexNumber is the highest generation number among the SSTables of all indexes. All indexes draw from this one counter, because a
 	// new index can take over the folder of a dropped index, and must not reuse its file names.
 	indexNumber struct {

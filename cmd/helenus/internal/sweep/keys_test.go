@@ -50,7 +50,7 @@ func rekeySteps() []step {
 // These kinds of files stay plain, and these are always empty.
 var (
 	plainKinds = []string{"format", "directories", "home", "last-backup"}
-	emptyKinds = []string{"lock", "reserve", "heartbeat", "repairs-paused", "staging-mark", "receipt", "reencrypt-mark", "away-mark"}
+	emptyKinds = []string{"lock", "reserve", "heartbeat", "repairs-paused", "staging-mark", "receipt", "reencrypt-mark", "away-mark", "stand-in-label"}
 )
 
 // TestEachKindHasRole fails for a new kind of file until package crypt knows it. Such a file would be encrypted when it is created, but a

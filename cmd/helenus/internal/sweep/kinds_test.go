@@ -76,6 +76,7 @@ var kinds = []kind{
 	{name: "reencrypt-mark", pattern: "reencrypt.pending", scene: rekey, spared: "it is empty"},
 	{name: "permit", pattern: "plain.permit", scene: rekey, spared: "only a start reads it; TestPlainFilesAreNotBelieved damages it"},
 	{name: "away-mark", pattern: "disk.away", beyond: "it is empty; TestRotationWhileDiskIsAway in integration/encryption has it"},
+	{name: "stand-in-label", pattern: "standin.*", beyond: "it is empty; TestDiskComesBack in integration/encryption has it"},
 	{name: "last-backup", pattern: "last.backup", beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
 	{name: "home", pattern: "helenus.home", scene: folders},
 }
