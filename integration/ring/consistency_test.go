@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
@@ -285,6 +286,17 @@ func ask(r *oracle.Runner, s oracle.Step) string {
 	return "ok"
 }
 
+// askAfterRecovery is like ask, but repeats a read whose timeout differs from a wanted one only by the lack of data. A node that was paused
+// in the last situation stays suspected for some seconds, and is asked only for digests meanwhile.
+func askAfterRecovery(r *oracle.Runner, s oracle.Step, want []string) string {
+	for deadline := time.Now().Add(time.Minute); ; {
+		got := ask(r, s)
+		if slices.Contains(want, got) || !slices.Contains(want, strings.Replace(got, "data 0", "data 1", 1)) || time.Now().After(deadline) {
+			return got
+		}
+	}
+}
+
 // judge sends all requests of a situation and checks the answers.
 func (f *field) judge(t *testing.T, s *situation) {
 	f.become(t, s.nodes, s.node)
@@ -297,8 +309,8 @@ func (f *field) judge(t *testing.T, s *situation) {
 			defer r.Close()
 			for a := range work {
 				version, _ := strconv.Atoi(a.version)
-				got := ask(r, oracle.Step{Text: f.statement(a), Protocol: version, Level: code(a.level), Serial: code(a.serial)})
 				want := answers[s.kind(a)]
+				got := askAfterRecovery(r, oracle.Step{Text: f.statement(a), Protocol: version, Level: code(a.level), Serial: code(a.serial)}, want)
 				if slices.Contains(want, got) {
 					continue
 				}
