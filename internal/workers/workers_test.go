@@ -67,19 +67,19 @@ func TestReuse(t *testing.T) {
 	})
 }
 
-// TestClose checks that Close waits for running functions and leaves no goroutine.
+// TestClose checks that Close waits for running functions and leaves no goroutine. synctest.Test fails if one is left.
 func TestClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c Pool
-		before, ended := runtime.NumGoroutine(), false
+		ended := false
 		c.Go(func() {})
 		synctest.Wait()
 		c.Go(func() { time.Sleep(time.Minute); ended = true })
 		c.Go(func() {})
 		synctest.Wait()
 		c.Close()
-		if n := runtime.NumGoroutine() - before; !ended || n != 0 {
-			t.Errorf("ended: %t, %d goroutines left", ended, n)
+		if !ended {
+			t.Error("Close has returned before a function ended")
 		}
 	})
 }
