@@ -2,6 +2,7 @@ package workers
 
 import (
 	"runtime"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -28,14 +29,13 @@ func (p *onePart) Go(f func()) { p.parts[0].start(f, &p.running) }
 func TestReuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c onePart
-		before := runtime.NumGoroutine()
 		var wg sync.WaitGroup
 		for range 100 {
 			wg.Add(1)
 			c.Go(wg.Done)
 			synctest.Wait()
 		}
-		if n := runtime.NumGoroutine() - before; n != 1 {
+		if n := poolGoroutines(); n != 1 {
 			t.Errorf("%d goroutines for sequential calls", n)
 		}
 		hold := make(chan struct{})
@@ -46,7 +46,7 @@ func TestReuse(t *testing.T) {
 		close(hold)
 		wg.Wait()
 		synctest.Wait()
-		if n := runtime.NumGoroutine() - before; n != 10 {
+		if n := poolGoroutines(); n != 10 {
 			t.Errorf("%d goroutines for ten calls at once", n)
 		}
 		for range 4 { // one is always in use
@@ -55,12 +55,12 @@ func TestReuse(t *testing.T) {
 			time.Sleep(restTime * 3 / 4)
 		}
 		synctest.Wait()
-		if n := runtime.NumGoroutine() - before; n != 1 {
+		if n := poolGoroutines(); n != 1 {
 			t.Errorf("%d goroutines when one is enough", n)
 		}
 		time.Sleep(3 * restTime)
 		synctest.Wait()
-		if n := runtime.NumGoroutine() - before; n != 0 {
+		if n := poolGoroutines(); n != 0 {
 			t.Errorf("%d goroutines when nothing happens", n)
 		}
 		c.Close()
@@ -99,4 +99,10 @@ func BenchmarkGo(b *testing.B) {
 			}
 		})
 	}
+}
+
+// poolGoroutines counts the goroutines of all pools. runtime.NumGoroutine would also count those of an earlier test that are just ending.
+func poolGoroutines() int {
+	stacks := make([]byte, 1<<20)
+	return strings.Count(string(stacks[:runtime.Stack(stacks, true)]), "(*part).work(")
 }
