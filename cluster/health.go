@@ -46,8 +46,8 @@ func (h *healthService) start() {
 		defer close(changed)
 		for backoff.Sleep(h.life, health.Interval) == nil {
 			old, v := h.monitor.Verdict(), h.monitor.Tick(h.observe())
-			if v.Successor.IsValid() {
-				h.meta.GiveWay(v.Successor)
+			if len(v.Successors) > 0 {
+				h.meta.GiveWay(v.Successors)
 			}
 			if v.Fault+old.Fault != "" || len(v.Suspects)+len(old.Suspects) > 0 {
 				wake.Up(changed)

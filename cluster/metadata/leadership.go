@@ -43,11 +43,19 @@ func (s *Service) Leadership() (hearsLeader bool, successors []netip.AddrPort) {
 	return true, l.successors
 }
 
-// GiveWay hands the leadership to another voter, if this node is the leader and that voter has caught up. It never blocks.
-func (s *Service) GiveWay(to netip.AddrPort) {
+// GiveWay hands the leadership to the first of the given voters that has all committed entries, if this node is the leader. A voter that
+// lacks entries would have to get them over the very link that may be failing. GiveWay never blocks.
+func (s *Service) GiveWay(voters []netip.AddrPort) {
 	s.log.Post(func() {
 		if m := s.machine; m.leader == m.id && m.absent() == nil && !m.silent() {
-			m.handOver(sliceutil.Filter(m.View().Topology.Nodes(), func(n *ring.Node) bool { return n.Internode == to }))
+			var fit []*ring.Node
+			status := m.node.Status()
+			for _, at := range voters {
+				fit = append(fit, sliceutil.Filter(m.View().Topology.Nodes(), func(n *ring.Node) bool {
+					return n.Internode == at && status.Progress[raftID(n.ID)].Match >= status.GetCommit()
+				})...)
+			}
+			m.handOver(fit)
 			m.ready()
 		}
 	})

@@ -56,8 +56,8 @@ type Verdict struct {
 	RefusingSchema bool
 	// Suspects holds the peers that requests should not wait for.
 	Suspects map[netip.AddrPort]Suspicion
-	// Successor, if valid, is a node that should take over the leadership of the metadata log from this node.
-	Successor netip.AddrPort
+	// Successors lists the nodes that should take over the leadership of the metadata log from this node, the best first.
+	Successors []netip.AddrPort
 }
 
 // Suspicion says why a peer is avoided.

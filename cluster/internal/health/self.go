@@ -80,7 +80,7 @@ func (s *self) judge(o *Observation, peers []*peer, now time.Time, ownDelay time
 	v.RefusingSchema = leaderless || v.Unready && (isolated || !o.HearsLeader || o.Disk.LogStalled)
 
 	s.prepareReport(v.Fault, o, peers, witnesses, now, ownDelay)
-	v.Successor = s.successor(o, peers, now)
+	v.Successors = s.successors(o, peers, now)
 	return v
 }
 
@@ -127,9 +127,10 @@ func (s *self) isLeaderlessAlone(o *Observation, witnesses []*peer, now time.Tim
 	return s.leaderlessAlone.lasts(s.leaderless.lasts(!o.HearsLeader, 0, now) && slices.ContainsFunc(witnesses, hearsLeader), settleTime, now)
 }
 
-// successor returns a voter that would lead the metadata log better than this node, because it has no fault or reaches more nodes.
-func (s *self) successor(o *Observation, peers []*peer, now time.Time) netip.AddrPort {
-	var best *peer
+// successors returns the voters that would lead the metadata log better than this node, because they have no fault or reach more nodes. It
+// names them all, because this node's fault may keep some of them from catching up with the log.
+func (s *self) successors(o *Observation, peers []*peer, now time.Time) []netip.AddrPort {
+	var fit []*peer
 	for _, p := range peers {
 		if s.report.Fault == "" && s.report.Unreached == 0 || !p.Up || !slices.Contains(o.Successors, p.Address) {
 			continue
@@ -137,12 +138,13 @@ func (s *self) successor(o *Observation, peers []*peer, now time.Time) netip.Add
 		// A node may stay down for days, so the leader asks seldom until it has found a candidate.
 		p.reportWanted = p.reportWanted || !s.outranked.since.IsZero() || now.Sub(p.reportSent) >= announceEvery
 		better := p.report.Fault == "" && (s.report.Fault != "" || p.report.Unreached < s.report.Unreached)
-		if better && now.Sub(p.reported) < reportTimeout && (best == nil || p.report.Unreached < best.report.Unreached) {
-			best = p
+		if better && now.Sub(p.reported) < reportTimeout {
+			fit = append(fit, p)
 		}
 	}
-	if !s.outranked.lasts(best != nil, settleTime, now) {
-		return netip.AddrPort{}
+	if !s.outranked.lasts(len(fit) > 0, settleTime, now) {
+		return nil
 	}
-	return best.Address
+	slices.SortStableFunc(fit, func(a, b *peer) int { return a.report.Unreached - b.report.Unreached })
+	return sliceutil.Map(fit, func(p *peer) netip.AddrPort { return p.Address })
 }

@@ -22,6 +22,8 @@ const (
 	// A cluster has noticeTime to find a sick node. Later requests must end within slowRequest.
 	noticeTime  = 5 * time.Second
 	slowRequest = 500 * time.Millisecond
+	// A node that no peer answers has no witnesses, so its own clients wait for the failure detector, whose timing is random.
+	detectorTime = 9 * time.Second
 )
 
 // withoutDDL leaves the metadata unchanged, so that a sick node has no reason to refuse what it can still serve.
@@ -74,7 +76,7 @@ func endure(t *testing.T, w *ward, f fault) {
 	})
 	w.check(w.load(noticeTime+5*time.Second, kinds), "during the fault", func(r *result) bool {
 		refused := r.took <= slowRequest && hasCode(r.err, cql.CodeBootstrapping, cql.CodeUnavailable, cql.CodeCredentials)
-		return r.sent < noticeTime || r.node == w.sick && (f.absent || refused)
+		return r.sent < noticeTime || r.node == w.sick && (f.absent || refused || (f.link.NoOutbound || f.link.Deaf) && r.sent < detectorTime)
 	})
 	beside.Wait()
 	w.inflict(fault{})

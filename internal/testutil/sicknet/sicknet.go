@@ -1,6 +1,6 @@
 // Package sicknet gives tests the faults of a network that reports no errors: lost packets, links that work in one direction, and
 // firewalls that forget connections. It imitates what TCP makes of them. Data stay in order, so one packet that cannot pass holds up all
-// behind it until the fault ends. Both directions of a connection are handled at the end that has dialled.
+// later packets until the fault ends. Both directions of a connection are handled at the end that has dialled.
 package sicknet
 
 import (
