@@ -265,6 +265,7 @@ func (e *Engine) Restore(ctx context.Context, until int64, segments iter.Seq2[st
 	}
 	to := archive.Target{FS: e.opts.FS, Dir: e.dir, Log: e.opts.Log, Table: definition, Apply: e.applyMakingRoom, Flush: e.Flush}
 	to.Admit, to.LateExpiry = e.hooks.Load().admit, e.root.KeepsLateExpiry()
+	to.AcceptGaps = e.opts.RestoreDespiteGaps
 	if e.archiver != nil { // the restore would take a segment that is still being copied into the same archive for a damaged one
 		e.archiver.CatchUp(ctx, true)
 	}

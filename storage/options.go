@@ -90,6 +90,8 @@ type Options struct {
 	// Archive, unless nil, copies a commit log segment to the archive. It receives the segment's path and file name, and only one
 	// goroutine calls it. The log keeps the segment until Archive returns nil. Archive must return soon after its context is cancelled.
 	Archive func(ctx context.Context, path, name string) error
+	// RestoreDespiteGaps lets Engine.Restore go on although writes are missing between two archived segments.
+	RestoreDespiteGaps bool
 	// CDC configures change data capture; nil turns it off. If CDC.Dir is "", the changes go to cdc_raw in the engine's folder.
 	CDC   *cdc.Options
 	Feeds FeedOptions

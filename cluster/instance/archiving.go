@@ -63,6 +63,9 @@ func restoreArchive(ctx context.Context, cfg *config.Config, node *cluster.Node,
 		if damage.Restorable > 0 {
 			advice = "The last time that can be restored is restore_point_in_time=" + a.PointOf(damage.Restorable)
 		}
+		if damage.Missing {
+			advice += "; if those writes are in the snapshot or may be lost, set restore_despite_gaps=true"
+		}
 		err = fmt.Errorf("%w. No segment was applied. %s", err, advice)
 	}
 	if err != nil {

@@ -261,6 +261,9 @@ func (r *Instance) open(ctx context.Context, cfg *config.Config, f *Options, b *
 	if err := serveCQL(life, &r.tasks, cfg, f, b, r.Node, r.native); err != nil {
 		return err
 	}
+	if err := cfg.Protections.Remember(o.FS, o.Dir); err != nil { // a node with a full disk must still start
+		r.log.Warn("The node cannot record which security settings are on", slog.Any("reason", err))
+	}
 	recovery := newRecovery(life, cfg, f, r.Node, o)
 	r.monitor.recovery = recovery
 	r.native.controls.parts = append(r.native.controls.parts, newProcess(cfg, f, r.native, o), migrationControl{r.native.migration},

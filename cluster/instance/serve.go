@@ -145,6 +145,9 @@ func localOptions(cfg *config.Config, f *Options, b *Budget, native netip.AddrPo
 	}
 	if err := o.ResolvePaths(); err != nil {
 		return nil, ConfigError{err}
+		if err := cfg.Protections.Check(o.FS, o.Dir); err != nil {
+			return nil, ConfigError{err}
+		}
 	}
 	return o, nil
 }
@@ -256,7 +259,7 @@ func storageOptions(cfg *config.Config, b *Budget) storage.Options {
 		Archive:       archiver(&cfg.Archiving),
 		Tombstones:    reading.TombstoneLimits{Warn: int64(max(cfg.TombstonesWarn, 0)), Fail: int64(max(cfg.TombstonesFail, 0))},
 
-		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode),
+		Compatibility: format.ModeNamed(cfg.StorageCompatibilityMode), RestoreDespiteGaps: cfg.Archiving.DespiteGaps,
 	}
 }
 

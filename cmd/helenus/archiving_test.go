@@ -60,6 +60,23 @@ func TestPointInTime(t *testing.T) {
 	if left, _ := filepath.Glob(filepath.Join(dir, "data", "restoring")); len(left) > 0 {
 		t.Errorf("%v is left", left)
 	}
+	// Restarts leave no gap in the archive, but a lost segment does.
+	restoreAll := "restore_directories=" + backup + "\n"
+	write("commitlog_archiving.properties", restoreAll+"restore_point_in_time=2099:01:01 00:00:00\n")
+	n, _ = run()
+	n.stop(t)
+	segments, _ := filepath.Glob(filepath.Join(backup, "*"))
+	if err := os.Remove(segments[1]); err != nil {
+		t.Fatal(err)
+	}
+	write("commitlog_archiving.properties", restoreAll)
+	if out, err := command(t, "start", "--config", filepath.Join(dir, "cassandra.yaml"), "--port", "0", "--admin-port", "0").CombinedOutput(); err == nil ||
+		!strings.Contains(string(out), "lacks the writes before "+segments[2]) || !strings.Contains(string(out), "restore_point_in_time=2024:05:06 07:08:0") {
+		t.Errorf("without a segment: %v: %s", err, out)
+	}
+	write("commitlog_archiving.properties", restoreAll+"restore_despite_gaps=true\n")
+	n, _ = run()
+	n.stop(t)
 	write("commitlog_archiving.properties", "archive_comand=/bin/true\n")
 	if out, err := command(t, "start", "--config", filepath.Join(dir, "cassandra.yaml")).CombinedOutput(); err == nil ||
 		!strings.Contains(string(out), `commitlog_archiving.properties:1: unknown setting "archive_comand"`) {

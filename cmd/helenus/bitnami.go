@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/helenusdb/helenus/cluster/instance"
+	"github.com/helenusdb/helenus/cluster/instance/protections"
 )
 
 // This file handles the environment variables of Bitnami's image. Source: bitnami/containers, cassandra-env.sh and libcassandra.sh.
@@ -149,4 +150,16 @@ func startupFiles(text string) (paths []string, remove func(), err error) {
 		err = os.WriteFile(path, []byte(text), 0o600)
 	}
 	return []string{path}, func() { _ = os.RemoveAll(dir) }, err
+}
+
+// noteEmptyProtections records the variables that are set but empty, and that would turn on a protection if they had a value.
+func (v *variables) noteEmptyProtections() {
+	for _, x := range []struct{ variable, setting string }{
+		{"CONF", protections.All}, {"PASSWORD", "authenticator"}, {"PASSWORD_FILE", "authenticator"}, {"AUTHENTICATOR", "authenticator"},
+		{"AUTHORIZER", "authorizer"}, {"CLIENT_ENCRYPTION", "client_encryption_options"}, {"INTERNODE_ENCRYPTION", "server_encryption_options"},
+	} {
+		if value, set := os.LookupEnv(containerPrefix + x.variable); set && value == "" {
+			v.cfg.Protections.SetEmpty(x.setting, containerPrefix+x.variable)
+		}
+	}
 }

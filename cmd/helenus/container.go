@@ -26,6 +26,7 @@ func fromContainer(cfg *config.Config, image bool) *variables {
 		v.inImage()
 	}
 	v.logins()
+	v.noteEmptyProtections()
 	return v
 }
 

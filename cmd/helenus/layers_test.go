@@ -26,7 +26,7 @@ var allowedImports = map[string]string{
 
 	"helenustest": "cluster/instance cluster/instance/config cluster/localring",
 
-	"cmd/helenus": "cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
+	"cmd/helenus": "cluster/instance/protections cluster cluster/admin cluster/foreign cluster/instance cluster/instance/config cluster/localring cluster/metadata " +
 		"cluster/migration cmd/helenus/fql cmd/helenus/internal/backup cmd/helenus/internal/cqlsh cmd/helenus/internal/loader " +
 		"cmd/helenus/internal/management cmd/helenus/internal/progressbar cmd/helenus/nodetool cql cql/auth cql/bench cql/certs " +
 		"cql/client cql/schema internal/textfile cql/token cql/wire storage storage/disks internal/testutil/faults storage/format " +
@@ -43,6 +43,7 @@ var allowedImports = map[string]string{
 	"cmd/helenus/fql":                    "cql cql/audit cql/client cql/types cql/wire",
 	"cmd/helenus/internal/loader":        "cql cql/client cql/schema cql/types cql/wire storage/merge storage/request storage/row storage/sstable",
 	"cluster/instance/lastbackup":        "cluster/admin storage/vfs",
+	"cluster/instance/protections":       "storage/vfs",
 	"cluster/instance/outside":           "",
 	"cluster/instance/rehearsal":         "",
 
@@ -62,7 +63,7 @@ var allowedImports = map[string]string{
 	"cluster/instance/console": "cluster/admin cluster/metrics cql cql/client cql/client/remote cql/client/script cql/types cql/wire parser/complete " +
 		"planner/session",
 	"cluster/instance/config": "cluster cql cql/audit cql/auth cql/guardrail cql/schema internal/textfile storage storage/commitlog " +
-		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside",
+		"cluster/instance/keysource cluster/instance/sinks cluster/instance/outside cluster/instance/protections",
 	"cluster/instance/sinks": "cluster/feed cluster/feed/envelope cluster/instance/secret cql/certs",
 	"cluster/migration": "cluster cluster/admin cluster/foreign cluster/internal/origin cluster/metadata cluster/ring cql cql/schema cql/token " +
 		"cql/types parser planner planner/exec storage/merge storage/request storage/row storage/vfs",

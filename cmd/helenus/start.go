@@ -19,6 +19,7 @@ import (
 	"github.com/helenusdb/helenus/cluster/admin"
 	"github.com/helenusdb/helenus/cluster/instance"
 	"github.com/helenusdb/helenus/cluster/instance/config"
+	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cmd/helenus/internal/management"
 	"github.com/helenusdb/helenus/storage"
 )
@@ -48,7 +49,8 @@ var settingOf = map[string]string{
 }
 
 // guardingFlags name files that protect a node. An empty variable for one of them is most likely a slip, and counts as not set.
-var guardingFlags = []string{"config", "admin-token-file"}
+// Each flag has the name of the protection that it stands for.
+var guardingFlags = map[string]string{"config": protections.All, "admin-token-file": "admin-token-file"}
 
 // envPrefix is the prefix of Helenus's environment variables. For example, HELENUS_DATA_DIR sets --data-dir.
 const envPrefix = "HELENUS_"
@@ -186,7 +188,7 @@ func environment(fs *pflag.FlagSet) (settings map[string]string, err error) {
 		switch {
 		case fs.Lookup(flag) == nil:
 			settings[strings.ToLower(name)] = value
-		case value == "" && slices.Contains(guardingFlags, flag):
+		case value == "" && guardingFlags[flag] != "":
 		case !fs.Changed(flag):
 			if err := fs.Set(flag, value); err != nil {
 				if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
@@ -218,10 +220,12 @@ func configure(f *startFlags, fs *pflag.FlagSet, env map[string]string, log *slo
 			log.Warn(w)
 		}
 	}
-	for _, flag := range guardingFlags {
+	cfg.Protections.Set("admin-token-file", fs.Changed("admin-token-file"))
+	for flag, protection := range guardingFlags {
 		variable := envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-		if value, set := os.LookupEnv(variable); set && value == "" {
+		if value, set := os.LookupEnv(variable); set && value == "" && !fs.Changed(flag) {
 			log.Warn(variable + " is empty, and has no effect")
+			cfg.Protections.SetEmpty(protection, variable)
 		}
 	}
 	container := fromContainer(cfg, f.image)

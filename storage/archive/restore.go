@@ -32,6 +32,8 @@ type Target struct {
 	Admit func(*schema.Table) error
 	// LateExpiry is true if the engine can store expiry times after 2038.
 	LateExpiry bool
+	// AcceptGaps lets the restore go on although writes are missing between two segments.
+	AcceptGaps bool
 }
 
 // RestoreStats reports the results of a restore.
@@ -89,7 +91,7 @@ func writeRestored(fsys vfs.FS, name string, marks []string) error {
 
 // Restore applies archived commit log segments as writes with their original timestamps, and flushes the result. The segments may come
 // from any node, and those of one node should come in the order of their names. Each segment is read before the next is requested.
-// Restore goes through the segments twice. If one is damaged before the point in time, it applies nothing and returns a *DamageError.
+// Restore goes through the segments twice. If one is damaged or missing before the point in time, it applies nothing and returns a *DamageError.
 //
 // The parameter "until" is the point in time to restore to, in Unix microseconds. A mutation with any later timestamp is skipped, so
 // math.MaxInt64 skips none. Existing data stays, and the later timestamp wins. Deleted data returns if its tombstone was purged.

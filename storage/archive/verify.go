@@ -18,9 +18,11 @@ import (
 	"github.com/helenusdb/helenus/storage/vfs"
 )
 
-// DamageError says that an archived segment has lost writes which a restore needs. It wraps commitlog.ErrCorrupt.
+// DamageError says that the archive has lost writes which a restore needs. It wraps commitlog.ErrCorrupt.
 type DamageError struct {
 	Segment string
+	// Missing is true if the segment itself is sound, and the writes before it are in no segment.
+	Missing bool
 	// Restorable is the latest point in time that lies before the damage, as a timestamp of writes. It is row.NoTimestamp if the archive
 	// has no write before the damage.
 	Restorable int64
@@ -28,6 +30,9 @@ type DamageError struct {
 
 // Error implements error.
 func (e *DamageError) Error() string {
+	if e.Missing {
+		return "the archive lacks the writes before " + e.Segment
+	}
 	return e.Segment + " is damaged or cut short, so some of its writes are lost"
 }
 
@@ -47,6 +52,11 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 	var previous commitlog.ArchivedSegment
 	var previousName string
 	restorable := row.NoTimestamp
+	note := func(d *DamageError) {
+		if earliest == nil || d.Restorable < earliest.Restorable {
+			earliest = d
+		}
+	}
 	for name, err := range segments {
 		if err = cmp.Or(err, ctx.Err(), crypt.Explain(r.to.FS, name)); err != nil {
 			return err
@@ -54,27 +64,30 @@ func (r *restore) verify(ctx context.Context, segments iter.Seq2[string, error])
 		if filepath.Base(name) <= previousName { // the archive of another node begins
 			previous, restorable = commitlog.ArchivedSegment{}, row.NoTimestamp
 		}
+		before := restorable
 		s, err := commitlog.ReadSegment(r.to.FS, name, func(rec commitlog.Record) error {
 			if at := r.timeOf(rec); at != row.NoTimestamp {
 				restorable = at - 1 // the next write may have the same timestamp
 			}
 			return nil
 		})
-		switch {
-		case err != nil && !isUnreadable(name, err):
+		if err != nil && !isUnreadable(name, err) {
 			return err
-		case slices.Contains(r.done, r.mark(s)):
-		case err != nil || s.Torn > 0:
-			r.damaged = append(r.damaged, name)
-			if earliest == nil || restorable < earliest.Restorable {
-				earliest = &DamageError{name, restorable}
-			}
-		case previous.Records > 0 && s.First > previous.First+uint64(previous.Records):
-			// This is no reason to refuse, because a segment does not say which node has written it.
-			r.to.Log.Warn("Writes are missing between two archived segments, unless different nodes have written them",
-				slog.String("after", previousName), slog.String("before", name))
 		}
-		previous, previousName = s, filepath.Base(name)
+		needed := !slices.Contains(r.done, r.mark(s))
+		if needed && (err != nil || s.Torn > 0) {
+			r.damaged = append(r.damaged, name)
+			note(&DamageError{Segment: name, Restorable: restorable})
+		}
+		if previousName = filepath.Base(name); s.Records == 0 {
+			continue
+		}
+		if gap := needed && previous.Records > 0 && s.First > previous.First+uint64(previous.Records); gap && r.to.AcceptGaps {
+			r.to.Log.Warn("The archive lacks the writes before a segment", slog.String("segment", name))
+		} else if gap {
+			note(&DamageError{Segment: name, Missing: true, Restorable: before})
+		}
+		previous = s
 	}
 	if earliest != nil && r.until > earliest.Restorable {
 		return earliest

@@ -25,6 +25,8 @@ type Archiving struct {
 	// Until is the greatest write timestamp that is restored, in the unit that clients use for timestamps. With math.MaxInt64, everything
 	// is restored.
 	Until int64
+	// DespiteGaps lets a restore go on although writes are missing between two segments.
+	DespiteGaps bool
 
 	point time.Time // restore_point_in_time, or zero
 	unit  int64     // the unit of timestamps, in microseconds; 0 if not set
@@ -73,6 +75,11 @@ func (a *Archiving) Set(key, value string) error {
 			return fmt.Errorf("restore_point_in_time: expected yyyy:MM:dd HH:mm:ss in GMT, not %q", value)
 		}
 		a.point = at
+	case "restore_despite_gaps":
+		var valid bool
+		if a.DespiteGaps, valid = truths[strings.ToLower(value)]; !valid {
+			return fmt.Errorf("restore_despite_gaps: expected true or false, not %q", value)
+		}
 	case "precision":
 		if a.unit = precisions[strings.ToUpper(value)]; a.unit == 0 {
 			return fmt.Errorf("precision: expected MICROSECONDS, MILLISECONDS or SECONDS, not %q", value)

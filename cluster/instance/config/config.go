@@ -16,6 +16,7 @@ import (
 
 	"github.com/helenusdb/helenus/cluster"
 	"github.com/helenusdb/helenus/cluster/instance/keysource"
+	"github.com/helenusdb/helenus/cluster/instance/protections"
 	"github.com/helenusdb/helenus/cluster/instance/sinks"
 	"github.com/helenusdb/helenus/cql"
 	"github.com/helenusdb/helenus/cql/auth"
@@ -139,6 +140,8 @@ type Config struct {
 	// The method Notices reports these two lists. The list "notices" holds informational messages. The list "unused" holds the names of
 	// settings that were given but have no effect.
 	notices, unused []string
+	// Protections says which security settings are on, and which were given without a value.
+	Protections protections.Given
 	// empty holds a warning for each security setting that was given without a value.
 	empty []string
 	// rackDC is the path of the cassandra-rackdc.properties file that was read, or is empty.
@@ -254,7 +257,7 @@ func (c *Config) parse(path string, text []byte, strict bool) (warnings []string
 		if err := cmp.Or(checkIndented(path, key.Value, value), checkUnindented(at, key.Value, value)); err != nil {
 			return nil, err
 		}
-		c.noteEmpty(at, key.Value, value)
+		c.noteSecurity(at, key.Value, value)
 		if s == nil && value.Tag != "!!null" {
 			if err := CheckUnknown(key.Value, cmp.Or(member(value, "class_name"), member(value, "enabled"), value).Value); err != nil {
 				return nil, fmt.Errorf("%s: %w", at, err)

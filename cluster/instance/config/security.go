@@ -42,7 +42,7 @@ func letters(name string) string { return notLetter.ReplaceAllString(strings.ToL
 // a security feature.
 func CheckUnknown(name, value string) error {
 	const refused = "the node would run without it, so it does not start"
-	if truth, ok := truths[strings.ToLower(value)]; ok && !truth || value == "none" || strings.Contains(value, "AllowAll") {
+	if turnsOff(value) {
 		return nil
 	}
 	if strings.HasPrefix(name, "transparent_data_encryption_options") && truths[strings.ToLower(value)] {
@@ -102,18 +102,29 @@ func isEmpty(v *yaml.Node) bool {
 	return v.Tag == "!!null" || v.Kind == yaml.ScalarNode && strings.TrimSpace(v.Value) == ""
 }
 
-// noteEmpty records a warning if a security setting, or an option that turns its protection on, has no value. A template with a variable
-// that is not set leaves it so.
-func (c *Config) noteEmpty(at, name string, v *yaml.Node) {
+// turnsOff reports whether the value of a security setting asks for no protection.
+func turnsOff(value string) bool {
+	truth, ok := truths[strings.ToLower(value)]
+	return ok && !truth || value == "none" || strings.Contains(value, "AllowAll")
+}
+
+// noteSecurity records what a line or variable says about a security setting, and about the options that turn its protection on.
+func (c *Config) noteSecurity(at, name string, v *yaml.Node) {
 	if !slices.Contains(securitySettings, name) {
 		return
 	}
-	if isEmpty(v) {
-		c.empty = append(c.empty, fmt.Sprintf("%s: %s is empty, and has no effect", at, name))
+	note := func(name, shown string, v *yaml.Node) {
+		if isEmpty(v) {
+			c.empty = append(c.empty, fmt.Sprintf("%s: %s is empty, and has no effect", at, shown))
+			c.Protections.SetEmpty(name, at)
+		} else if name != AtRestName && !strings.HasPrefix(name, "superuser_") { // the stored files and roles keep these protections on
+			c.Protections.Set(name, !turnsOff(cmp.Or(member(v, "class_name"), member(v, "enabled"), member(v, "internode_encryption"), v).Value))
+		}
 	}
+	note(name, name, v)
 	for _, option := range securityOptions {
-		if value := cmp.Or(member(v, option), member(only(member(v, "parameters")), option)); value != nil && isEmpty(value) {
-			c.empty = append(c.empty, fmt.Sprintf("%s: %s in %s is empty, and has no effect", at, option, name))
+		if value := cmp.Or(member(v, option), member(only(member(v, "parameters")), option)); value != nil {
+			note(name+"."+option, option+" in "+name, value)
 		}
 	}
 }

@@ -204,7 +204,7 @@ func (c *Config) Set(from, name, value string) (ok bool, err error) {
 		}
 		n = options
 	}
-	c.noteEmpty(from, block, n)
+	c.noteSecurity(from, block, n)
 	if err := s.set(c, n, old); err != nil {
 		return true, fmt.Errorf("%s: %w", from, err)
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// protections has a text for each security setting that turns its protection on. Each line of it is needed for that.
-var protections = map[string]string{
+// securityLines has a text for each security setting that turns its protection on. Each line of it is needed for that.
+var securityLines = map[string]string{
 	"authenticator":             "\n  class_name: PasswordAuthenticator",
 	"authorizer":                "\n  class_name: CassandraAuthorizer",
 	"network_authorizer":        "\n  class_name: CassandraNetworkAuthorizer",
@@ -42,7 +42,7 @@ func TestSlipsKeepProtections(t *testing.T) {
 		if name == "internode_authenticator" { // its only class protects nothing
 			continue
 		}
-		text := name + ":" + protections[name]
+		text := name + ":" + securityLines[name]
 		on, warned, err := protectionOf(text)
 		if on == off || warned || err != nil {
 			t.Fatalf("%q protects nothing: %v", text, err)

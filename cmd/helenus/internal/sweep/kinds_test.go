@@ -77,6 +77,7 @@ var kinds = []kind{
 	{name: "permit", pattern: "plain.permit", scene: rekey, spared: "only a start reads it; TestPlainFilesAreNotBelieved damages it"},
 	{name: "away-mark", pattern: "disk.away", beyond: "it is empty; TestRotationWhileDiskIsAway in integration/encryption has it"},
 	{name: "stand-in-label", pattern: "standin.*", beyond: "it is empty; TestDiskComesBack in integration/encryption has it"},
+	{name: "protections", pattern: "protections", beyond: "a start rewrites it, and needs it only if a security setting is empty"},
 	{name: "last-backup", pattern: "last.backup", beyond: "only helenus backup has it written; TestRecord in cluster/instance/lastbackup damages it"},
 	{name: "home", pattern: "helenus.home", scene: folders},
 }
